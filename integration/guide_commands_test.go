@@ -70,7 +70,7 @@ func isHelpFor(help string, words []string) bool {
 func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 	t.Parallel()
 	var found [][]string
-	for _, page := range []string{operationsGuide, securityPage} {
+	for _, page := range []string{operationsGuide, referencePage, securityPage} {
 		text, err := os.ReadFile(page)
 		must(t, err)
 		named := inlineCommand.FindAllStringSubmatch(string(text), -1)

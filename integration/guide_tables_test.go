@@ -29,7 +29,7 @@ func TestGuideHasEveryMetric(t *testing.T) {
 	t.Parallel()
 	printed := printedMetrics(t)
 	possible := raftMetrics(t)
-	chapters, err := guide.Read(operationsGuide)
+	chapters, err := guide.Read(referencePage)
 	must(t, err)
 	chapter, err := guide.Find(chapters, "Metrics")
 	must(t, err)
@@ -131,7 +131,7 @@ func raftMetrics(t *testing.T) map[string]bool {
 // The tables of exit codes have the constants of both programs, and nothing else.
 func TestGuideHasEveryExitCode(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(operationsGuide)
+	chapters, err := guide.Read(referencePage)
 	must(t, err)
 	chapter, err := guide.Find(chapters, "Exit codes")
 	must(t, err)
@@ -196,7 +196,7 @@ func exitCodes(t *testing.T, patterns []string) map[int]string {
 // The table of settings has the settings that edri-server --print-config prints.
 func TestGuideHasEverySetting(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(operationsGuide)
+	chapters, err := guide.Read(referencePage)
 	must(t, err)
 	chapter, err := guide.Find(chapters, "Settings")
 	must(t, err)

@@ -10,7 +10,10 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 )
 
-const operationsGuide = "../docs/operations.md"
+const (
+	operationsGuide = "../docs/operations.md"
+	referencePage   = "../docs/reference.md"
+)
 
 // Each chapter of the operator's guide runs as a person would type it, after the
 // first, which starts three nodes, except that the nodes listen on other ports.
@@ -20,6 +23,9 @@ func TestCommandsOfTheOperationsGuideRun(t *testing.T) {
 	must(t, err)
 	deploy, err := guide.Find(chapters, "Deploy")
 	must(t, err)
+	reference, err := guide.Read(referencePage)
+	must(t, err)
+	chapters = append(chapters, reference...)
 	// A few at a time: each has three nodes.
 	turns := make(chan struct{}, 3)
 	for _, chapter := range chapters {
