@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// model executes commits as DESIGN says, with maps and slices and no thought of
+// model executes commits as the package doc says, with maps and slices and no thought of
 // speed. It predicts results as brief renders them.
 type model struct {
 	streams   map[string]int

@@ -210,7 +210,7 @@ func crashAtEveryStep(t *testing.T, pieces int, packs bool) {
 	}
 }
 
-// The rows of the crash table of DESIGN §4.
+// The rows of the table under "Crashes" in the package doc.
 
 func TestACrashBeforeTheCommitIsReplayed(t *testing.T) {
 	t.Parallel()

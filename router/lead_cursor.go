@@ -43,7 +43,7 @@ func (q *queue) encodeFresh(to event.Position) []byte {
 	return encodeAdvance(q.Generation, q.proposed, to, list, keys)
 }
 
-// advanceEnded looks whether an advance had its effect, once its notes are there.
+// advanceEnded checks whether an advance took effect, after its notes have arrived.
 //
 // If an advance is refused, all advances behind it fail too. The first failure that arrives here
 // proposes all of them again. The other failures belong to the old proposals and are ignored:
