@@ -2,15 +2,15 @@ package event
 
 import "unicode/utf8"
 
-// CheckEncoded checks the bytes of an event that a client sent, completely and without
-// allocating: all of ScanHeader, every attribute's own rules, the limits, and that no
-// attribute is one that the server sets. maxData is the most bytes of data.
+// CheckEncoded fully checks an encoded event from a client, without allocating. It makes the checks
+// of ScanHeader, and checks each attribute's rules and the limits. It refuses attributes that only
+// the server may set. maxData is the maximum size of the data in bytes.
 func CheckEncoded(b []byte, maxData int) (Header, error) {
 	return CheckEncodedWithin(b, maxData, MaxStreamBytes)
 }
 
-// CheckEncodedWithin is CheckEncoded with another bound than MaxStreamBytes: clusters of
-// feature level 1 have MaxNameBytes.
+// CheckEncodedWithin is like CheckEncoded, with maxStream instead of MaxStreamBytes. Clusters at
+// feature level 1 use MaxNameBytes.
 func CheckEncodedWithin(b []byte, maxData, maxStream int) (Header, error) {
 	h := Header{}
 	if err := h.check(b, maxData, maxStream); err != nil {

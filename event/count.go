@@ -2,8 +2,9 @@ package event
 
 import "fmt"
 
-// FormatCount writes a number of things for people: "1 line", "2 lines". Without many, the
-// plural is one with an s. Both may go on with a verb: "1 run waits", "2 runs wait".
+// FormatCount formats a count with its noun: "1 line", "2 lines". The argument one is the singular,
+// and many the plural; the default plural adds an s. Both may include a verb: "1 run waits", "2
+// runs wait".
 func FormatCount[N ~int | ~uint64](n N, one string, many ...string) string {
 	switch {
 	case n == 1:

@@ -1,13 +1,13 @@
-// Package event is edri's dictionary: events and their attributes, positions and
-// revisions, names, filters, limits, and the one list of error codes. Every other
-// package speaks in these words; this one imports nothing of edri.
+// Package event is edri's dictionary: events and their attributes, positions and revisions, names,
+// filters, limits, and the one list of error codes. Every other package uses these types; this one
+// imports no other package of edri.
 //
 // # Events
 //
-// An [Event] is a CloudEvent 1.0. Its bytes, on the wire and in the journal, are
-// the CloudEvents protobuf format. They are written once, where the event enters
-// (AppendEvent), checked there (CheckEncoded), and from then on carried unchanged:
-// whoever needs a look inside reads a [Header], whose fields alias the bytes.
+// An [Event] is a CloudEvent 1.0. Its bytes, on the wire and in the journal, are the CloudEvents
+// protobuf format. They are written (AppendEvent) and checked (CheckEncoded) once, when the event
+// enters edri, and never change after that. To look inside, read a [Header], whose fields alias the
+// bytes.
 //
 //	CloudEvent
 //	1 id            string     1..2048 bytes, a name
@@ -19,30 +19,28 @@
 //	6 binary_data   bytes  \   at most one of the two;
 //	7 text_data     string /   8 proto_data is refused
 //
-// AppendEvent writes the fields in the order of their numbers and the attributes in
-// the order of their names. Readers take any order, but each field, each attribute
-// and each value once: bytes that two decoders could understand differently are
-// refused. Data is written as text_data where the content type says text (see
-// isTextType) and the bytes are UTF-8, else as binary_data; both mean the same.
+// AppendEvent writes the fields in the order of their numbers and the attributes in the order of
+// their names. Readers accept any order, but refuse a repeated field, attribute or value, because
+// two decoders could read it differently. Data is written as text_data if the content type is a
+// text type (see isTextType) and the bytes are UTF-8, else as binary_data; both mean the same.
 //
 // # Stricter than CloudEvents
 //
-// Times are kept in UTC with nanoseconds, in the years 1 to 9999, and the very first
-// instant of year 1 (Go's zero time) is refused. A source is refused if it holds a
-// character that RFC 3986 never allows, such as a space; letters beyond ASCII are
-// accepted, as in RFC 3987. Attribute names may have up to 255 characters. correlationid,
-// causationid and partitionkey are names, and edrikind is one of the four kinds.
-// edristream, edriposition, edrirevision and edristamp are set by the server: refused
-// from clients on the wire, dropped when an exported event is read from JSON. So are edriactor
-// and edricause in JSON, where the server tells the actor and the cause of an event.
+// Times are kept in UTC with nanoseconds, in the years 1 to 9999, and the very first instant of
+// year 1 (Go's zero time) is refused. A source is refused if it holds a character that RFC 3986
+// never allows, such as a space; letters beyond ASCII are accepted, as in RFC 3987. Attribute names
+// may have up to 255 characters. correlationid, causationid and partitionkey are names, and
+// edrikind is one of the four kinds. edristream, edriposition, edrirevision and edristamp are set
+// by the server. It refuses them from clients on the wire, and they are dropped when an exported
+// event is read from JSON. In JSON, the server also adds edriactor and edricause, which are dropped
+// in the same way.
 //
 // # JSON
 //
-// Data of a JSON content type, or of none, stands in the member data as JSON and is
-// held in Event.Data as compact JSON text; nothing else about the text changes, so
-// numbers keep all their digits. Other text stands there as a string, everything else
-// in data_base64. Extension values that JSON has no type for (binary, URI, timestamp)
-// become strings.
+// Data with a JSON content type, or with no content type, is written as JSON in the member "data".
+// Event.Data holds it as compact JSON text. Nothing else in the text changes, so numbers keep all
+// their digits. Other text is written as a string in "data", and all other data in "data_base64".
+// Extension values that JSON has no type for (binary, URI, timestamp) become strings.
 //
 // # Fingerprints
 //
@@ -53,7 +51,6 @@
 //
 // # Errors
 //
-// Everything that can be wrong with a request is an [*Error] with one of the codes
-// listed in this package. Messages name the mistake and quote the offending value,
-// cut to a readable length.
+// Every error of a request is an [*Error] with one of the codes listed in this package. Messages
+// name the mistake and quote the offending value, cut to a readable length.
 package event

@@ -27,10 +27,9 @@ const (
 	timestampNanos   = 2
 )
 
-// AppendEvent appends the event's protobuf bytes to dst, always the same for the same
-// event. It writes whatever it is given: Validate, or CheckEncoded on the result, says
-// whether that is an event. Extensions named like one of CloudEvents' own attributes
-// are not written.
+// AppendEvent appends the event's protobuf bytes to dst, always the same for the same event. It
+// does not check the event: use Validate, or CheckEncoded on the result. Extensions named like one
+// of CloudEvents' own attributes are not written.
 func AppendEvent(dst []byte, e *Event) []byte {
 	dst = appendAttributes(dst, e)
 	if e.Data == nil {
@@ -44,8 +43,8 @@ func AppendEvent(dst []byte, e *Event) []byte {
 	return protowire.AppendBytes(dst, e.Data)
 }
 
-// AppendValid is Validate and AppendEvent in one, for the cost of little more than
-// the latter. With an error dst is as it was.
+// AppendValid combines Validate and AppendEvent, and costs little more than AppendEvent. On error
+// it returns dst unchanged.
 func AppendValid(dst []byte, e *Event) ([]byte, error) {
 	if err := e.checkUnencoded(); err != nil {
 		return dst, err
@@ -172,8 +171,8 @@ func (v Value) appendWire(dst []byte) []byte {
 	}
 }
 
-// DecodeEvent reads an event's protobuf bytes into an Event that shares nothing with
-// them. It accepts exactly the events that ScanHeader accepts.
+// DecodeEvent reads an event's protobuf bytes into an Event that shares no memory with them. It
+// accepts exactly the events that ScanHeader accepts.
 func DecodeEvent(b []byte) (Event, error) {
 	h, err := ScanHeader(b)
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"unicode/utf8"
 )
 
-// Code is the kind of an error, by which a caller decides how to go on.
+// Code is the kind of an error. Callers use it to decide how to react.
 type Code string
 
-// The codes, all there are. Package api alone maps them to statuses of the wire.
+// These are all the error codes. Only package api maps them to HTTP and gRPC statuses.
 const (
 	CodeInvalid          Code = "invalid"
 	CodeNotFound         Code = "not_found"
@@ -54,31 +54,32 @@ func Codes() []Code {
 	}
 }
 
-// Error is an error of edri's own vocabulary. Which fields besides Code and Message
-// are set depends on the code.
+// Error is an error with one of edri's codes. Which fields besides Code and Message are set depends
+// on the code.
 type Error struct {
 	Code    Code
 	Message string
 
-	// Stream, Expected and Actual belong to revision_conflict. Where a run's advance is refused,
-	// for whatever reason, Stream is its history.
+	// Stream, Expected and Actual are set for revision_conflict. If a run's advance is refused,
+	// with any code, Stream is the stream of the run's history.
 	Stream   string
 	Expected Expected
 	Actual   Revision
-	// Position belongs to id_conflict: where the event with this id stands; to exists, of an
-	// idempotency key: where the first event stands of the commit that used it first; and to
-	// already_acked: where the commit stands that settled the event, 0 if that is not
-	// known any more.
+	// Position is set for these codes:
+	//
+	//   - id_conflict: the position of the existing event with this id.
+	//   - exists, for an idempotency key: the first event of the commit that first used the key.
+	//   - already_acked: the commit that settled the event; 0 if it is no longer known.
 	Position Position
-	// Size and Max belong to too_large, in the unit that the message names.
+	// Size and Max are set for too_large, in the unit that the message names.
 	Size, Max int64
-	// First belongs to compacted: the first position that is still there.
+	// First is set for compacted: the first position that is still there.
 	First Position
-	// Leader belongs to not_leader: the leader's API URL, empty if not known.
+	// Leader is set for not_leader: the leader's API URL, empty if not known.
 	Leader string
-	// RetryAfter belongs to overloaded: how long to wait before the next try; 0: not said.
+	// RetryAfter is set for overloaded: how long to wait before the next try; 0: unknown.
 	RetryAfter time.Duration
-	// Violations belongs to check_failed.
+	// Violations is set for check_failed.
 	Violations []Violation
 }
 
@@ -108,8 +109,8 @@ func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// TooLarge returns a too_large error. What names the thing and its unit, as in
-// "event data in bytes".
+// TooLarge returns a too_large error. The argument what names the thing and its unit, as in "event
+// data in bytes".
 func TooLarge(what string, size, limit int64) *Error {
 	e := Errorf(CodeTooLarge, "%s: %d is more than %d", what, size, limit)
 	e.Size, e.Max = size, limit
@@ -124,7 +125,7 @@ func RevisionConflict(stream string, expected Expected, actual Revision) *Error 
 	return e
 }
 
-// IDConflict returns the error of an event whose (source, id) stands at position first
+// IDConflict returns the error of an event whose (source, id) already exists at position first,
 // with other content.
 func IDConflict(source, id string, first Position) *Error {
 	e := Errorf(CodeIDConflict, "source %s, id %s is at position %d with other content", quote(source), quote(id), first)
@@ -132,7 +133,7 @@ func IDConflict(source, id string, first Position) *Error {
 	return e
 }
 
-// IDConflictStream returns the error of an event that is appended to one stream and stands
+// IDConflictStream returns the error of an event that is appended to one stream but already exists
 // in another, at position first.
 func IDConflictStream(source, id string, first Position) *Error {
 	e := Errorf(CodeIDConflict, "source %s, id %s is at position %d, in another stream", quote(source), quote(id), first)
@@ -140,9 +141,9 @@ func IDConflictStream(source, id string, first Position) *Error {
 	return e
 }
 
-// CodeOf returns the code that the error chain carries: that of an *Error, else
-// deadline_exceeded or unavailable for an ended context, else internal. It is empty
-// for nil.
+// CodeOf returns the code of the *Error in err's chain. Without one, it returns deadline_exceeded
+// for an expired context, unavailable for a canceled context, and internal for any other error. It
+// returns "" for nil.
 func CodeOf(err error) Code {
 	if err == nil {
 		return ""
@@ -160,8 +161,8 @@ func CodeOf(err error) Code {
 	}
 }
 
-// AsError returns the *Error of an error chain, nil for nil. Another error becomes an *Error
-// of its code, see CodeOf, with its text.
+// AsError returns the *Error of an error chain, nil for nil. Any other error becomes an *Error with
+// the same text and the code from CodeOf.
 func AsError(err error) *Error {
 	if err == nil {
 		return nil

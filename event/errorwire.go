@@ -54,8 +54,8 @@ func AppendError(dst []byte, e *Error) []byte {
 	return dst
 }
 
-// DecodeError reads the bytes of message edri.v1.Error. Fields that it does not know
-// are passed over, so that an older client understands a newer server.
+// DecodeError reads the bytes of message edri.v1.Error. Fields that it does not know are skipped,
+// so that an older client understands a newer server.
 func DecodeError(b []byte) (*Error, error) {
 	return decodeError(b, 0)
 }

@@ -2,9 +2,8 @@ package event
 
 import "time"
 
-// Event is a CloudEvent 1.0. An empty string, the zero time and nil data stand for an
-// attribute or data that the event does not have; data that is not nil but empty is
-// there.
+// Event is a CloudEvent 1.0. An empty string, the zero time or nil data means that the attribute or
+// the data is absent. Empty data that is not nil counts as present.
 type Event struct {
 	// ID and Source together are the event's identity.
 	ID     string
@@ -29,7 +28,7 @@ type Recorded struct {
 	Stream   string
 	// Stamp is when the event was committed.
 	Stamp time.Time
-	// Actor is the principal who had it appended; empty: anonymous, or the cluster itself.
+	// Actor is the principal who appended the event; empty: anonymous, or the cluster itself.
 	Actor string
 	// Cause is the position of the event whose delivery was settled by the same commit; 0: none.
 	Cause Position
@@ -45,7 +44,8 @@ const (
 	AttrTraceState   = "tracestate"
 )
 
-// edri's attributes that the server sets and refuses from producers.
+// edri's attributes that the server sets. It refuses them from producers, except AttrActor and
+// AttrCause: an event may have extensions with these names, but JSON does not show them.
 const (
 	AttrStream   = "edristream"
 	AttrActor    = "edriactor"

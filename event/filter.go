@@ -16,9 +16,9 @@ const (
 // Filter selects events by their attributes, in the dialects of the CloudEvents
 // Subscriptions API. One field is set; the zero Filter selects every event.
 //
-// Exact, Prefix and Suffix map names of attributes to the whole, the beginning or the
-// end of their canonical string; case counts. All pairs must hold; a pair does not
-// hold if the event lacks the attribute.
+// Exact, Prefix and Suffix map names of attributes to the whole, the beginning or the end of their
+// canonical string; they are case-sensitive. All pairs must hold; a pair does not hold if the event
+// lacks the attribute.
 type Filter struct {
 	Exact  map[string]string `json:"exact,omitempty"`
 	Prefix map[string]string `json:"prefix,omitempty"`
@@ -72,8 +72,7 @@ func (h *Header) matches(pairs map[string]string, compare func(value, want []byt
 	return true
 }
 
-// Attribute returns the canonical string of an attribute, false if the event has none of
-// the name.
+// Attribute returns the canonical string of an attribute, false if the event has no such attribute.
 func (h *Header) Attribute(name string) (string, bool) {
 	value, ok := h.lookup(name, nil)
 	return string(value), ok
@@ -102,9 +101,9 @@ func (h *Header) lookup(name string, scratch []byte) (value []byte, ok bool) {
 	return nil, false
 }
 
-// Validate returns an *Error unless every filter of the tree has exactly one field set,
-// names legal attributes with texts that are not empty, and the tree is within bounds.
-// Only the outermost filter may be the zero Filter.
+// Validate returns an *Error if the filter is invalid. Every filter in the tree must have exactly
+// one field set, valid attribute names and non-empty values. The tree must not be too deep or too
+// large. Only the outermost filter may be the zero Filter.
 func (f *Filter) Validate() error {
 	if f.IsZero() {
 		return nil
@@ -180,10 +179,9 @@ func validatePairs(pairs map[string]string) *Error {
 	return nil
 }
 
-// CheckAttributes returns an *Error if the tree names data or an attribute that the server
-// adds. Events are printed with these, but filters do not see them: such a filter selects
-// nothing or, with Not, everything. It is no part of Validate, since filters that are
-// stored may name them.
+// CheckAttributes returns an *Error if the tree uses "data" or an attribute that the server adds.
+// Events are printed with these, but filters do not see them: such a filter selects nothing or,
+// with Not, everything. Validate does not check this, since stored filters may use these names.
 func (f *Filter) CheckAttributes() error {
 	for _, pairs := range []map[string]string{f.Exact, f.Prefix, f.Suffix} {
 		for _, name := range slices.Sorted(maps.Keys(pairs)) {

@@ -20,9 +20,9 @@ var otherNames = map[string]string{
 	"kind": AttrKind, "correlation": AttrCorrelation, "causation": AttrCausation, "partition": AttrPartitionKey,
 }
 
-// Warnings returns why the filter may select nothing, though it is valid: it names an
-// attribute that hardly any event has, such as stream, uses a wildcard, or asks for two
-// values at once. Each is a sentence with the remedy.
+// Warnings returns reasons why a valid filter may select nothing. The filter may name an attribute
+// that few events have (such as stream), use a wildcard, or require two values at once. Each
+// warning is a sentence that suggests a fix.
 func (f *Filter) Warnings() []string {
 	found := map[string]bool{}
 	f.warn(found)

@@ -19,8 +19,7 @@ const FingerprintSize = 24
 type Fingerprint struct {
 	// Identity is made from source and id.
 	Identity [16]byte
-	// Content is made from everything else that the producer means; see
-	// Header.Fingerprint.
+	// Content is made from the type, the data and most attributes; see Header.Fingerprint.
 	Content [8]byte
 }
 
@@ -30,7 +29,7 @@ func (f Fingerprint) AppendTo(dst []byte) []byte {
 	return append(dst, f.Content[:]...)
 }
 
-// ParseFingerprint reads the first 24 bytes of b, which must be there.
+// ParseFingerprint reads the first 24 bytes of b, which must have at least that length.
 func ParseFingerprint(b []byte) Fingerprint {
 	var f Fingerprint
 	copy(f.Identity[:], b[:16])
@@ -38,8 +37,8 @@ func ParseFingerprint(b []byte) Fingerprint {
 	return f
 }
 
-// Fingerprint returns the fingerprint of a scanned event. With len as a uvarint, and
-// each hash cut from the left of a SHA-256:
+// Fingerprint returns the fingerprint of a scanned event. Each half is the first bytes of the
+// SHA-256 of this input, in which len is a uvarint:
 //
 //	Identity  len(source) source id
 //	Content   len(type) type
@@ -47,10 +46,10 @@ func ParseFingerprint(b []byte) Fingerprint {
 //	          0                                     end of the attributes
 //	          0 | 1 data                            without data | with data
 //
-// The attributes are those of the map, without time, traceparent, tracestate and those
-// that the server sets. A value is the canonical string of CloudEvents, and in data of
-// a JSON content type the white space between tokens is left out: so an event has one
-// fingerprint, whether it came as protobuf, with text or binary data, or as JSON.
+// The attributes are those of the map, without time, traceparent, tracestate and those that the
+// server sets. A value is the canonical string of CloudEvents. In data of a JSON content type the
+// white space between tokens is left out. So an event has one fingerprint, whether it came as
+// protobuf, with text or binary data, or as JSON.
 func (h *Header) Fingerprint() Fingerprint {
 	d := digests.Get().(*digest)
 	defer digests.Put(d)

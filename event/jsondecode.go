@@ -26,8 +26,8 @@ func (e *Event) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads the output of Recorded.MarshalJSON. All four attributes of the
-// server must be there.
+// UnmarshalJSON reads the output of Recorded.MarshalJSON. It requires edristream, edriposition,
+// edrirevision and edristamp.
 func (r *Recorded) UnmarshalJSON(b []byte) error {
 	if err := checkJSON(b); err != nil {
 		return err
@@ -42,8 +42,8 @@ func (r *Recorded) UnmarshalJSON(b []byte) error {
 }
 
 // DecodeExportedJSON is DecodeJSON for an event that may come from another history, as
-// Recorded.AppendJSON writes it. Stream and Stamp are those that it had there, empty and
-// zero where the text has none. It has no Position and no Revision.
+// Recorded.AppendJSON writes it. It keeps the exported Stream and Stamp, if the JSON has them.
+// Position and Revision are always 0.
 func DecodeExportedJSON(b []byte) (Recorded, error) {
 	if err := checkJSON(b); err != nil {
 		return Recorded{}, err

@@ -21,8 +21,8 @@ func (e Event) MarshalJSON() ([]byte, error) {
 	return e.AppendJSON(nil), nil
 }
 
-// MarshalJSON returns the event in the JSON format of CloudEvents, its place in the
-// history as extensions.
+// MarshalJSON returns the event in the JSON format of CloudEvents, with its place in the history as
+// extensions.
 func (r Recorded) MarshalJSON() ([]byte, error) {
 	if err := r.Validate(); err != nil {
 		return nil, err

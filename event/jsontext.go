@@ -22,7 +22,7 @@ func checkJSON(b []byte) *Error {
 }
 
 // CheckJSONText returns an error unless b is one JSON value whose strings are Unicode text.
-// encoding/json replaces anything else in a string: two names would become one.
+// encoding/json would replace invalid characters, so two different names could become equal.
 func CheckJSONText(b []byte) error {
 	if err := checkJSON(b); err != nil {
 		return err

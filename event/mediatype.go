@@ -47,16 +47,16 @@ func IsJSONType[T text](contentType T) bool {
 }
 
 // IsProblemType reports whether data of this content type is a problem (RFC 9457), which answers a
-// request in the place of its response.
+// request instead of a normal response.
 func IsProblemType[T text](contentType T) bool {
 	const problem = "application/problem+json"
 	s := essence(contentType)
 	return len(s) == len(problem) && equalFold(s, problem)
 }
 
-// CheckData refuses data that is declared to be JSON and is none. It is for who makes an event
-// by hand: nodes take data as it comes, since to read it would cost more than all else that
-// they check of an event.
+// CheckData returns an error if the content type says JSON but the data is not valid JSON. Use it
+// if you build an event's data yourself. Nodes do not make this check, since it would cost more
+// than all their other checks of an event.
 func CheckData(contentType string, data []byte) error {
 	if contentType != "" && data != nil && IsJSONType(contentType) && !json.Valid(data) {
 		return Errorf(CodeInvalid, "data: is no JSON, which its content type %s says", quote(contentType))

@@ -8,9 +8,9 @@ import (
 // text is the type of names and values: bytes where they alias an encoded event.
 type text interface{ ~string | ~[]byte }
 
-// CheckName returns an *Error unless name is a name: 1 to 255 bytes of UTF-8 without
-// control characters (and without the code points that Unicode keeps out of text).
-// What says in the message whose name it is, as in "stream".
+// CheckName returns an *Error if name is invalid. A name has 1 to 255 bytes of UTF-8, without
+// control characters or Unicode noncharacters. The argument what labels the name in the message, as
+// in "stream".
 func CheckName[T ~string | ~[]byte](what string, name T) error {
 	if err := checkName(what, name); err != nil {
 		return err
@@ -18,8 +18,8 @@ func CheckName[T ~string | ~[]byte](what string, name T) error {
 	return nil
 }
 
-// CheckStream is CheckName for the name of a stream, or an attribute that streams are
-// named after, which may have MaxStreamBytes.
+// CheckStream is CheckName for the name of a stream, or an attribute that streams are named after.
+// The limit is MaxStreamBytes.
 func CheckStream[T ~string | ~[]byte](what string, name T) error {
 	if err := checkNameWithin(what, name, MaxStreamBytes); err != nil {
 		return err
@@ -27,7 +27,7 @@ func CheckStream[T ~string | ~[]byte](what string, name T) error {
 	return nil
 }
 
-// CheckText is CheckName for a text of 0 to most bytes.
+// CheckText is like CheckName, but allows an empty text. The argument most is the limit in bytes.
 func CheckText[T ~string | ~[]byte](what string, text T, most int) error {
 	if len(text) > most {
 		return TooLarge(what+" in bytes", int64(len(text)), int64(most))

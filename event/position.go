@@ -12,8 +12,8 @@ type Position uint64
 // String returns the position in decimal.
 func (p Position) String() string { return strconv.FormatUint(uint64(p), 10) }
 
-// FirstUnrecorded is the first of the numbers that requests have which are not recorded: they stand
-// where others have their positions.
+// FirstUnrecorded is the lowest number of an unrecorded request. Such requests have a number
+// instead of a position.
 const FirstUnrecorded Position = 1 << 55
 
 // Revision is the place of an event in its stream: 1, 2, 3 … without gaps. 0 says
@@ -44,15 +44,14 @@ func ParseEpoch(s string) (Epoch, error) {
 	return e, nil
 }
 
-// Expected is an append's condition on its stream's revision. From 0 up it is the exact
-// revision; 0 says that the stream must not exist, or that all
-// its events were purged.
+// Expected is an append's condition on its stream's revision. A value of 0 or more is the exact
+// revision; 0 says that the stream must not exist, or that all its events were purged.
 type Expected int64
 
 const (
-	// ExpectAny asks nothing.
+	// ExpectAny accepts any revision.
 	ExpectAny Expected = -1
-	// ExpectExists asks that the stream has an event.
+	// ExpectExists requires that the stream has an event.
 	ExpectExists Expected = -2
 )
 

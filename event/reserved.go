@@ -2,15 +2,15 @@ package event
 
 import "strings"
 
-// Types and streams of the events that state machines append on their own account.
-// They are listed here, and nowhere else, so that CheckUnreserved refuses exactly
-// those that they write.
+// Types and streams that are reserved for edri's own events. They are listed only here, so that
+// CheckUnreserved refuses exactly the events that the state machines write.
 const (
-	// OwnTypePrefix begins the types of all events that edri itself makes.
+	// OwnTypePrefix is the prefix of the types of all events that edri itself makes.
 	OwnTypePrefix = "edri."
-	// KeyStreamPrefix begins the streams of buckets, which have the changes of their keys.
+	// KeyStreamPrefix is the prefix of the streams of buckets, which have the changes of their
+	// keys.
 	KeyStreamPrefix = "kv/"
-	// RunStreamPrefix begins the streams of workflow runs, which have their histories.
+	// RunStreamPrefix is the prefix of the streams of workflow runs, which have their histories.
 	RunStreamPrefix = "run/"
 	// AuditStream has an event for each change of the cluster that a person has asked for.
 	AuditStream = "edri/audit"
@@ -22,10 +22,9 @@ const (
 // machine's word.
 var ownStreams = [...]string{KeyStreamPrefix, RunStreamPrefix}
 
-// CheckUnreserved returns an *Error where a client, be it an import or a schedule, would
-// append an event that only a state machine may append, by its type or its stream. It is
-// asked where operations enter a cluster, and not when they are applied: events in a
-// history stay, and a backup has all of them.
+// CheckUnreserved returns an *Error if the type or the stream is reserved for edri itself. This
+// applies to all clients, including imports and schedules. Nodes check it when an operation
+// arrives, not in apply. So existing events stay in the history and in backups.
 func CheckUnreserved[S, T ~string | ~[]byte](stream S, typ T) error {
 	if strings.HasPrefix(string(typ), OwnTypePrefix) {
 		return Errorf(CodeInvalid, "type %q: types that begin with %q are of events that edri makes itself", string(typ), OwnTypePrefix)

@@ -6,15 +6,15 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Header is a look into an encoded event. Its slices alias the event's bytes; one that
-// is nil says that the event does not have the attribute.
+// Header is a view of an encoded event. Its slices alias the event's bytes. A nil slice means that
+// the attribute is absent.
 type Header struct {
 	ID, Source, Type []byte
 	Subject          []byte
 	DataContentType  []byte
 	DataSchema       []byte
-	// Correlation, PartitionKey and Kind are extensions that edri acts upon; nil also
-	// where the extension is not a string.
+	// Correlation, PartitionKey and Kind are extensions that edri acts on. They are also nil if the
+	// extension is not a string.
 	Correlation  []byte
 	PartitionKey []byte
 	Kind         []byte
@@ -35,10 +35,9 @@ func (h *Header) DefaultStream() []byte {
 	return h.Source
 }
 
-// ScanHeader reads an encoded event without allocating. It accepts only one
-// unambiguous CloudEvent 1.0: no unknown, repeated or wrongly typed fields and
-// attributes, no missing id, source or type. It does not hold the attributes
-// to their rules; CheckEncoded does, where events enter.
+// ScanHeader reads an encoded event without allocating. It accepts only one unambiguous CloudEvent
+// 1.0: no unknown, repeated or wrongly typed fields and attributes, no missing id, source or type.
+// It does not check the rules of each attribute. CheckEncoded does that when an event enters edri.
 func ScanHeader(b []byte) (Header, error) {
 	h := Header{}
 	if err := h.scan(b, nil); err != nil {

@@ -8,10 +8,9 @@ type Names struct {
 	Source, Type, Subject, Correlation []byte
 }
 
-// ScanNames finds the names of an encoded event that was checked when it entered, in
-// less than half the time of ScanHeader: it passes over all else and holds the event
-// to no rule. Where ScanHeader accepts the event, the names are those of its
-// Header; of any other they are some or none of its names.
+// ScanNames finds the names of an encoded event that was checked before. It skips all other fields
+// and checks nothing, so it takes less than half the time of ScanHeader. If ScanHeader accepts the
+// event, both return the same names. Otherwise names may be missing.
 func ScanNames(b []byte) Names {
 	var n Names
 	for len(b) > 0 {

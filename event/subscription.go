@@ -14,7 +14,7 @@ const (
 	DefaultMaxDeliver  = 10
 	DefaultMaxInFlight = 1000
 	DefaultMaxPending  = 100_000
-	// How long, and how far from the end of the journal, retention is held back.
+	// The defaults of Subscription.MaxHoldAge and Subscription.MaxHoldBytes.
 	DefaultMaxHoldAge   = 7 * 24 * time.Hour
 	DefaultMaxHoldBytes = 10 << 30
 )
@@ -29,47 +29,46 @@ func DefaultBackoff() []time.Duration {
 type Subscription struct {
 	Name   string
 	Filter Filter
-	// Stream and StreamPrefix select events beside the filter: those of one stream, and those
-	// of all streams that begin so, such as "account/". All that are given must hold.
+	// Stream selects the events of one stream. StreamPrefix selects those of all streams with a
+	// prefix, such as "account/". An event must match Filter and each of these that is set.
 	Stream       string
 	StreamPrefix string
-	// OrderingKey is the value of an event by which events are delivered one
-	// after the other: OrderByPartitionKey, OrderByStream, OrderBySubject or a
-	// JSON pointer into the data. Empty, and events without the key: no order.
+	// OrderingKey says where to find an event's ordering key: OrderByPartitionKey, OrderByStream,
+	// OrderBySubject or a JSON pointer into the data. Events with the same key are delivered one
+	// after the other. There is no order if OrderingKey is empty, or for events without the key.
 	OrderingKey string
 	// AckWait is how long a member may keep a delivery; 100 ms to 24 h.
 	AckWait time.Duration
-	// MaxDeliver is after how many attempts an event goes to the dead letters; 1 to 100.
+	// MaxDeliver is the number of attempts before an event goes to the dead letters; 1 to 100.
 	MaxDeliver int
 	// Backoff are the waits before the second, third, … attempt; the last repeats.
 	Backoff []time.Duration
-	// MaxInFlight is how many deliveries are out at a time.
+	// MaxInFlight is the maximum number of deliveries that all members have at a time.
 	MaxInFlight int
 	// MaxPending is how many events at or below the cursor may wait to be done.
 	MaxPending int
-	// OnDead says what becomes of the later events of an ordering key when one is given up:
-	// OnDeadContinue, the default, or OnDeadHold.
+	// OnDead is the policy for the later events with the same ordering key as a dead letter:
+	// OnDeadContinue (the default) or OnDeadHold.
 	OnDead string
-	// Priority says which of the subscriptions with work are served first: the
-	// higher; -100 to 100.
+	// Priority is -100 to 100. Subscriptions with a higher priority are served first.
 	Priority int
-	// DeadLetterStream gets events about dead letters and lost events; default "dead/"
-	// and the name.
+	// DeadLetterStream gets events about dead letters and lost events; default "dead/" followed by
+	// Name.
 	DeadLetterStream string
-	// MaxHoldAge is the age up to which retention keeps an event that the
-	// subscription has not done, or has as a dead letter; 1 s to 10 years. An event
-	// names those that it loses then.
+	// MaxHoldAge is the age up to which retention keeps the subscription's unfinished events and
+	// dead letters; 1 s to 10 years. If retention removes older ones, an event in DeadLetterStream
+	// reports the loss.
 	MaxHoldAge time.Duration
-	// MaxHoldBytes is the same in bytes of the journal after the event, in whole
-	// segments; 1 MiB to 1 PiB. Whichever is reached first holds.
+	// MaxHoldBytes is like MaxHoldAge, but limits the size of the journal after the event, in whole
+	// segments; 1 MiB to 1 PiB. The limit that is reached first applies.
 	MaxHoldBytes int64
 	Description  string
-	// Version of this definition, to be raised when it changes: of several the newest
-	// wins, and who subscribes with an older one is refused with exists.
+	// Version is the version of this definition. Raise it with each change. The highest version
+	// wins: subscribing with a lower one fails with exists.
 	Version uint32
 }
 
-// Ordering keys that are no JSON pointer.
+// Values of Subscription.OrderingKey, besides JSON pointers.
 const (
 	OrderByPartitionKey = "partitionkey"
 	OrderByStream       = "stream"
@@ -78,17 +77,17 @@ const (
 
 // Values of Subscription.OnDead.
 const (
-	// OnDeadContinue delivers them.
+	// OnDeadContinue delivers the later events with the dead letter's ordering key.
 	OnDeadContinue = "continue"
-	// OnDeadHold holds them back until the dead letter is redriven and done, or dismissed.
+	// OnDeadHold holds those events back until the dead letter is redriven and done, or dismissed.
 	OnDeadHold = "hold"
 )
 
-// Fields is the table of the fields, each with a pointer to its value in s. Name and Filter
-// are not in it, since they have forms of their own.
+// Fields is the table of the fields, each with a pointer to its value in s. Name and Filter are not
+// in it, since they have their own formats.
 //
-// Checks, flags, the output of edri, the keys of a node's file and their documentation are
-// all made from it.
+// The table defines the checks, the flags, the output of the edri command, the keys in a node's
+// configuration file, and their documentation.
 func (s *Subscription) Fields() []SubscriptionField {
 	return []SubscriptionField{
 		textField("stream", &s.Stream, checkSelected("stream"),
@@ -214,8 +213,8 @@ func checkOrderingKey(key string) error {
 	}
 }
 
-// EffectID names the effects of a delivery, the same for each of its attempts: the
-// idempotency key for systems outside.
+// EffectID returns an id that is the same for every attempt of a delivery. Use it as the
+// idempotency key in external systems.
 func EffectID(subscription string, generation uint64, p Position) string {
 	return fmt.Sprintf("%s/%d/%d", subscription, generation, p)
 }

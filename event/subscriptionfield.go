@@ -13,8 +13,8 @@ type SubscriptionField struct {
 	// Value points to the field's value. It is a *string, an *int, a *uint32, a
 	// *time.Duration, a *[]time.Duration or an *int64, which counts bytes.
 	Value any
-	// Min and Max bound a number other than 0, which is the default. They hold for each
-	// element of a list. Durations are in nanoseconds.
+	// Min and Max are the limits of a number; 0 is always allowed and means the default. They apply
+	// to each element of a list. Durations are in nanoseconds.
 	Min, Max int64
 	// Doc describes the field in a few words, without its bounds.
 	Doc string

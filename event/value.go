@@ -11,7 +11,7 @@ import (
 // numbers of the protobuf message CloudEventAttributeValue.
 type ValueKind uint8
 
-// The kinds of values. The zero kind is that of no value.
+// The kinds of values. The zero kind means no value.
 const (
 	ValueBoolean      ValueKind = 1
 	ValueInteger      ValueKind = 2

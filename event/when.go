@@ -17,8 +17,8 @@ var timeLayouts = [...]string{
 	time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02T15:04Z07:00", time.RFC3339,
 }
 
-// ParseTime reads RFC 3339, such as 2026-12-18T10:00:00+01:00, and shorter forms of it:
-// 2026-12-18, which is the day's begin, and 2026-12-18 10:00. Without a zone it is UTC.
+// ParseTime reads RFC 3339, such as 2026-12-18T10:00:00+01:00, and shorter forms of it: 2026-12-18,
+// which is the start of that day, and 2026-12-18 10:00. Without a zone it is UTC.
 func ParseTime(text string) (time.Time, error) {
 	if t, ok := readTime(text, time.UTC); ok {
 		return t, nil
@@ -40,17 +40,17 @@ func readTime(text string, zone *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// ParsePast is ParseTime, or reads how long before now: 90m, 1d.
+// ParsePast is like ParseTime, but also accepts a duration before now, such as 90m or 1d.
 func ParsePast(text string, now time.Time) (time.Time, error) {
 	return parseRelative(text, now, time.UTC, -1, "how long ago")
 }
 
-// ParseAhead is ParseTime, or reads how long after now: 90m, 1d.
+// ParseAhead is like ParseTime, but also accepts a duration after now, such as 90m or 1d.
 func ParseAhead(text string, now time.Time) (time.Time, error) {
 	return ParseAheadIn(text, now, time.UTC)
 }
 
-// ParseAheadIn is ParseAhead for times that are in a zone unless they name an offset.
+// ParseAheadIn is like ParseAhead, but reads a time without an offset in the given zone.
 func ParseAheadIn(text string, now time.Time, zone *time.Location) (time.Time, error) {
 	t, err := parseRelative(text, now, zone, 1, "how long from now")
 	if asked, ok := readTime(text, time.UTC); err == nil && ok && asked.Hour() != t.Hour() {
@@ -69,8 +69,8 @@ func parseRelative(text string, now time.Time, zone *time.Location, direction ti
 	return time.Time{}, Errorf(CodeInvalid, "%s is neither a time, such as 2026-12-18 or 2026-12-18T10:00:00Z, nor %s, such as 90m or 1d", quote(text), meaning)
 }
 
-// ParseDuration reads the format of time.ParseDuration, and before it weeks and days,
-// which have 24 hours: 90s, 1h30m, 1d, 2w, 1d12h.
+// ParseDuration is like time.ParseDuration, but also accepts leading weeks and days: 90s, 1h30m,
+// 1d, 2w, 1d12h. A day has 24 hours.
 func ParseDuration(text string) (time.Duration, error) {
 	if d, ok := readDuration(text); ok {
 		return d, nil
