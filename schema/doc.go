@@ -1,5 +1,5 @@
-// Package schema has typed names of event types, which the programs of an application share: those
-// that append events and make requests, and those that handle them.
+// Package schema has typed names of event types. Programs that send events and programs that handle
+// them share these names.
 //
 //	const (
 //		OrderSeen  = schema.Notification[Seen]("order.seen")
@@ -11,9 +11,8 @@
 // values: client.Append and client.Call send such events, managers.HandleEvent and
 // managers.HandleRequest handle them.
 //
-// Data is JSON. Two types stand for data of other kinds: []byte for bytes as they are, and
-// struct{} for none.
+// Data is JSON. There are two exceptions: []byte means raw bytes, and struct{} means no data.
 //
-// The package needs no library, since all programs of users may import it. Package schema/check
-// derives JSON Schemas from these values, by which a cluster checks the events.
+// The package has no third-party dependencies, since any program may import it. Package
+// schema/check derives JSON Schemas from these values, by which a cluster checks the events.
 package schema

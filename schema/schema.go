@@ -6,16 +6,16 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Notification is the name of a type of events that tell something, with data of the type T.
+// Notification names an event type that expects no response. Its data has the Go type T.
 type Notification[T any] string
 
-// Request is the name of a type of events that ask for something, with data of the type Q. Its
-// response has data of the type A.
+// Request names an event type that expects a response. The request's data has the Go type Q, and
+// the response's data the Go type A.
 type Request[Q, A any] string
 
 // Type is an event type with the Go types of its data: a Notification or a Request.
 type Type interface {
-	// Describe returns all that is known of the type.
+	// Describe returns the name, the kind and the Go types.
 	Describe() Description
 }
 
@@ -32,8 +32,8 @@ var (
 	_ Type = Request[int, int]("")
 )
 
-// Event returns an event of the type with its data. The caller adds a source, and a subject if it
-// likes.
+// Event returns an event of the type with its data. The caller adds a source, and optionally a
+// subject.
 func (n Notification[T]) Event(data T) (event.Event, error) { return encode(string(n), data) }
 
 // Data returns the data of an event of the type.
@@ -44,7 +44,7 @@ func (n Notification[T]) Describe() Description {
 	return Description{Name: string(n), Kind: event.KindNotification, Data: reflect.TypeFor[T]()}
 }
 
-// Event returns a request with its data. The caller adds a source, and a subject if it likes.
+// Event returns a request with its data. The caller adds a source, and optionally a subject.
 func (r Request[Q, A]) Event(data Q) (event.Event, error) { return encode(string(r), data) }
 
 // Data returns the data of a request.
@@ -55,8 +55,8 @@ func (r Request[Q, A]) Answer(data A) (event.Event, error) {
 	return encode(string(r)+".response", data)
 }
 
-// Response returns the data of a response to the request. A response that is a problem (RFC 9457)
-// has other data and is an error.
+// Response returns the data of a response to the request. It returns an error if the response is a
+// problem (RFC 9457).
 func (r Request[Q, A]) Response(e event.Event) (A, error) {
 	if event.IsProblemType(e.DataContentType) {
 		var none A
