@@ -10,66 +10,72 @@ import (
 // Cluster is the part of a cluster that a manager uses. Package client implements it for a
 // remote cluster, package server within the node.
 type Cluster interface {
-	// Subscribe makes a subscription, or gives the one of that name this config. A
-	// new one begins at start. It goes on trying as Consume does; exists says that the
-	// subscription there has a newer Version than s.
+	// Subscribe creates a subscription that begins at start, or updates the config of the existing
+	// one. It retries as Consume does. The error is exists if the existing subscription has a newer
+	// Version than s.
 	Subscribe(ctx context.Context, s event.Subscription, start Start) error
-	// Consume is a member of a subscription until ctx ends: it calls handle for each
-	// delivery, on up to c.Concurrency goroutines at a time, commits the settlement and
-	// keeps the lease while it runs. It goes on over changes of the leader, and returns
-	// once every handle has returned and its settlement was sent; deliveries that came
-	// too late for that go back uncounted. It returns nil when ctx ends, and an
-	// *event.Error only where trying again is of no use: not_found, invalid, denied,
-	// exists once the subscription has a newer definition than c.Version, and
-	// epoch_changed by c.Epoch.
+	// Consume joins a subscription as a member until ctx ends. It calls c.Handle for each delivery,
+	// on up to c.Concurrency goroutines. It extends the lease during the call, and then commits the
+	// settlement. A change of leader does not interrupt it.
+	//
+	// Before it returns, it waits for all calls of Handle and sends their settlements. It gives
+	// back deliveries that arrived too late; they do not count as attempts.
+	//
+	// It returns nil when ctx ends. It returns an *event.Error only if a retry cannot help:
+	//
+	//   - not_found, invalid or denied
+	//   - exists: the subscription has a newer definition than c.Version
+	//   - epoch_changed: the cluster's epoch is not c.Epoch
 	Consume(ctx context.Context, subscription string, c Consumer) error
 }
 
-// EpochReader is a Cluster that says which history it has. The epoch is another after a
-// restore, or if a new cluster has the old address: a program's definitions may be gone.
+// EpochReader is a Cluster that reports its epoch. The epoch changes after a restore, or if a new
+// cluster takes over the address. A program's definitions may then be gone.
 type EpochReader interface {
-	// Epoch goes on trying until ctx ends.
+	// Epoch returns the cluster's epoch. It retries until ctx ends.
 	Epoch(ctx context.Context) (event.Epoch, error)
 }
 
 // Start says where a new subscription begins. The zero Start begins with the events that are
 // appended after it was made.
 type Start struct {
-	First    bool           // with the first event that is left
+	First    bool           // with the oldest event that is kept
 	Position event.Position // with the event at this position, or the next; 0: not set
-	Time     time.Time      // with the first that was committed at or after this time, which must not lie ahead
+	Time     time.Time      // with the first event committed at or after this time; not in the future
 }
 
-// Consumer is how a member consumes.
+// Consumer has the handler and the settings of a member.
 type Consumer struct {
-	// Member names it, for logs and people.
+	// Member is the member's name, for logs and people.
 	Member string
-	// Version of the definition that the member runs, see event.Subscription; 0: it
-	// runs none, and goes on whatever the subscription's is.
+	// Version is the member's version of the definition; see event.Subscription. With 0, the member
+	// accepts any version.
 	Version uint32
-	// Epoch is that of the cluster in which the member's subscription was made: in another
-	// one Consume ends with epoch_changed. Zero: it goes on there, if the subscription exists.
+	// Epoch is the cluster epoch in which the subscription was created. If the epoch changes,
+	// Consume fails with epoch_changed. With zero, Consume continues if the subscription still
+	// exists.
 	Epoch event.Epoch
-	// Answers are the types of requests that the member answers though they are not recorded. They
-	// come as deliveries: see Delivery.IsRecorded.
+	// Answers are the types of unrecorded requests that the member answers. They arrive as
+	// deliveries: see Delivery.IsRecorded.
 	Answers []string
-	// Concurrency is how many deliveries it has at a time; default 1.
+	// Concurrency is how many deliveries the member handles at a time; default 1.
 	Concurrency int
 	// Await, if set, is called before each Handle, so that a delivery can wait for the
 	// resources of Handle. The context that it returns is the parent of Handle's. The wait
 	// is not part of Timeout; the lease is extended meanwhile.
 	Await func(ctx context.Context, d Delivery) context.Context
-	// Handle executes a delivery. Its context ends when the lease is lost, when
-	// Timeout has passed, or when ctx of Consume has ended and Grace after it.
+	// Handle executes a delivery. Its context ends when the lease is lost, when Timeout has passed,
+	// or Grace after the context of Consume has ended.
 	Handle func(ctx context.Context, d Delivery) Settlement
-	// Timeout of each handle, until which the lease is extended; default 30 s.
+	// Timeout limits each call of Handle; default 30 s. The lease is extended until then.
 	Timeout time.Duration
-	// Grace is how long handles may go on once ctx of Consume has ended; default 5 s.
+	// Grace is how long calls of Handle may continue after the context of Consume ends; default
+	// 5 s.
 	Grace time.Duration
-	// Refused is told of a settlement that the cluster refused, such as effects that
-	// conflict or a lease that was lost. The delivery comes again, here or elsewhere,
-	// unless it is already_acked: where the lease is still held, Consume settles it
-	// with a Nak whose reason is the error. Default: nothing.
+	// Refused, if set, is called when the cluster refuses a settlement, for example for conflicting
+	// effects or a lost lease. Unless the error is already_acked, the event is redelivered to this
+	// or another member. If the member still has the lease, Consume sends a Nak with the error as
+	// its reason.
 	Refused func(d Delivery, err error)
 }
 
@@ -78,13 +84,14 @@ type Delivery struct {
 	event.Recorded
 	Subscription string
 	Generation   uint64
-	// Attempt counts from 1. Last: if it fails, the event goes to the dead letters.
+	// Attempt counts from 1. Last is true for the final attempt: if it fails, the event goes to the
+	// dead letters.
 	Attempt int
 	Last    bool
-	// Lease is when it ends unless it is extended, which Consume does.
+	// Lease is when the lease expires. Consume extends it.
 	Lease time.Time
-	// Deadline is when responses to it are no longer taken, by the cluster's time;
-	// zero: it is no request.
+	// Deadline is when the request stops accepting responses, by the cluster's time. It is zero if
+	// the event is not a request.
 	Deadline time.Time
 }
 
@@ -110,7 +117,7 @@ type Verb int
 // The verbs.
 const (
 	Ack  Verb = iota // done, with effects
-	Nak              // again, later
+	Nak              // redeliver later
 	Park             // to the dead letters now
 	Skip             // done, without effect
 )
@@ -122,7 +129,7 @@ type Settlement struct {
 	Effects Effects
 	// Reason of a Nak or Park.
 	Reason string
-	// Delay of a Nak; 0: by the subscription's backoff.
+	// Delay of a Nak; 0: use the subscription's backoff.
 	Delay time.Duration
 }
 
@@ -131,8 +138,8 @@ type Effects struct {
 	Appends []Append
 	// Keys are changed in their order, after the appends.
 	Keys []KeyChange
-	// Response answers the delivery, which is a request; nil: no answer. A manager gives up
-	// an event that is no request and gets a response.
+	// Response answers the delivered request; nil: no answer. If the event is not a request, a
+	// response makes the manager move it to the dead letters.
 	Response *event.Event
 
 	err error // why Emit or Respond could not make an event
@@ -141,8 +148,8 @@ type Effects struct {
 // Append appends an event.
 type Append struct {
 	Stream string // empty: the event's subject, else its source
-	// Expected is the condition on the stream. event.ExpectAny: none; the zero value: it
-	// does not exist.
+	// Expected is the condition on the stream's revision. The zero value requires that the stream
+	// does not exist. Use event.ExpectAny for no condition.
 	Expected event.Expected
 	Event    event.Event
 }

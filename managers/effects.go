@@ -23,25 +23,24 @@ func Emit(stream, typ string, data any) Effects {
 	return e
 }
 
-// Emit appends an event to a stream, whatever is there: data as JSON, or as it is if it
-// is a []byte; none if it is nil. The manager gives the event an id that is the same
-// for every attempt, a source, and the ids of the story that it belongs to. Append to
-// Appends for more say.
+// Emit appends an event to a stream, without checking the stream's revision. data is encoded as
+// JSON; a []byte is used as it is, and nil means no data. The manager sets the event's source, its
+// correlation and causation ids, and an id that is the same for every attempt. For more control,
+// add to Appends directly.
 func (e *Effects) Emit(stream, typ string, data any) {
 	made := e.newEvent(typ, data)
 	e.Appends = append(e.Appends, Append{Stream: stream, Expected: event.ExpectAny, Event: made})
 }
 
-// Respond answers the event, which is a request, with data as in Emit. The response's
-// type is that of the request with ".response" after it. If the event is no request, it is
-// given up, and none of the effects takes place.
+// Respond answers the request with data as in Emit. The response's type is that of the request with
+// ".response" after it. If the handled event is not a request, it goes to the dead letters, and no
+// effect is committed.
 func (e *Effects) Respond(data any) {
 	made := e.newEvent("", data)
 	e.Response = &made
 }
 
-// RespondProblem answers the event, which is a request, with a problem of RFC 9457
-// instead of the requested data.
+// RespondProblem answers the request with a problem of RFC 9457 instead of the requested data.
 func (e *Effects) RespondProblem(status int, title, detail string) {
 	e.Respond(struct {
 		Status int    `json:"status"`
@@ -51,8 +50,8 @@ func (e *Effects) RespondProblem(status int, title, detail string) {
 	e.Response.DataContentType = contentProblem
 }
 
-// Err returns why Emit, Respond or Put could not encode their data; nil: they could. Whoever
-// takes effects from a user's code asks, so that the code need not.
+// Err returns the error of an Emit, Respond or Put that could not encode its data, or nil. Handlers
+// and steps need not call it: edri does so before it commits their effects.
 func (e *Effects) Err() error { return e.err }
 
 // newEvent makes an event. Err returns an error of its data when the effects are taken, so

@@ -13,17 +13,17 @@ import (
 // handler executes a delivery. Its error is a verdict, or a reason to try again.
 type handler func(context.Context, *Delivery) (Effects, error)
 
-// Handle makes h the manager's handler of events of a type. It is called before Run,
-// which returns its error.
+// Handle makes h the manager's handler of events of a type. Call it before Run. If the registration
+// is invalid, Run returns the error.
 //
-// The event's data is decoded from JSON into T. An event that cannot be decoded is parked, as
-// trying again would not help. T may also be []byte (the data as it is), struct{} (the
-// data is not looked at), event.Event, event.Recorded or Delivery.
+// The event's data is decoded from JSON into T. An event that cannot be decoded goes to the dead
+// letters, as a retry would not help. T may also be []byte (the data as it is), struct{} (the data
+// is not looked at), event.Event, event.Recorded or Delivery.
 //
-// The effects that h returns take place together with the acknowledgement of the event, or
-// not at all. After an error or a panic there are none, and the event comes again by the
-// backoff of the subscription; see Reject, RetryAfter and ErrSkip for other ends. h must
-// return soon after its context has ended. Up to Config.Concurrency calls run at a time.
+// The effects that h returns are committed together with the acknowledgement of the event, or not
+// at all. After an error or a panic nothing is committed, and the event is redelivered after the
+// subscription's backoff. See Reject, RetryAfter and ErrSkip for other outcomes. h must return soon
+// after its context has ended. Up to Config.Concurrency calls run at a time.
 func Handle[T any](m *Manager, typ string, h func(context.Context, T) (Effects, error)) {
 	if h == nil {
 		m.noteNil(typ)
@@ -105,9 +105,9 @@ func (m *Manager) types() (types []string, all bool) {
 
 type deliveryKey struct{}
 
-// DeliveryFrom returns the delivery that a handler was called for: its attempt, its
-// effect id, until when a request may be answered. It is nil for a context that is not
-// a handler's, and must not be changed.
+// DeliveryFrom returns the delivery that a handler was called for, with its attempt, its effect id
+// and a request's deadline. It is nil for a context that is not a handler's, and must not be
+// changed.
 func DeliveryFrom(ctx context.Context) *Delivery {
 	d, _ := ctx.Value(deliveryKey{}).(*Delivery)
 	return d

@@ -9,29 +9,29 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// DefaultBucket is the bucket of a key whose bucket is left out.
+// DefaultBucket is used if the name of a bucket is empty.
 const DefaultBucket = "default"
 
-// NoTTL lets a key never expire, whatever its bucket says.
+// NoTTL means that a key never expires, even if its bucket has a TTL.
 const NoTTL time.Duration = -1
 
 // KeyChange puts or deletes a key.
 type KeyChange struct {
 	Bucket string // empty: DefaultBucket
 	Key    string
-	// Delete deletes the key, in the place of a put.
+	// Delete deletes the key instead of setting it.
 	Delete bool
-	// Value, its media type (empty: none) and after how long it expires (0: as the bucket
-	// says; NoTTL) are of a put.
+	// Value, ContentType and TTL apply to a put. ContentType may be empty. TTL is the time to live:
+	// 0 means the bucket's TTL, and NoTTL means no expiry.
 	Value       []byte
 	ContentType string
 	TTL         time.Duration
-	// Expected, where not nil, is the revision that the key must have; 0: it must not be
-	// there. Else all effects are refused.
+	// Expected, if not nil, is the revision that the key must have; 0: it must not exist. Otherwise
+	// all effects are refused.
 	Expected *event.Position
 }
 
-// Put sets a key: value as JSON, or as it is if it is a []byte or a string.
+// Put sets a key. value is encoded as JSON; a []byte or a string is used as it is.
 func (e *Effects) Put(bucket, key string, value any) {
 	c := KeyChange{Bucket: bucket, Key: key}
 	switch value := value.(type) {
@@ -49,12 +49,12 @@ func (e *Effects) Put(bucket, key string, value any) {
 	e.Keys = append(e.Keys, c)
 }
 
-// Delete deletes a key. Append to Keys for more say.
+// Delete deletes a key. For more control, add to Keys directly.
 func (e *Effects) Delete(bucket, key string) {
 	e.Keys = append(e.Keys, KeyChange{Bucket: bucket, Key: key, Delete: true})
 }
 
-// Key is a key as it is.
+// Key is the current state of a key.
 type Key struct {
 	Bucket, Key string
 	Value       []byte
@@ -64,8 +64,8 @@ type Key struct {
 	Expires  time.Time // zero: never
 }
 
-// KeyReader is a Cluster that reads keys, all that was acknowledged before included, for
-// process workers. The error of a key that is not there is not_found.
+// KeyReader is a Cluster that reads keys for process workers. A read sees all writes that were
+// acknowledged before it. The error for a missing key is not_found.
 type KeyReader interface {
 	ReadKey(ctx context.Context, bucket, key string) (Key, error)
 }

@@ -17,13 +17,12 @@ var living = struct {
 
 var errKilled = errors.New("the workers were killed")
 
-// KillProcesses kills the processes of all managers of this program, with all that they
-// have started, and lets no other start. It is for a program that is about to exit and
-// does not wait for Run.
+// KillProcesses kills the processes of all managers of this program, and their child processes. No
+// new ones start afterwards. It is for a program that is about to exit and does not wait for Run.
 func KillProcesses() { kill(nil) }
 
-// Kill kills the manager's processes, with all that they have started, and lets no other
-// start. It is for a Run whose context has ended and that takes too long to return.
+// Kill kills the manager's processes and their child processes. No new ones start afterwards. It is
+// for a Run whose context has ended and that takes too long to return.
 func (m *Manager) Kill() { kill(m) }
 
 // kill kills the processes of a manager; nil: of all.

@@ -20,41 +20,38 @@ const (
 	maxTimeout     = 24 * time.Hour
 )
 
-// ErrSuperseded is returned by Manager.Run once the subscription has a newer version
-// than the manager's: its successor runs, and its deliveries were settled or handed back.
+// ErrSuperseded is returned by Manager.Run once the subscription has a newer version than the
+// manager's. The newer manager takes over. The old one has settled or given back its deliveries.
 var ErrSuperseded = errors.New("superseded by a newer version of the manager")
 
-// Config says how a manager consumes. The zero Config is: in line, one event at a time.
+// Config says how a manager consumes. The zero Config handles one event at a time.
 type Config struct {
-	// Subscription tunes the manager's subscription. Name is the manager's if it is
-	// empty. Filter selects among the events of the handled types. Raise Version with
-	// every change of this config or of the types: the newest one wins, Run of the
-	// others ends with ErrSuperseded.
+	// Subscription tunes the manager's subscription. Name is the manager's if it is empty. Filter
+	// selects among the events of the handled types. Raise Version with every change of this config
+	// or of the types. The newest version wins, and Run of older managers returns ErrSuperseded.
 	Subscription event.Subscription
 	// Start is where the subscription begins when it is made.
 	Start Start
-	// Existing: the subscription is there and stays as it is; nothing but its name is
-	// used.
+	// Existing uses an existing subscription without changing it. Only Subscription.Name is used.
 	Existing bool
-	// Concurrency is how many events are handled at a time. 1 is in line, one after
-	// the other; n a pool of n goroutines; at most 10,000. 0 is 1, or as many as the
-	// manager's processes take.
+	// Concurrency is how many events are handled at a time, each on a goroutine; at most 10,000.
+	// The default is 1, or as many as the manager's processes accept.
 	Concurrency int
 	// Timeout of each handler; default 30 s, at most 24 h.
 	Timeout time.Duration
-	// Grace is how long handlers may go on once Run is to end; default 5 s.
+	// Grace is how long handlers may continue after the context of Run ends; default 5 s.
 	Grace time.Duration
 	// Member names this member of the subscription; default host name and process id.
 	Member string
 	// Source of the events that handlers make without one; default "/subscriptions/"
 	// and the name of the subscription, escaped.
 	Source string
-	// Logger gets the failures, which the cluster tells nobody here; default slog.Default().
+	// Logger gets the failures, which the program would not see otherwise; default slog.Default().
 	Logger *slog.Logger
 }
 
-// Manager handles the events of one durable subscription. Give it its handlers, then
-// Run it; Run may go on more than once at a time.
+// Manager handles the events of one durable subscription. Register its handlers, then call Run.
+// Several calls of Run may be active at the same time.
 type Manager struct {
 	name      string
 	cfg       Config

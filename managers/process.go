@@ -30,13 +30,13 @@ type Process struct {
 	Dir string
 	// Instances is how many processes run; default 1, at most 256.
 	Instances int
-	// Concurrency is how many events a process has at a time at most; 0: as many as
-	// its hello says it takes.
+	// Concurrency is the maximum number of events that one process handles at a time; 0: the number
+	// in its hello message.
 	Concurrency int
 	// HelloTimeout is how long a process may take to say hello; default 10 s.
 	HelloTimeout time.Duration
-	// StopGrace is how long a process may take to end after it was asked to, and
-	// again after SIGTERM, before its whole group gets SIGKILL; default 5 s.
+	// StopGrace is how long a process has to exit after it is asked to; default 5 s. Then it gets
+	// SIGTERM. After another StopGrace, its process group gets SIGKILL.
 	StopGrace time.Duration
 }
 
@@ -46,8 +46,9 @@ type processRoute struct {
 	types   []string // none: all that have no other handler
 }
 
-// HandleProcess makes a process the manager's handler of events of some types; without
-// types, of all that have no other handler. It is called before Run, which returns its error.
+// HandleProcess makes a process the handler of the given event types. Without types, it handles all
+// events that have no other handler. Call it before Run. If the registration is invalid, Run
+// returns the error.
 func (m *Manager) HandleProcess(p Process, types ...string) {
 	p, err := p.normalised()
 	if err != nil {
@@ -69,8 +70,8 @@ func (m *Manager) HandleProcess(p Process, types ...string) {
 	m.processes = append(m.processes, route)
 }
 
-// NewProcessWorker returns a manager all of whose events a process handles: those that
-// Config.Subscription.Filter selects.
+// NewProcessWorker returns a manager whose only handler is a process. The process gets all events
+// that Config.Subscription.Filter selects.
 func NewProcessWorker(name string, cfg Config, p Process) (*Manager, error) {
 	m, err := New(name, cfg)
 	if err != nil {

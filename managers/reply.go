@@ -9,10 +9,10 @@ import (
 // ReplyAttribute is the attribute of a response that has its Reply, as JSON.
 const ReplyAttribute = "edrihttp"
 
-// Reply says how a gateway answers a client by HTTP, beside the data of the response. Other callers
-// ignore it.
+// Reply has the HTTP status, headers and cookies that a gateway sends with a response. Other
+// callers ignore it.
 type Reply struct {
-	// Status is that of HTTP; 0: 200.
+	// Status is the HTTP status; 0: 200.
 	Status  int               `json:"status,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
 	// Cookies are values of the header Set-Cookie, as http.Cookie.String writes them.

@@ -19,14 +19,15 @@ type run struct {
 	rest   *pool // of types without handler; nil: there is none
 }
 
-// Run makes the subscription, or gives it the manager's definition, and handles its
-// events until ctx ends; then handlers have Config.Grace to finish, and unsettled events
-// go to other members. It returns nil when ctx has ended, ErrSuperseded when
-// a newer version of the manager is there, and an error where trying again is of no
-// use. If the cluster is restored or replaced by a new one, Run makes the subscription
-// there too, where c is an EpochReader. No goroutine and no process is left when it returns.
+// Run creates or updates the subscription, and handles its events until ctx ends. Handlers then
+// have Config.Grace to finish, and unsettled events go to other members. No goroutine or process is
+// left when Run returns.
 //
-// In a program that `edri workflow check` runs it only waits until ctx ends.
+// Run returns nil when ctx has ended, and ErrSuperseded if a newer version of the manager exists.
+// It returns other errors only if a retry cannot help. If c is an EpochReader and the cluster is
+// restored or replaced, Run creates the subscription again.
+//
+// Under `edri workflow check`, Run only waits until ctx ends.
 func (m *Manager) Run(ctx context.Context, c Cluster) error {
 	if checking.On() {
 		<-ctx.Done()

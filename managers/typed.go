@@ -8,9 +8,9 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-// HandleEvent makes h the manager's handler of notifications of the type n, as Handle does. It
-// compiles only if h takes the data that the type has. An event with other data is rejected: it
-// goes to the dead letters at once.
+// HandleEvent makes h the manager's handler of notifications of the type n, as Handle does. The
+// compiler checks that h takes the Go type of n. An event whose data cannot be decoded is rejected:
+// it goes to the dead letters at once.
 func HandleEvent[T any](m *Manager, n schema.Notification[T], h func(context.Context, T) (Effects, error)) {
 	if h == nil {
 		m.noteNil(string(n))
@@ -25,13 +25,13 @@ func HandleEvent[T any](m *Manager, n schema.Notification[T], h func(context.Con
 	})
 }
 
-// HandleRequest makes h the manager's handler of requests of the type r. The caller gets the
-// answer that h returns. h adds other effects, such as events, to EffectsFrom(ctx); they take place
+// HandleRequest makes h the manager's handler of requests of the type r. The caller gets the answer
+// that h returns. h adds other effects, such as events, to EffectsFrom(ctx); they are committed
 // together with the answer, or not at all.
 //
 // If h returns a *Problem, the caller gets that instead, and there are no other effects. After
-// another error the request comes again, as for Handle. An event with other data, and one that is
-// no request, is rejected: it goes to the dead letters at once, and a caller is told so.
+// another error the request is redelivered, as with Handle. An event goes to the dead letters at
+// once if it is not a request, or if its data cannot be decoded. A waiting caller is told so.
 func HandleRequest[Q, A any](m *Manager, r schema.Request[Q, A], h func(context.Context, Q) (A, error)) {
 	if h == nil {
 		m.noteNil(string(r))
@@ -65,8 +65,8 @@ type effectsKey struct{}
 
 // EffectsFrom returns the effects of a request, for its handler to add to; see HandleRequest. If
 // the handler sets their Response, the caller gets that instead of the handler's answer. Other
-// handlers return their effects: for their contexts EffectsFrom panics. The effects must not be used
-// after the handler has returned.
+// handlers return their effects instead, and EffectsFrom panics if they call it. The effects must
+// not be used after the handler has returned.
 func EffectsFrom(ctx context.Context) *Effects {
 	e, ok := ctx.Value(effectsKey{}).(*Effects)
 	if !ok {
@@ -75,8 +75,8 @@ func EffectsFrom(ctx context.Context) *Effects {
 	return e
 }
 
-// EmitEvent appends a notification to a stream, as e.Emit does. It compiles only if data is that
-// of the type n. For a workflow's step, e is workflows.Effects(ctx).
+// EmitEvent appends a notification to a stream, as e.Emit does. The compiler checks that data has
+// the Go type of n. For a workflow's step, e is workflows.Effects(ctx).
 func EmitEvent[T any](e *Effects, stream string, n schema.Notification[T], data T) {
 	made, err := n.Event(data)
 	if err != nil && e.err == nil {
@@ -85,14 +85,13 @@ func EmitEvent[T any](e *Effects, stream string, n schema.Notification[T], data 
 	e.Appends = append(e.Appends, Append{Stream: stream, Expected: event.ExpectAny, Event: made})
 }
 
-// Problem is an error by which a handler of HandleRequest says why the request is not done. The
-// caller gets it as a problem of RFC 9457, in Go as a *client.Problem, and the request is over: it
-// does not come again.
+// Problem is an error with which a handler of HandleRequest refuses a request. The caller gets it
+// as a problem of RFC 9457, in Go as a *client.Problem. The request is not redelivered.
 type Problem struct {
 	// Type is a URI reference by which programs tell problems apart; empty: about:blank.
 	Type   string `json:"type,omitempty"`
 	Title  string `json:"title,omitempty"`
-	Status int    `json:"status,omitempty"` // as of HTTP; 0: not given
+	Status int    `json:"status,omitempty"` // HTTP status; 0: not given
 	Detail string `json:"detail,omitempty"`
 }
 

@@ -12,15 +12,15 @@ import (
 // maxReasonBytes is how much of a reason is kept.
 const maxReasonBytes = 8 << 10
 
-// ErrSkip is returned by a handler whose event is done without effects.
+// ErrSkip is returned by a handler to mark its event as done, without effects.
 var ErrSkip = errors.New("done without effect")
 
-// Reject returns an error with which a handler gives its event up: it goes to the dead
-// letters now, with err as the reason.
+// Reject wraps an error so that a handler's event goes to the dead letters at once, with err as the
+// reason.
 func Reject(err error) error { return &verdict{verb: Park, err: orUnknown(err)} }
 
-// RetryAfter returns an error after which the event comes again when wait has passed,
-// whatever the subscription's backoff says; at most max_deliver times, as always.
+// RetryAfter wraps an error so that the event is redelivered after wait, instead of the
+// subscription's backoff. The limit max_deliver still applies.
 func RetryAfter(err error, wait time.Duration) error {
 	return &verdict{verb: Nak, delay: wait, err: orUnknown(err)}
 }

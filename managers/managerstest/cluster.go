@@ -18,10 +18,9 @@ var _ managers.Cluster = (*Cluster)(nil)
 // requestTimeout is how long a request that Call makes may be answered.
 const requestTimeout = 30 * time.Second
 
-// Cluster is a cluster in memory that delivers as a real one does: leases, attempts,
-// backoff, dead letters, ordering keys (but JSON pointers), effects all or nothing. It
-// keeps everything it was given, and tells time by package time, so that it can be used
-// with testing/synctest.
+// Cluster is a cluster in memory that delivers as a real one does: leases, attempts, backoff, dead
+// letters, ordering keys (except JSON pointers) and atomic effects. It keeps everything it was
+// given, and takes its time from package time, so that it can be used with testing/synctest.
 type Cluster struct {
 	mu            sync.Mutex
 	events        []event.Recorded // position 1 first
@@ -50,7 +49,8 @@ func NewCluster() *Cluster {
 	}
 }
 
-// Append appends an event; stream "" is its subject, else its source.
+// Append appends an event. If stream is "", it uses the event's subject, or its source if there is
+// no subject.
 func (c *Cluster) Append(_ context.Context, stream string, e event.Event) (event.Position, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -28,7 +28,7 @@ type member struct {
 	handles  sync.WaitGroup
 }
 
-// Consume is a member of a subscription until ctx ends.
+// Consume joins a subscription as a member until ctx ends.
 func (c *Cluster) Consume(ctx context.Context, subscription string, k managers.Consumer) error {
 	if k.Handle == nil || k.Concurrency < 0 || k.Timeout < 0 || k.Grace < 0 {
 		return event.Errorf(event.CodeInvalid, "consumer: has no Handle, or something negative")

@@ -10,7 +10,7 @@ import (
 
 var _ managers.KeyReader = (*Cluster)(nil)
 
-// ReadKey returns a key. Keys never expire here, and their changes are no events.
+// ReadKey returns a key. Keys never expire here, and their changes are not recorded as events.
 func (c *Cluster) ReadKey(_ context.Context, bucket, key string) (managers.Key, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

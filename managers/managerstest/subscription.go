@@ -36,7 +36,7 @@ type lease struct {
 	lost  context.CancelCauseFunc // ends the handle
 }
 
-// Subscribe makes a subscription or gives the one that is there another definition.
+// Subscribe creates a subscription, or updates the definition of the existing one.
 func (c *Cluster) Subscribe(_ context.Context, def event.Subscription, start managers.Start) error {
 	def, err := def.Normalised()
 	if err != nil {

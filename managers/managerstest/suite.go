@@ -12,21 +12,21 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Harness is a cluster with the suite's own access to it, from outside.
+// Harness is the cluster under test, with the functions that the suite uses to control it.
 type Harness struct {
 	Cluster managers.Cluster
 	// Append appends an event to a stream.
 	Append func(ctx context.Context, stream string, e event.Event) (event.Position, error)
-	// Read returns all events of a stream; none where it does not exist.
+	// Read returns all events of a stream; none if it does not exist.
 	Read func(ctx context.Context, stream string) ([]event.Recorded, error)
-	// Call sends a request and returns the response; one that is a problem may be an error
-	// beside it.
+	// Call sends a request and returns the response. If that is a problem, Call may also return an
+	// error.
 	Call func(ctx context.Context, e event.Event) (event.Event, error)
 	// Dead lists the dead letters of a subscription.
 	Dead func(ctx context.Context, subscription string) ([]Dead, error)
 }
 
-// Dead is a dead letter: where the event stands, and why each attempt failed.
+// Dead is a dead letter: the event's position, and why each attempt failed.
 type Dead struct {
 	Position event.Position
 	Reasons  []string
