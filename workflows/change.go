@@ -2,16 +2,20 @@ package workflows
 
 import "fmt"
 
-// Version says which way the code of a run goes at a change: highest for runs that come
-// there first with this code, the recorded version for those that were there before, and lowest
-// for those that passed the place before the change was made. The code keeps all ways from
-// lowest to highest:
+// Version lets you change a workflow's code while runs are in progress. It returns the branch that
+// this run takes at the named change:
+//
+//   - highest, if the run reaches this point for the first time
+//   - the recorded version, in a replay
+//   - lowest, if the run passed this point before the code had this call
+//
+// The code must keep a branch for each version from lowest to highest:
 //
 //	if workflows.Version(ctx, "check address", 0, 1) >= 1 {
 //		… // only runs that have not passed here
 //	}
 //
-// The answer of a change is the same for the whole run.
+// The result for one change is the same for the whole run.
 func Version(ctx Context, change string, lowest, highest int) int {
 	m := ctx.s.m
 	m.enterChanging()
@@ -55,8 +59,8 @@ func (m *machine) mark(change string, lowest, highest int) int {
 	return highest
 }
 
-// Upsert sets attributes of the run, by which it is found; a nil value removes one. They
-// must be among the definition's.
+// Upsert sets search attributes of the run; a nil value removes one. They must be declared in
+// Options.Attributes.
 func Upsert(ctx Context, attributes map[string]any) {
 	m := ctx.s.m
 	m.enterChanging()

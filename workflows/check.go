@@ -13,21 +13,21 @@ import (
 	"github.com/edri-io/edri/internal/checking"
 )
 
-// CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets: the
-// folder of histories that Runner.Run replays instead of working. Where it is set, nothing
-// that the program does through edri's packages reaches a cluster: managers do not run, and a
-// client finds an empty cluster that accepts each change and keeps none. The program is ended
-// once its histories are replayed.
+// CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets. Its value is
+// a folder of histories, which Runner.Run replays instead of working. If it is set, nothing that
+// the program does through edri's packages reaches a cluster. Managers do not run, and a client
+// finds an empty cluster that accepts each change and keeps none. The program is ended once its
+// histories are replayed.
 const CheckEnv = checking.Env
 
-// CheckResults is the file in that folder to which each Runner adds a CheckResult, as a
-// line of JSON, for each history that it has the code of.
+// CheckResults is the name of the results file in the folder of CheckEnv. A Runner adds one
+// CheckResult, as a line of JSON, for each history whose code it has.
 const CheckResults = "results"
 
 // CheckResult is the result of replaying a history.
 type CheckResult struct {
 	File  string `json:"file"`            // within the folder
-	Error string `json:"error,omitempty"` // why a run with it cannot go on
+	Error string `json:"error,omitempty"` // why the replay failed
 }
 
 const (

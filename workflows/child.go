@@ -15,14 +15,14 @@ type Child[Out any] struct {
 // ChildOptions say how a child run is started. The zero ChildOptions are the defaults. Invalid
 // options fail the child, with ErrorInvalid or ErrorTooLarge.
 type ChildOptions struct {
-	ID    string // default: the parent's, with something that no other child has; at most 200 bytes
+	ID    string // default: a unique ID made from the parent's; at most 200 bytes
 	Reuse ReusePolicy
-	// Conflict applies if a run of the ID is under way. A run that others started is nobody's
-	// child: ConflictUse is ConflictFail here.
+	// Conflict applies if a run with this ID is in progress. An existing run cannot become a child,
+	// so ConflictUse acts like ConflictFail.
 	Conflict ConflictPolicy
-	// OnClose is the child's fate when this run ends; default CloseTerminate.
+	// OnClose is applied to the child when this run ends; default CloseTerminate.
 	OnClose ClosePolicy
-	// Delay and Timeout are those of Start, within 0 and 100 years.
+	// Delay and Timeout work as in Start; 0 to 100 years.
 	Delay, Timeout time.Duration
 	Attributes     map[string]any
 	Memo           any // encoded as JSON; at most 32 KiB
@@ -33,8 +33,8 @@ func (f *Function[In, Out]) RunChild(ctx Context, in In, options ...ChildOptions
 	return f.StartChild(ctx, in, options...).Get(ctx)
 }
 
-// StartChild starts a run of the workflow, with the version with which all new runs begin. Where
-// ctx is canceled, the run is asked to end; the result is still the run's.
+// StartChild starts a child run, with the workflow's current version for new runs. If ctx is
+// canceled, the child is asked to end. Its result is still whatever it returns.
 func (f *Function[In, Out]) StartChild(ctx Context, in In, options ...ChildOptions) *Child[Out] {
 	var with ChildOptions
 	if len(options) > 0 {
@@ -43,8 +43,8 @@ func (f *Function[In, Out]) StartChild(ctx Context, in In, options ...ChildOptio
 	return startChild[Out](ctx, f.def.name, in, with)
 }
 
-// StartChildNamed is StartChild for a workflow that is known by its name only: one that
-// is written elsewhere, or that would refer to itself.
+// StartChildNamed is StartChild for a workflow that is known by its name only. Use it for a
+// workflow in another program, or for one that starts itself.
 func StartChildNamed[Out any](ctx Context, workflow string, in any, options ChildOptions) *Child[Out] {
 	return startChild[Out](ctx, workflow, in, options)
 }

@@ -2,23 +2,26 @@ package workflows
 
 import "context"
 
-// Client is the part of a cluster that starts runs and talks to them, from outside of their
-// code. Package client has one, and package workflowstest another for tests.
+// Client is the part of a cluster that starts runs and talks to them, from outside of their code.
+// Package client implements it, and so does package workflowstest for tests.
 type Client interface {
 	// StartRun starts a run once, and returns its ID and number. A start without an ID gets one.
-	// byThis: this call started the run, which was not under way before. not_found: the
-	// workflow, or the version that the start names, is not known.
+	// byThis is false if the run existed already. The error is not_found if the workflow, or the
+	// requested version, is unknown.
 	StartRun(ctx context.Context, s Start) (run RunID, byThis bool, err error)
-	// WaitRun waits until a run has ended, and the runs that continue it.
+	// WaitRun waits until a run and all runs that continue it have ended.
 	WaitRun(ctx context.Context, run RunID) (RunOutcome, error)
 	// SignalRun sends a run a signal, once.
 	SignalRun(ctx context.Context, run RunID, s Signal) error
-	// QueryRun asks a run's code, also after its end. An answer that is an error is an *Error.
+	// QueryRun sends a query to a run's code, even after the run has ended. An error from the code
+	// is an *Error.
 	QueryRun(ctx context.Context, run RunID, name string, input []byte) ([]byte, error)
-	// UpdateRun asks a run's code to change something, and returns its answer. An update that is
-	// refused or fails is an *Error. The same id again is the same update; empty: a new one.
+	// UpdateRun asks a run's code to change something, and returns its answer. If the update is
+	// refused or fails, the error is an *Error. Calls with the same id count as one update; an
+	// empty id makes a new one.
 	UpdateRun(ctx context.Context, run RunID, id, name string, input []byte) ([]byte, error)
-	// Define makes a workflow known, as that of Cluster does: for starts before the first worker.
+	// Define registers a workflow, like Cluster.Define, so that runs can start before the first
+	// worker.
 	Define(ctx context.Context, d Definition) error
 }
 
@@ -31,9 +34,9 @@ type RunID struct {
 
 // RunOutcome is how a run ended.
 type RunOutcome struct {
-	Run    RunID // that ended: the last of its chain
+	Run    RunID // the last run of the chain
 	Status Status
-	Result []byte // JSON, of one that completed
+	Result []byte // JSON, if the run completed
 	// Err is why it did not complete.
 	Err *Error
 }

@@ -8,18 +8,17 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Cluster is the part of a cluster that workers of workflows need. Package client has one.
+// Cluster is the part of a cluster that workers of workflows need. Package client implements it.
 type Cluster interface {
-	// Define makes a definition known, or newer than it was. It goes on trying until ctx
-	// ends; exists says that the one there has a higher version, which is fine for a
-	// worker of runs that began before.
+	// Define registers or updates a definition. It retries until ctx ends. The error is exists if
+	// the cluster has a higher version. A worker for older runs can ignore that.
 	Define(ctx context.Context, d Definition) error
-	// Work makes the caller a worker of the leader's. The session ends with an error when
-	// the leader changes or cannot be reached, or ctx ends; then the caller works again, and
-	// shows the runs that it holds. epoch_changed says that the cluster does not have w.Epoch.
+	// Work connects the caller to the leader as a worker. The session ends with an error when the
+	// leader changes or cannot be reached, or when ctx ends. To continue, call Work again with the
+	// runs in w.Held. The error is epoch_changed if the cluster's epoch is not w.Epoch.
 	Work(ctx context.Context, w Worker) (Session, error)
-	// History reads the history of a run, in the order of its ranges, at least up to their
-	// ends. The sequence ends with an error.
+	// History reads the history of a run, in the order of its ranges, at least up to their ends.
+	// The sequence ends after the first error.
 	History(ctx context.Context, run string, ranges []Range) iter.Seq2[event.Recorded, error]
 }
 
@@ -28,15 +27,15 @@ type Definition struct {
 	Name        string
 	Version     uint32
 	Description string
-	// Attributes that its runs may have, by which they are found; at most 20.
+	// Attributes declares the search attributes that runs may have; at most 20.
 	Attributes map[string]AttributeType
-	// Ended runs are forgotten after RetentionAge (0: 7 days), and the oldest of them when
-	// there are more than RetentionCount (0: no limit).
+	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest are also deleted if there
+	// are more than RetentionCount (0: no limit).
 	RetentionAge   time.Duration
 	RetentionCount uint64
 }
 
-// AttributeType is that of an attribute's values.
+// AttributeType is the type of an attribute's values.
 type AttributeType string
 
 // The types. Times are RFC 3339 text.
@@ -47,19 +46,19 @@ const (
 	TypeTime   AttributeType = "time"
 )
 
-// Worker says who works.
+// Worker describes a worker to the leader.
 type Worker struct {
 	Name string
-	// Workflows are those whose runs it can advance: of each one version.
+	// Workflows lists the workflows that the worker can run, one version of each.
 	Workflows []Workflow
-	// Credits are how many runs it can be given before it adds some.
+	// Credits is how many runs the leader may assign before the worker sends more credits.
 	Credits int
-	// Held are the runs that it had before and still has.
+	// Held lists the runs that the worker still has from its previous session.
 	Held []Held
-	// Rules are the newest that it knows, see call.go; 0: 1.
+	// Rules is the newest version of the calling rules that the worker supports (see call.go); 0
+	// means 1.
 	Rules uint32
-	// Epoch is that of the cluster which knows the definitions, and whose runs are held;
-	// zero: any.
+	// Epoch is the cluster epoch to which the definitions and the held runs belong; zero: any.
 	Epoch event.Epoch
 }
 
@@ -67,10 +66,10 @@ type Worker struct {
 type Load struct {
 	// Slots are how many steps it runs at a time.
 	Slots int
-	// Steps are those that run or wait for a slot, and the runs whose code has not been called
-	// yet: each is taken for one step.
+	// Steps counts the steps that are running or waiting for a slot. A run whose code has not been
+	// called yet counts as one step.
 	Steps int
-	// Assigned is how many runs the worker had got in the session by then.
+	// Assigned is how many runs the worker has received in this session so far.
 	Assigned uint64
 }
 
@@ -93,26 +92,27 @@ type Session interface {
 	Receive() ([]Message, error)
 	// Send never waits for the leader. Replies on a session that has ended are lost.
 	Send(Reply)
-	// Close ends the session. Gracefully, the worker's runs are given to others at once and
-	// nothing counts as lost; else the worker may be back for them within two seconds.
+	// Close ends the session. If graceful is true, other workers get the runs at once, and no
+	// attempt counts as lost. Otherwise the worker has two seconds to reconnect and keep its runs.
 	Close(graceful bool)
 }
 
-// Run names a run and says how far it has come.
+// Run names a run and describes its progress.
 type Run struct {
 	ID      string
-	Number  uint64 // that no other run has, and none has had
+	Number  uint64 // unique, never reused
 	Type    string
 	Version uint32
-	Advance uint64 // number of the last that was committed, 0: none was
+	Advance uint64 // number of the last committed advance; 0: none
 	Entry   uint64 // number of the last entry of the inbox that was consumed
 	// Correlation is in each event of the run, and in those of its effects.
 	Correlation string
 	History     []Range
 	Ended       bool
-	// Feature is the cluster's feature level when the run was assigned; 0: 1.
+	// Feature is the cluster's feature level when the run was assigned; 0 means 1.
 	Feature uint32
-	// Rules are those by which its code is called; 0: the first advance says it, or they are 1.
+	// Rules is the version of the rules for calling the run's code. If it is 0, the first advance
+	// may set it; otherwise version 1 applies.
 	Rules uint32
 }
 
@@ -124,14 +124,14 @@ func (r *Run) rules() uint32 {
 	return max(1, r.Rules)
 }
 
-// Range is a part of the stream run/ID, both ends in it.
+// Range is a part of the stream run/ID, both ends included.
 type Range struct {
 	From, To event.Revision
 	// Since is a position at or before its first event; 0: not known.
 	Since event.Position
 }
 
-// Entry is an input that has come for a run and was not consumed yet. When an advance consumes
+// Entry is an input that has arrived for a run and was not consumed yet. When an advance consumes
 // it, it becomes an event of the history with the same kind, time and data.
 type Entry struct {
 	Number uint64 // counts from 1 within the run

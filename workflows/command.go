@@ -7,41 +7,42 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Advance is the progress of a run, all of it or nothing in one commit. Only another
-// advance with the same number fails it.
+// Advance is the progress of a run in one atomic commit. It conflicts only with another advance
+// that has the same number.
 type Advance struct {
 	Run    string
 	Number uint64 // of the run
 	// Advance is one more than that of the last advance.
 	Advance uint64
-	// Nonce tells a repeat from another worker's advance.
+	// Nonce distinguishes a resent advance from another worker's advance.
 	Nonce uint64
-	// Records are in the order in which a replay is to see them.
+	// Records are in the order in which a replay must see them.
 	Records []Record
-	// Busy says that the worker has steps under way, or that the code is to be called once
-	// the run is resumed: the run needs a worker though nothing has come for it.
+	// Busy says that the run needs a worker even without new entries. Either steps are running, or
+	// the code must be called when the run is resumed.
 	Busy bool
 	// Block pauses the run, until it is resumed or retried.
 	Block *Block
-	// Carry are signals for the run that is to continue this one, where they are too many for
-	// its End. CarryFrom is how many went ahead before them; 0 begins anew.
+	// Carry has signals for the run that will continue this one, if they are too many for End.
+	// CarryFrom is the number of signals that earlier advances carried; 0 starts again.
 	Carry     []Signal
 	CarryFrom int
-	// Unreceived is how many signals of the history the code has not received, and
-	// UnreceivedBytes about their size: the run takes so many.
+	// Unreceived counts the signals in the history that the code has not received. UnreceivedBytes
+	// is their approximate size. Both count toward the run's limits.
 	Unreceived, UnreceivedBytes int
-	// Signals are names of those that the code waits for, for people; none below feature level 2.
+	// Signals names the signals that the code waits for, for display. It is empty below feature
+	// level 2.
 	Signals []string
-	// Rules are those by which the code is called, from now on; 0: as before. They are of a run's
-	// first advance, and need feature level 2.
+	// Rules sets the version of the rules for calling the code; 0: no change. It belongs in a run's
+	// first advance, and needs feature level 2.
 	Rules uint32
-	// Version is that of the code, with Rules. Where the run has moved to another, the worker has it
-	// no more: revision_conflict.
+	// Version is the code's version, and is sent with Rules. If the run has moved to another
+	// version, the advance fails with revision_conflict, and the worker loses the run.
 	Version uint32
-	// Strict refuses the advance by check_failed, if signals, updates or a cancel have come that
-	// it does not consume. It needs feature level 2.
+	// Strict makes the advance fail with check_failed if signals, updates or a cancel have arrived
+	// that it does not consume. It needs feature level 2.
 	Strict bool
-	// Effects are of one of the steps whose result is recorded. Their events have an id, a
+	// Effects belong to one of the steps whose result is recorded. Their events have an id, a
 	// source and the run's correlation.
 	Effects managers.Effects
 
@@ -57,9 +58,10 @@ type Block struct {
 // Record is one event of the history, either an entry that is consumed or one of the
 // worker's own.
 type Record struct {
-	// Entry is the number of the entry, the next one after the last; 0: none.
+	// Entry is the number of the consumed entry; 0: none. Entries are consumed in order, without
+	// gaps.
 	Entry uint64
-	// Reject refuses the update of the entry: it leaves no history.
+	// Reject refuses the update in the entry. The history does not record it.
 	Reject *Error
 
 	Kind string
@@ -73,17 +75,17 @@ type Record struct {
 // DropEvent, StartChild, CancelChild, FinishUpdate, SetAttributes and End.
 type Command interface{ command() }
 
-// SetTimer sets the timer of a sequence number. When it is due the entry KindTimerFired
-// comes.
+// SetTimer sets the timer of a sequence number. When it is due, the run gets a KindTimerFired
+// entry.
 type SetTimer struct {
 	Seq   uint64
 	After time.Duration
 }
 
-// CancelTimer cancels it. Where it has fired, its entry is there or will be.
+// CancelTimer cancels a timer. If it has already fired, the run still gets its entry.
 type CancelTimer struct{ Seq uint64 }
 
-// SendRequest sends a request of the router. One entry comes of it: KindResponse or
+// SendRequest sends a request through the router. The run gets one entry for it: KindResponse or
 // KindRequestExpired.
 type SendRequest struct {
 	Seq     uint64
@@ -95,9 +97,9 @@ type SendRequest struct {
 // DropRequest ends the wait for a response.
 type DropRequest struct{ Seq uint64 }
 
-// AwaitEvent waits for the first event that has the type, matches the filter and has each
-// value: of those later than After, or, where that is 0, after this commit. The entry KindEvent
-// comes of it. After needs feature level 2, StreamPrefix 3.
+// AwaitEvent waits for the first event that has the type, matches the filter and has all values of
+// Match. It considers events after the position After, or after this commit if After is 0. The run
+// gets the event as a KindEvent entry. After needs feature level 2, and StreamPrefix level 3.
 type AwaitEvent struct {
 	Seq          uint64
 	Type         string
@@ -112,16 +114,16 @@ type AwaitEvent struct {
 // DropEvent ends the wait for an event.
 type DropEvent struct{ Seq uint64 }
 
-// StartChild starts a run whose end comes as an entry (KindChildCompleted,
-// KindChildFailed). One that cannot be started has failed.
+// StartChild starts a child run. When the child ends, the parent gets a KindChildCompleted or
+// KindChildFailed entry. A child that cannot be started counts as failed.
 type StartChild struct {
 	Seq   uint64
 	Start Start
-	// OnClose is the child's fate when this run ends.
+	// OnClose is applied to the child when this run ends.
 	OnClose ClosePolicy
 }
 
-// ClosePolicy is the fate of a child whose parent ends.
+// ClosePolicy says what happens to a child when its parent ends.
 type ClosePolicy string
 
 // The policies. A parent that continues as new keeps no children.
@@ -144,7 +146,7 @@ type FinishUpdate struct {
 	Err    *Error
 }
 
-// SetAttributes sets attributes of the run, by which it is found; a nil value removes one.
+// SetAttributes sets search attributes of the run; a nil value removes one.
 type SetAttributes struct{ Attributes map[string]any }
 
 // End ends the run.
@@ -152,13 +154,14 @@ type End struct {
 	Status Status
 	Result []byte // JSON, of Completed
 	Err    *Error // of Failed and Canceled
-	// Next is the run that goes on in its place, of Continued: its Input, Version (0: the
-	// same), and the unread signals: these, or as many as went ahead (Advance.Carry).
+	// Next describes the new run if Status is Continued: its Input and Version (0: the same). The
+	// new run gets the unread signals. Either they are in Signals, or they were sent in
+	// Advance.Carry and Carried counts them.
 	Next    *Start
 	Signals []Signal
 	Carried int
-	// Insist ends it with entries that were not consumed too: they are recorded as
-	// unhandled, updates among them are answered.
+	// Insist ends the run even if it has unconsumed entries. They are recorded as unhandled, and
+	// updates among them are answered.
 	Insist bool
 }
 

@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// Context takes the place of a context.Context in a workflow's code. It belongs to the run, and
-// says when the operations that use it were canceled. It must be used by the code of the run
-// alone, never by a goroutine or a step.
+// Context replaces context.Context in a workflow's code. It belongs to one run, and cancels the
+// operations that use it. Use it only in the run's code, never in a goroutine or a step.
 type Context struct{ s *scope }
 
 // scope is a part of a run that is canceled together.
@@ -56,7 +55,7 @@ func (s *scope) failure() error {
 	return s.err
 }
 
-// WithCancel returns a context that cancel cancels.
+// WithCancel returns a child context and a function that cancels it.
 func WithCancel(ctx Context) (_ Context, cancel func()) {
 	m := ctx.s.m
 	m.enter()
@@ -67,9 +66,9 @@ func WithCancel(ctx Context) (_ Context, cancel func()) {
 	}
 }
 
-// WithTimeout returns a context that is canceled when d has passed, durably: by a timer
-// of the cluster. Cancel ends it before. Where the timer cannot be, as of more than 100
-// years, the context is canceled from the beginning, and its Err says why.
+// WithTimeout returns a context that is canceled after d, or earlier by cancel. The cluster keeps
+// the timer, so it survives crashes. If the timer cannot be set, for example for more than 100
+// years, the context is canceled at once and Err says why.
 func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	m := ctx.s.m
 	m.enterChanging()
@@ -94,13 +93,13 @@ func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	}
 }
 
-// WithDeadline is WithTimeout for a point of the run's time.
+// WithDeadline is like WithTimeout, with a deadline on the run's clock; see Now.
 func WithDeadline(ctx Context, t time.Time) (_ Context, cancel func()) {
 	return WithTimeout(ctx, t.Sub(Now(ctx)))
 }
 
-// WithoutCancel returns a context of the same run that stays when ctx is canceled: for the
-// cleanup then.
+// WithoutCancel returns a context of the same run that is not canceled with ctx. Use it for
+// cleanup.
 func WithoutCancel(ctx Context) Context {
 	ctx.s.m.enter()
 	return Context{&scope{m: ctx.s.m}}

@@ -12,21 +12,21 @@ import (
 // kept as JSON.
 type Function[In, Out any] struct{ def *definition }
 
-// Options say more of a workflow than its code. The zero Options are the defaults.
+// Options are the optional settings of a workflow. The zero Options are the defaults.
 type Options struct {
 	Description string
-	// Attributes by which its runs may be found, see Upsert; at most 20.
+	// Attributes declares the search attributes that runs may have, at most 20; see Upsert.
 	Attributes map[string]AttributeType
-	// Ended runs are forgotten after RetentionAge (0: 7 days), and the oldest of them
-	// when there are more than RetentionCount (0: no limit).
+	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest are also deleted if there
+	// are more than RetentionCount (0: no limit).
 	RetentionAge   time.Duration
 	RetentionCount uint64
-	// PanicFails: a panic of the code fails the run. Default: it blocks the run, which
-	// goes on from there when the code is mended.
+	// PanicFails makes a panic in the code fail the run. By default a panic blocks the run, which
+	// can continue after the code is fixed.
 	PanicFails bool
 }
 
-// Defined is a Function, whatever its types.
+// Defined is a Function with any type parameters.
 type Defined interface{ definition() *definition }
 
 // definition is a Function without its types.
@@ -40,9 +40,8 @@ type definition struct {
 	err  error // of Define
 }
 
-// Define returns a version of the workflow of a name, from 1 up. Versions of one name may
-// be given to one Runner together: each run stays with the version that it was started
-// with.
+// Define defines one version of a workflow. Versions count from 1. One Runner can have several
+// versions of a workflow. Each run stays with the version that it was started with.
 //
 // The code must be deterministic: with the same input, and the same results from this package,
 // it makes the same calls to this package in the same order. All that varies (time, randomness,

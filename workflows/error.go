@@ -5,13 +5,13 @@ import "encoding/json"
 // Error is an error as the journal keeps it. A workflow's code gets it from a step, a child or a
 // request that failed, wherever that ran.
 type Error struct {
-	// Type names the kind of error, for errors.Is and for policies: the type that the code gave
-	// it, else the Go type's name. Those of edri itself begin with "edri.".
+	// Type names the kind of error, for errors.Is and for retry policies. It is the type that the
+	// code set, or else the Go type's name. Those of edri itself begin with "edri.".
 	Type    string `json:"type"`
 	Message string `json:"message"`
 	// Details are JSON that the code added.
 	Details json.RawMessage `json:"details,omitempty"`
-	// Final says that trying again is of no use.
+	// Final says that the operation must not be retried.
 	Final bool `json:"final,omitempty"`
 
 	// signal is the name of the signal that could not be decoded; empty: it is another error.
@@ -26,12 +26,12 @@ const (
 	ErrorPanic      = "edri.panic"       // a step panicked
 	ErrorWorkerLost = "edri.worker_lost" // the last attempt's worker is gone
 	ErrorTooLarge   = "edri.too_large"   // larger than a history can take, see docs/workflows.md
-	ErrorCompacted  = "edri.compacted"   // events of before that are awaited may be gone; Details: the first position that is there
+	ErrorCompacted  = "edri.compacted"   // awaited past events may be removed; Details: the oldest kept position
 	ErrorNotFound   = "edri.not_found"
 	ErrorExists     = "edri.exists"
 	ErrorInvalid    = "edri.invalid"
 	ErrorRefused    = "edri.refused"   // the effects of a step cannot be committed
-	ErrorUnhandled  = "edri.unhandled" // an update whose run ended before it looked
+	ErrorUnhandled  = "edri.unhandled" // the run ended before it handled the update
 	ErrorUnknown    = "edri.outcome_unknown"
 	ErrorQuota      = "edri.quota_exceeded" // more steps, timers or children than a run may have open
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// NewError returns an error that keeps its type and details over the journal. Details
-// are kept as JSON; nil: there are none.
+// NewError returns an error that keeps its type and details when it is recorded. Details are kept
+// as JSON; nil: there are none.
 func NewError(typ, message string, details any) *Error {
 	e := &Error{Type: typ, Message: message}
 	if details != nil {
@@ -25,7 +25,7 @@ func NewError(typ, message string, details any) *Error {
 	return e
 }
 
-// Final returns an error like err after which nothing is tried again.
+// Final returns an error like err that prevents further retries.
 func Final(err error) error {
 	if err == nil {
 		return nil

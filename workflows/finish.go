@@ -16,14 +16,14 @@ type continued struct {
 
 func (c *continued) Error() string { return "continues as a new run" }
 
-// ContinueAsNew returns an error that ends the run when the workflow's function returns
-// it, and begins a new one of the same id with this input, so that histories stay short.
-// Signals that were not received go on to it, all of them, and so do memo and attributes. The input has
-// the type of the function's; for one of 956 KiB there is always room beside them.
+// ContinueAsNew returns a special error for the workflow's function to return. It ends the run and
+// starts a new one with the same ID and the given input, which keeps histories short. The new run
+// gets the memo, the attributes and all unreceived signals. in must have the function's input type.
+// An input of up to 956 KiB always fits.
 func ContinueAsNew(in any) error { return &continued{input: in} }
 
-// ContinueAsVersion is ContinueAsNew with another version of the workflow's code, whose
-// input it is.
+// ContinueAsVersion is ContinueAsNew with another version of the workflow's code. in must have that
+// version's input type.
 func ContinueAsVersion(version uint32, in any) error { return &continued{in, version} }
 
 func asContinued(err error) *continued {
@@ -32,10 +32,9 @@ func asContinued(err error) *continued {
 	return c
 }
 
-// Compensate has undo called when the workflow's function ends with an error: for a step
-// that was done and has to be made good then. Those that were given last are called
-// first, each with a context that is not canceled. Where one fails the others are called
-// nevertheless, and the run's error says so.
+// Compensate registers undo, which is called if the workflow's function returns an error. Use it to
+// reverse a completed step. Compensations run in reverse order, each with a context that is not
+// canceled. If one fails, the others still run, and the run's error reports the failure.
 func Compensate(ctx Context, undo func(Context) error) {
 	m := ctx.s.m
 	m.enterChanging()

@@ -2,10 +2,10 @@ package workflows
 
 import "fmt"
 
-// Future is something that the code asked for and that will have a result.
+// Future is the result of an operation that may not have finished yet.
 type Future[T any] struct{ o *op }
 
-// Get waits for the result. An error is an *Error, also where ctx is canceled before.
+// Get waits for the result. An error is an *Error, even if ctx is canceled first.
 func (f *Future[T]) Get(ctx Context) (T, error) {
 	return f.get(ctx.s, f.o.m.enter())
 }
@@ -51,8 +51,8 @@ type Awaitable interface {
 	failure() error
 }
 
-// First waits until one of them is ready, and returns which: of several the first. The
-// others go on; cancel their context where they should not.
+// First waits until one of its arguments is ready, and returns its index. If several are ready, it
+// returns the lowest index. The others continue; cancel their context to stop them.
 func First(ctx Context, of ...Awaitable) (int, error) {
 	ready, err := FirstN(ctx, 1, of...)
 	if err != nil {
@@ -61,7 +61,8 @@ func First(ctx Context, of ...Awaitable) (int, error) {
 	return ready[0], nil
 }
 
-// FirstN waits until n of them are ready, and returns which, in their order: at least n.
+// FirstN waits until at least n of its arguments are ready. It returns the indexes of all ready
+// ones, in ascending order.
 func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 	m := ctx.s.m
 	co := m.enterChanging()
@@ -97,8 +98,8 @@ func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 	return ready, nil
 }
 
-// All waits until all of them are ready, also where some fail. It returns the error of
-// the first one that has any, in their order.
+// All waits until all its arguments are ready, even if some fail. It returns the first error, in
+// the order of the arguments.
 func All(ctx Context, of ...Awaitable) error {
 	if _, err := FirstN(ctx, len(of), of...); err != nil {
 		return err
@@ -111,7 +112,7 @@ func All(ctx Context, of ...Awaitable) error {
 	return nil
 }
 
-// Await waits until cond holds. cond is called whenever the run has gone on, and may only read
+// Await waits until cond holds. cond is called whenever the run makes progress, and may only read
 // the code's variables.
 func Await(ctx Context, cond func() bool) error {
 	co := ctx.s.m.enterChanging()
@@ -126,8 +127,8 @@ func Await(ctx Context, cond func() bool) error {
 	return nil
 }
 
-// Go runs f beside the code that calls it: one of the two at a time, and in the same
-// order on each replay. If f still runs when the workflow's function returns, it is given up.
+// Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time,
+// in the same order on each replay. If the workflow's function returns first, f is abandoned.
 func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	m := ctx.s.m
 	m.enterChanging()

@@ -12,21 +12,22 @@ import (
 
 // StartOptions say how a run is started. The zero StartOptions are the defaults.
 type StartOptions struct {
-	// ID names the run; default: a new one. With an ID of its own and ReuseNever, a start that
-	// got no answer can be repeated: exists then says that the run was started before.
+	// ID names the run; default: a new one. If you set ID and ReuseNever, you can safely repeat a
+	// start that got no answer. The error exists then means that the run was started before.
 	ID    string
 	Reuse ReusePolicy
-	// Conflict applies if a run of the ID is under way.
+	// Conflict applies if a run with this ID is in progress.
 	Conflict ConflictPolicy
 	// Delay is how long the run waits before its code is called.
 	Delay time.Duration
-	// Timeout ends the run with a failure, from its begin on; 0: never.
+	// Timeout is how long the run may take before it fails, not counting Delay; 0: no limit.
 	Timeout    time.Duration
 	Attributes map[string]any
 	Memo       any // encoded as JSON; at most 32 KiB
 	// Correlation is in each event of the run and of its effects; default: the ID.
 	Correlation string
-	// Signal is received first; also where the run is there already. SignalOf.Message makes one.
+	// Signal is the first signal of the new run. If the start uses an existing run, that run gets
+	// it. SignalOf.Message makes one.
 	Signal *Signal
 }
 
@@ -36,10 +37,9 @@ type RunOf[Out any] struct {
 	run    RunID
 }
 
-// Start starts a run of the workflow, with the version with which all new runs begin. It need
-// not wait for a worker: where the cluster does not know the workflow, Start makes it known, and
-// the run waits. Where Start fails, the handle has the ID nevertheless: outcome_unknown says that
-// the run may be there.
+// Start starts a run, with the workflow's current version for new runs. It needs no worker: Start
+// registers an unknown workflow, and the run waits for a worker. The handle has the ID even if
+// Start fails. After outcome_unknown the run may exist.
 func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options ...StartOptions) (RunOf[Out], error) {
 	var with StartOptions
 	if len(options) > 0 {
@@ -78,21 +78,21 @@ func (d *definition) start(in any, with StartOptions) (Start, error) {
 	return s, err
 }
 
-// Attach returns the handle of a run that is there: the last of the ID. It asks nothing.
+// Attach returns a handle for the latest run with the ID. It does not contact the cluster.
 func (f *Function[In, Out]) Attach(c Client, id string) RunOf[Out] {
 	return RunOf[Out]{c, RunID{ID: id}}
 }
 
-// ID returns the run's ID, by which signals, queries and updates find it, or the run that
+// ID returns the run's ID. Signals, queries and updates use it to find the run, or the run that
 // continues it.
 func (r RunOf[Out]) ID() string { return r.run.ID }
 
 // RunID returns the ID with the run's number, which is 0 after Attach. Package client takes it.
 func (r RunOf[Out]) RunID() RunID { return r.run }
 
-// Result waits until the run has ended, and the runs that continue it, and returns the result.
-// If the run did not complete, the error is an *Error. Any other error is that of the call, or
-// says that the result is no Out.
+// Result waits until the run and all runs that continue it have ended, and returns the result. If
+// the run did not complete, the error is an *Error. Any other error means that the call failed, or
+// that the result cannot be decoded as an Out.
 func (r RunOf[Out]) Result(ctx context.Context) (Out, error) {
 	var none Out
 	o, err := r.client.WaitRun(ctx, r.run)

@@ -16,8 +16,8 @@ type updateHandler struct {
 	handle   func(ctx Context, input json.RawMessage) (json.RawMessage, error)
 }
 
-// HandleQuery makes handle answer the queries of a name, from now on and after the run's
-// end. It may read the code's variables, and change nothing.
+// HandleQuery registers the handler of the named query. It keeps answering after the run has ended.
+// The handler may read the code's variables, but must not change anything.
 func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, error)) {
 	m := ctx.s.m
 	m.enterChanging()
@@ -37,14 +37,15 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 	}
 }
 
-// HandleUpdate makes handle execute the updates of a name, from now on. It is run like
-// Go runs a function, may do all that the workflow's code may, and its result answers the
-// update. Validate, if it is not nil, is asked before: it may read the code's variables, and an
-// update for which it returns an error never happened.
+// HandleUpdate registers the handler of the named update. The handler runs as a coroutine (see Go)
+// and may do anything that workflow code may do. Its result answers the update.
 //
-// A run keeps its updates with their answers, so that the same again is answered as it was:
-// it takes 2,000, those that were refused too, and none once it keeps answers of 16 MiB. One
-// that goes on for ever continues as new before that.
+// If validate is not nil, it is called first and may read the code's variables. If it returns an
+// error, the update is refused and does not appear in the history.
+//
+// A run keeps the answers, so that a repeated update gets the same answer. It accepts at most 2,000
+// updates, including refused ones, and no more once its answers reach 16 MiB. A long-lived run must
+// call ContinueAsNew before that.
 func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In) (Out, error), validate func(In) error) {
 	m := ctx.s.m
 	m.enterChanging()

@@ -21,14 +21,12 @@ const (
 	maxHeartbeatEvents = 10_000
 )
 
-// Heartbeat says that a step's function is alive, to be called more often than its
-// heartbeat timeout. Details say how far it has come, for the next attempt, which has them
-// by HeartbeatDetails, and for the error if no other heartbeat follows in time; nil: those
-// that were said before stay.
+// Heartbeat reports that a step is alive. Call it more often than StepOptions.Heartbeat. details
+// describe the step's progress; nil keeps the previous details. The next attempt reads them with
+// HeartbeatDetails, and the error of a heartbeat timeout includes them.
 //
-// An error, an *Error, says that the details are not kept: encoded as JSON they have more
-// than 64 KiB (ErrorTooLarge), or they cannot be (ErrorInvalid). Those before stay, and the
-// function is alive nevertheless.
+// Heartbeat returns an *Error if the details cannot be encoded as JSON (ErrorInvalid) or exceed
+// 64 KiB (ErrorTooLarge). The previous details are then kept, and the heartbeat still counts.
 func Heartbeat(ctx context.Context, details any) error {
 	t := taskOf(ctx)
 	t.alive()
@@ -43,14 +41,14 @@ func Heartbeat(ctx context.Context, details any) error {
 	return nil
 }
 
-// HeartbeatDetails returns the last details that earlier attempts of a step gave to Heartbeat,
-// so that this one can go on where they were. The attempts may have come further than that. ok
-// is false if no details are known, or they cannot be decoded into a T: then the step is to be
-// done from its beginning.
+// HeartbeatDetails returns the last details that earlier attempts of a step gave to Heartbeat, so
+// that this one can continue from there. The attempts may have come further than that. ok is false
+// if no details are known, or they cannot be decoded into a T: then the step must start from the
+// beginning.
 //
-// The last details are known of an attempt that failed or timed out, or returned when its worker
-// was stopped. Of one whose worker is lost only the recorded details are: all but the last ten
-// seconds and, the longer it ran, a fiftieth of its time.
+// The details are up to date if the attempt failed, timed out, or returned when its worker was
+// stopped. If the worker was lost, only recorded details are known. They may be behind by ten
+// seconds plus a fiftieth of the attempt's running time.
 func HeartbeatDetails[T any](ctx context.Context) (details T, ok bool) {
 	t := taskOf(ctx)
 	if t.before == nil {

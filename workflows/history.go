@@ -25,16 +25,15 @@ const (
 	KindChildCompleted  = "child.completed"   // ChildEnded
 	KindChildFailed     = "child.failed"      // ChildEnded
 	KindCancelRequested = "cancel.requested"  // Note
-	// KindWorkerLost says that the worker which had the run is gone: the steps that were
-	// under way count one attempt.
+	// KindWorkerLost says that the worker which had the run is gone. Each running step uses up one
+	// attempt.
 	KindWorkerLost = "worker.lost" // Note
-	// KindRetryRequested lets the steps that blocked the run begin anew.
+	// KindRetryRequested lets the steps that blocked the run start again.
 	KindRetryRequested = "retry.requested" // Note
 	// KindStepResolved says that a person gave a step its result or its error.
 	KindStepResolved = "step.resolved" // StepResolved
-	// KindReset is where a run that was reset begins to differ from the one before: there its
-	// code asks again for the operations that it waited for. It is in the history, and never an
-	// entry.
+	// KindReset marks the point of a reset in the new run's history. There the code asks again for
+	// the operations that it was waiting for. It is never an entry.
 	KindReset = "reset" // ResetRecord
 )
 
@@ -43,7 +42,7 @@ const (
 	KindStepStarted     = "step.started"   // StepRecord; only of steps that run at most once
 	KindStepHeartbeat   = "step.heartbeat" // StepRecord; the attempt goes on
 	KindStepCompleted   = "step.completed" // StepRecord
-	KindStepFailed      = "step.failed"    // StepRecord; with SetTimer where it is tried again
+	KindStepFailed      = "step.failed"    // StepRecord; with SetTimer if it is retried
 	KindTimerSet        = "timer.set"      // TimerRecord, with SetTimer
 	KindTimerCanceled   = "timer.canceled" // Seq, with CancelTimer
 	KindRequestSent     = "request.sent"   // RequestRecord, with SendRequest
@@ -62,7 +61,7 @@ const (
 	KindContinued       = "continued"        // EndRecord, with End
 )
 
-// Kinds of events that the cluster adds for readers; a replay passes over them.
+// Kinds of events that the cluster adds for readers; a replay skips them.
 const (
 	KindPaused     = "paused"     // Note
 	KindResumed    = "resumed"    // Note
@@ -80,14 +79,14 @@ type Started struct {
 	Input      json.RawMessage `json:"input,omitempty"`
 	Attributes json.RawMessage `json:"attributes,omitempty"`
 	Memo       json.RawMessage `json:"memo,omitempty"`
-	// Seed is that of the run's random numbers and ids, decimal.
+	// Seed is the seed of the run's random numbers and ids, in decimal.
 	Seed   string `json:"seed"`
 	Parent string `json:"parent,omitempty"` // ID/number
-	// ScheduledFor is the time for which a schedule started the run, or that which it continues.
+	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
 	ScheduledFor time.Time `json:"scheduled_for,omitzero"`
-	// Continues is the number of the run that went before, in the same chain.
+	// Continues is the number of the previous run in the same chain.
 	Continues string `json:"continues,omitempty"`
-	// Signals were not read by the run that went before.
+	// Signals are the signals that the previous run did not receive.
 	Signals []SignalReceived `json:"signals,omitempty"`
 }
 
@@ -97,15 +96,15 @@ type SignalReceived struct {
 	Input json.RawMessage `json:"input,omitempty"`
 }
 
-// UpdateReceived is an update that was accepted, or as an entry one that may be.
+// UpdateReceived is an accepted update in a history. As an entry, it is not validated yet.
 type UpdateReceived struct {
 	ID    string          `json:"id"`
 	Name  string          `json:"name"`
 	Input json.RawMessage `json:"input,omitempty"`
 }
 
-// Seq is the sequence number of an event's operation: the run's code asks for operations in the
-// same order whenever it is run, which numbers them from 1.
+// Seq is the sequence number of an event's operation. Operations are numbered from 1, in the order
+// in which the code asks for them. That order is the same on each replay.
 type Seq struct {
 	Seq uint64 `json:"seq"`
 }
@@ -124,7 +123,7 @@ type EventReceived struct {
 	Position event.Position  `json:"position"`
 	Stream   string          `json:"stream"`
 	Event    json.RawMessage `json:"event,omitempty"`
-	// Error is in the place of an event that is larger than a history can take.
+	// Error is set instead of Event if the event is too large for a history.
 	Error *Error `json:"error,omitempty"`
 }
 
@@ -150,22 +149,23 @@ type StepRecord struct {
 	Started time.Time       `json:"started"`
 	Result  json.RawMessage `json:"result,omitempty"`
 	Error   *Error          `json:"error,omitempty"`
-	// RetryIn is how long the next attempt waits, of a failed one; absent: there is none.
+	// RetryIn is the wait between this failed attempt and the next; absent: there is no retry.
 	RetryIn string `json:"retry_in,omitempty"`
 	// Blocks says that the run waits for a person.
 	Blocks bool `json:"blocks,omitempty"`
-	// Heartbeat are the details of the attempt's last heartbeat, for the next attempt;
-	// absent: those of the attempts before hold.
+	// Heartbeat has the details of the attempt's last heartbeat, for the next attempt; absent: the
+	// details of earlier attempts still apply.
 	Heartbeat json.RawMessage `json:"heartbeat,omitempty"`
-	// Asked is how many operations the code had asked for when the last attempt failed; absent:
-	// the worker did not say so.
+	// Asked is how many operations the code had asked for when the last attempt failed; absent: the
+	// worker did not report it.
 	Asked uint64 `json:"asked,omitempty"`
 }
 
 // StepResolved is the result or the error that a person gave a step. It has no effect if the step
 // had ended by then.
 type StepResolved struct {
-	// Seq is absent if nobody could say which step of the name was open: then it is the first one.
+	// Seq is absent if no worker could say which step was open. The first open step with this name
+	// is then meant.
 	Seq    uint64          `json:"seq,omitempty"`
 	Name   string          `json:"name"`
 	Result json.RawMessage `json:"result,omitempty"`
@@ -212,21 +212,22 @@ type UpdateRecord struct {
 	Error  *Error          `json:"error,omitempty"`
 }
 
-// VersionRecord says which way the code went at a change.
+// VersionRecord says which branch the code took at a change.
 type VersionRecord struct {
 	Change  string `json:"change"`
 	Version int    `json:"version"`
 }
 
-// CallRecord has the facts of a call of the code that do not follow from its inputs, the events
-// before. A call without a record had one input, and the input's time.
+// CallRecord describes a call of the code, if the input events before it are not enough for a
+// replay. A call without this record had one input and used that input's time.
 type CallRecord struct {
-	// Inputs is how many they were; absent: one.
+	// Inputs is the number of inputs; absent: one.
 	Inputs int `json:"inputs,omitempty"`
-	// Time is the run's; absent: that of the last input, or the code did not ask for it.
+	// Time is the run's time. It is absent if it equals the last input's time, or if the code did
+	// not ask for it.
 	Time time.Time `json:"time,omitzero"`
-	// Held says that the code came to nothing with the inputs, or was not called yet: it is
-	// called with these and the next ones.
+	// Held says that the code produced nothing from these inputs, or was not called yet. It is
+	// called with these and the next inputs together.
 	Held bool `json:"held,omitempty"`
 }
 
@@ -237,7 +238,7 @@ type EndRecord struct {
 	Input  json.RawMessage `json:"input,omitempty"` // of the run that continues
 }
 
-// Unhandled is an entry that the run ended without.
+// Unhandled is an entry that the run had not consumed when it ended.
 type Unhandled struct {
 	Kind string          `json:"kind"`
 	Data json.RawMessage `json:"data,omitempty"`
@@ -252,10 +253,10 @@ type MoveRecord struct {
 // ResetRecord names the run, and the place in it, that a run was reset from.
 type ResetRecord struct {
 	From     string         `json:"from"`     // number
-	Revision event.Revision `json:"revision"` // the last of its history that holds
+	Revision event.Revision `json:"revision"` // the last revision that is kept
 	Reason   string         `json:"reason,omitempty"`
-	// Failures are the revisions before it at which steps failed that have their attempts again.
+	// Failures are the revisions, before the reset point, of failed steps that get new attempts.
 	Failures []event.Revision `json:"failures,omitempty"`
-	// Children are the numbers of those that are not started again: their results come next.
+	// Children are the numbers of the children that are not started again. Their results come next.
 	Children []uint64 `json:"children,omitempty"`
 }

@@ -11,23 +11,24 @@ import (
 type Match struct {
 	Type   string        // exactly
 	Filter *event.Filter // nil: all of the type
-	// StreamPrefix selects events of all streams that begin so, such as "account/"; empty: of
-	// any. For one stream there is the value "stream".
+	// StreamPrefix selects the events of all streams with a prefix, such as "account/"; empty: any
+	// stream. To select one stream, set "stream" in Values.
 	StreamPrefix string
 	// Values are those that the event must have, by name: "subject", "source", "stream", an
 	// extension's name or a JSON pointer into the data, such as "/order/id".
 	Values map[string]string
-	// After also selects events that were committed before, those after a position; 0: only
-	// events from now on. Info has the position at which the run began, so that the event is
-	// found which a step has caused. That of an event which was received goes on after it, also
-	// in a run that continues this one.
+	// After selects events after this position, including those already committed; 0: only events
+	// from now on. Use RunInfo.Position to find an event that an earlier step caused. Use the
+	// position of a received event to get the next one; that also works after ContinueAsNew.
 	After event.Position
 }
 
-// NextEvent returns a future of the first event that match selects. One of more than 1 MiB less
-// 4 KiB, in the JSON of CloudEvents, ends the wait with an error of type ErrorTooLarge, whose
-// details say where the event is. Where events after match.After are gone, by retention or a
-// purge of the stream that match names, the wait ends with ErrorCompacted.
+// NextEvent returns a future of the first event that match selects. The wait can fail with:
+//
+//   - ErrorTooLarge: as CloudEvents JSON, the event exceeds 1 MiB minus 4 KiB. The details say
+//     where the event is.
+//   - ErrorCompacted: events after match.After were removed by retention, or by a purge of the
+//     stream that match names.
 func NextEvent(ctx Context, match Match) *Future[event.Recorded] {
 	m := ctx.s.m
 	m.enterChanging()

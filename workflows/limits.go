@@ -127,8 +127,8 @@ func (s *Start) checkRoom() error {
 	return nil
 }
 
-// CheckAttributes refuses texts that are not UTF-8. encoding/json would replace their bytes,
-// and the run be found by another text.
+// CheckAttributes refuses texts that are not UTF-8. encoding/json would replace their bytes, so a
+// search for the original text would not find the run.
 func CheckAttributes(attributes map[string]any) error {
 	for _, name := range slices.Sorted(maps.Keys(attributes)) { // for the same error each time
 		text := reflect.ValueOf(attributes[name])

@@ -19,13 +19,13 @@ type Message struct {
 	Now time.Time
 }
 
-// Assign gives the worker a run, to hold until it releases it, it ends or it is revoked.
-// The entries are those that were not consumed. It takes one credit.
+// Assign gives the worker a run with its unconsumed entries, and uses one credit. The worker holds
+// the run until it is released, ends or is revoked.
 type Assign struct {
 	Run     Run
 	Entries []Entry
-	// Events are the beginning of the history, as far as the leader had it at hand: of a
-	// run that begins, KindStarted. The worker reads the rest.
+	// Events are the beginning of the history, as far as the leader had it in memory. For a new
+	// run, that is KindStarted. The worker reads the rest.
 	Events []event.Recorded
 }
 
@@ -33,24 +33,25 @@ type Assign struct {
 type Entries struct {
 	Number  uint64
 	Entries []Entry
-	// All answers an Ask: the worker has all entries that had come by then.
+	// All answers an Ask: the worker has all entries that had arrived by then.
 	All bool
 }
 
 // Advanced is the result of an advance. If Err is set, nothing was committed, unless it is
-// outcome_unknown. Of the codes:
+// outcome_unknown. The errors mean:
 //
 //   - outcome_unknown, unavailable, not_leader, overloaded: the worker may send the same advance
 //     with the same nonce again.
-//   - Err.Stream is the history of the run, revision_conflict: another worker has the run.
-//   - Err.Stream is the history, check_failed: signals have come that the code has not seen.
-//   - Err.Stream is the history, others: the advance itself is refused.
-//   - others: the effects of the step are refused.
+//   - revision_conflict, and Err.Stream is the run's history: another worker has the run.
+//   - check_failed, and Err.Stream is the run's history: signals have arrived that the code has not
+//     seen.
+//   - any other code, and Err.Stream is the run's history: the advance itself is refused.
+//   - any other error: the effects of the step are refused.
 type Advanced struct {
 	Number  uint64
 	Advance uint64
 	Err     *event.Error
-	// Revision is, without Err, where the history ends; 0: not told.
+	// Revision is the end of the history, if Err is nil; 0: not reported.
 	Revision event.Revision
 }
 
@@ -64,8 +65,8 @@ type Query struct {
 	Entries []Entry
 }
 
-// Drain asks the worker to begin nothing more for a run (no steps, nor those that wait for a
-// slot), to commit the results of the steps that are under way and to release it then.
+// Drain asks the worker to start no more steps of a run, not even those that wait for a slot. The
+// worker commits the results of the running steps and then releases the run.
 type Drain struct{ Number uint64 }
 
 // Revoke takes a run from the worker, at once.
@@ -75,7 +76,7 @@ type Revoke struct {
 }
 
 // GiveBack asks the worker to release runs whose steps all wait for a slot, since another worker
-// has free slots. Only workers that have told their Load are asked.
+// has free slots. Only workers that have reported their Load are asked.
 type GiveBack struct {
 	Most      int
 	Workflows []Workflow // that the other worker knows
@@ -88,17 +89,17 @@ type Reply struct {
 	Answer  *Answer
 	Ask     *Ask
 	Credits int
-	// Alive says nothing else: a worker that is silent for 10 s is lost.
+	// Alive is a keep-alive message. A worker that is silent for 10 s counts as lost.
 	Alive bool
-	// Load needs feature level 2: a leader of before would end the session.
+	// Load needs feature level 2: an older leader would end the session.
 	Load *Load
 }
 
-// Release gives a run back that is at rest, or that the worker will not go on with. It
-// gives no credit; Credits does.
+// Release gives back a run that is idle, or that the worker will not continue. It adds no credit;
+// use Reply.Credits for that.
 type Release struct{ Number uint64 }
 
-// Ask asks for all entries of a run that have come. The answer has Entries.All. Only workers of
+// Ask asks for all entries of a run that have arrived. The answer has Entries.All. Only workers of
 // runs with Rules 2 ask.
 type Ask struct{ Number uint64 }
 

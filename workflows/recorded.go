@@ -55,10 +55,10 @@ func ReadHistory(r io.Reader) ([]event.Recorded, error) {
 	}
 }
 
-// CheckRecorded is Check for all histories in a folder and those below it, files *.jsonl as
-// `edri workflow check --dir` writes them, each with the code of its type and version. The
-// error joins those of all files that cannot go on; a file without code for it is one. It
-// returns how many files there were, since none would prove nothing.
+// CheckRecorded calls Check for each *.jsonl file in a folder and its subfolders, with the code of
+// the history's type and version. `edri workflow check --dir` writes such files. The error joins
+// the errors of all files; missing code is an error too. CheckRecorded returns the number of files,
+// so that a test can fail if there are none.
 func CheckRecorded(dir string, code ...Defined) (files int, err error) {
 	var errs []error
 	walk := func(path string, entry fs.DirEntry, err error) error {

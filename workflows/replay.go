@@ -163,9 +163,9 @@ func open(ops []*op) []*op {
 	return kept
 }
 
-// Check replays a recorded history with other code. It returns a *Divergence where the code asks
-// for another operation than the recorded one, an *Error of type ErrorPanic where it panics, and
-// nil where a run with this history can go on with the code.
+// Check replays a recorded history with other code. It returns a *Divergence if the code asks for
+// another operation than the recorded one, an *Error of type ErrorPanic if it panics, and nil if a
+// run with this history can continue with the code.
 func Check(d Defined, history []event.Recorded) error {
 	def := d.definition()
 	if def.err != nil {

@@ -13,15 +13,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// DefaultRequestTimeout is that of a request that has none.
+// DefaultRequestTimeout is the default of RequestOptions.Timeout.
 const DefaultRequestTimeout = 30 * time.Second
 
-// ErrorProblem is the type of the error of a request that was answered with a problem of
-// RFC 9457, which is its Details; where the problem has a type, that is the error's.
+// ErrorProblem is the error type of a request that was answered with a problem (RFC 9457). If the
+// problem has its own type, the error has that type instead. Details holds the problem.
 const ErrorProblem = "edri.problem"
 
-// Request is a step that is done by a worker of another manager, which handles the events
-// of a type and answers them: a request of the router. Both data are JSON.
+// Request is a step that another program does. The workflow sends a request event, and a manager
+// that handles its type answers it. In and Out are encoded as JSON.
 type Request[In, Out any] struct {
 	typ     string
 	options RequestOptions
@@ -32,11 +32,11 @@ type RequestOptions struct {
 	// Stream is where the requests go; default: their subject, else their source.
 	Stream  string
 	Subject string
-	// Timeout is how long each attempt may take, the wait for a worker included; 0: 30 s.
-	// A request of less than 1 ms or more than 30 days fails with ErrorInvalid.
+	// Timeout is how long each attempt may take, the wait for a worker included; 0: 30 s. A timeout
+	// of less than 1 ms or more than 30 days fails with ErrorInvalid.
 	Timeout time.Duration
-	// Retry makes new requests, after one that expired or was answered with a problem
-	// that may pass (of status 408, 425, 429 or from 500 up). Exhausted is not looked at.
+	// Retry sends a new request after a timeout or a temporary problem (status 408, 425, 429, or
+	// 500 and above). Retry.Exhausted is ignored.
 	Retry Retry
 }
 
@@ -47,7 +47,7 @@ type requestCall struct {
 	data    json.RawMessage
 }
 
-// NewRequest returns requests of a type.
+// NewRequest returns a Request that sends events of the given type.
 func NewRequest[In, Out any](typ string, options ...RequestOptions) Request[In, Out] {
 	r := Request[In, Out]{typ: typ}
 	if len(options) > 0 {

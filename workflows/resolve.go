@@ -10,8 +10,8 @@ import (
 // its own result is dropped: entries come before results, and the cluster refuses the advance of a
 // worker that has not seen the entry yet.
 
-// QueryOpenSteps is a query that each run answers without its code: which of its steps have no
-// result yet. Its input may have the name of a step and a result, which the code must be able to take.
+// QueryOpenSteps is a built-in query that lists a run's steps that have no result yet. Its input
+// may have a step's name and a result. The query then checks that the code can decode that result.
 const QueryOpenSteps = "edri.steps"
 
 type openStepsQuery struct {

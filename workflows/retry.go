@@ -7,38 +7,37 @@ import (
 	"time"
 )
 
-// Retry says how something that failed is tried again. The zero Retry: for ever, after
-// 1 s, 2 s, 4 s … up to 100 s, each a little more or less.
+// Retry is a retry policy. The zero Retry retries for ever, after 1 s, 2 s, 4 s … up to 100 s, with
+// jitter.
 type Retry struct {
 	// Initial is the wait after the first attempt; default 1 s.
 	Initial time.Duration
-	// Factor is how much longer each next wait is; default 2, at least 1.
+	// Factor multiplies the wait after each attempt; default 2, at least 1.
 	Factor float64
-	// Max is the longest wait; default 100 times Initial. None is longer than 100 years.
+	// Max is the longest wait; default 100 times Initial. No wait is longer than 100 years.
 	Max time.Duration
-	// Jitter is the part of a wait by which it may be longer or shorter, 0 to 1; default
+	// Jitter is the fraction by which a wait may be randomly longer or shorter, 0 to 1; default
 	// 0.2. NoJitter: none.
 	Jitter float64
-	// Attempts is how many there are at most; 0: unlimited. With 1 a step runs at most
-	// once, see Step.
+	// Attempts is the maximum number of attempts; 0: unlimited. With 1 a step runs at most once,
+	// see Step.
 	Attempts int
-	// NonRetryable are types of errors after which there is no other attempt. Those that
-	// are Final need not be listed.
+	// NonRetryable lists error types that are not retried. Final errors need not be listed.
 	NonRetryable []string
-	// Exhausted is the run's fate when the step has no attempt left.
+	// Exhausted says what happens when the step has no attempt left.
 	Exhausted Exhausted
 }
 
-// NoJitter is a Retry.Jitter of none.
+// NoJitter, as Retry.Jitter, turns jitter off.
 const NoJitter = -1
 
-// Exhausted is the fate of a run when a step has no attempt left.
+// Exhausted says what happens to a run when a step has no attempt left.
 type Exhausted uint8
 
 const (
 	// Fail returns the error to the workflow's code: the default.
 	Fail Exhausted = iota
-	// Pause blocks the run until a person has it retried; the code hears nothing of it.
+	// Pause blocks the run until a person retries it. The code does not see the error.
 	Pause
 )
 

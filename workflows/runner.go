@@ -25,23 +25,22 @@ const (
 	DefaultGrace      = 5 * time.Second
 )
 
-// Config says how a Runner works. The zero Config are the defaults.
+// Config says how a Runner works. The zero Config has the defaults.
 type Config struct {
-	// Name says who works, for people; default host name and process id.
+	// Name is the worker's name, for display; default host name and process id.
 	Name string
-	// CacheSize is how many runs are kept in memory between their inputs, of each version
-	// of a workflow that has several; default 1000. A run that is not costs a replay.
+	// CacheSize is how many runs stay in memory between their inputs; default 1000. If a workflow
+	// has several versions, the limit applies to each. A run that is not in memory needs a replay.
 	CacheSize int
 	// Steps is how many step functions run at a time; default 100.
 	Steps int
-	// StuckAfter is how long a workflow's code may run, or block, without asking for
-	// anything; default 10 s. Then the run is blocked, and the goroutine left alone.
+	// StuckAfter is how long a workflow's code may run, or block, without waiting for an operation
+	// of this package; default 10 s. Then the run is blocked, and the goroutine is abandoned.
 	StuckAfter time.Duration
-	// Grace is how long steps may go on once Run is to end, and again how long their
-	// functions may take to return when their context has ended; default 5 s.
+	// Grace is how long steps may continue after the context of Run ends; default 5 s. Their
+	// contexts are then canceled, and they have another Grace to return.
 	Grace time.Duration
-	// Logger is told of failures: runs that are blocked, a cluster that is not reached; default
-	// slog.Default().
+	// Logger gets failures, such as blocked runs or an unreachable cluster; default slog.Default().
 	Logger *slog.Logger
 }
 
@@ -78,12 +77,12 @@ type Stats struct {
 	Replays  int64 // runs whose code was run again over their history
 	Advances int64 // that were committed
 	Blocked  int64 // runs that were blocked: divergence, panic, stuck, a step without attempts left
-	Stuck    int64 // goroutines that were left alone and have not ended
+	Stuck    int64 // abandoned goroutines that have not ended
 }
 
 type stats struct{ held, steps, replays, advances, blocked, stuck atomic.Int64 }
 
-// NewRunner returns a runner of workflows, of which there may be several versions.
+// NewRunner returns a runner for the workflows. They may include several versions of one workflow.
 func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 	cfg, err := cfg.normalised()
 	if err != nil {
@@ -121,15 +120,15 @@ func (r *Runner) Stats() Stats {
 // longSilence is after how long a worker says that the cluster does not answer.
 const longSilence = 5 * time.Second
 
-// Run makes the workflows known and works for the cluster until ctx ends: then steps have
-// Config.Grace to finish, their results are committed, and the runs go to other workers. It
-// returns nil when ctx has ended, and an error where trying again is of no use. No goroutine of
-// it is left then, but those of functions that do not return.
+// Run registers the workflows and executes their runs until ctx ends. Then steps have Config.Grace
+// to finish, their results are committed, and the runs go to other workers. It returns nil when ctx
+// has ended, and an error only if a retry cannot help. It leaves no goroutines behind, except those
+// of functions that do not return.
 //
-// If the cluster is restored or replaced by a new one, Run drops the runs that it has and
-// begins again there, where c is a managers.EpochReader.
+// If c is a managers.EpochReader and the cluster is restored or replaced, Run drops its runs and
+// starts again.
 //
-// Where CheckEnv is set, it replays the histories there instead, and returns.
+// If CheckEnv is set, Run replays the histories in that folder instead, and returns.
 func (r *Runner) Run(ctx context.Context, c Cluster) error {
 	if dir := checking.Folder(); dir != "" {
 		return r.checkInstead(dir)

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Channel receives the signals of a name. Those that come before the code asks are kept,
-// in their order; those that it never receives go on to the run that continues it.
+// Channel receives the signals with one name. Signals are kept in order until the code receives
+// them. After ContinueAsNew, the new run gets the unreceived signals.
 type Channel[T any] struct {
 	m    *machine
 	name string
@@ -57,13 +57,13 @@ func (m *machine) awaitedSignals() []string {
 	return names[:min(len(names), maxAwaitedSignals)]
 }
 
-// Receive waits for a signal. An error is an *Error: ctx is canceled, or, of type
-// ErrorInvalid, the signal's input cannot be decoded into T. Such a signal is received
-// nevertheless, so that the code can go on with the next one.
+// Receive waits for a signal. It returns an *Error if ctx is canceled, or if the signal's input
+// cannot be decoded into T (ErrorInvalid). Such a signal still counts as received, so the code can
+// continue with the next one.
 //
-// A workflow's function that ends with that error does not fail: whoever sent a signal is not
-// to end a run by it. The run is paused, until the code is mended or the run reset. Another
-// error in its place fails it; and a channel of json.RawMessage takes whatever is JSON.
+// If the workflow's function returns that decoding error, the run does not fail: a bad signal must
+// not end a run. The run is paused until the code is fixed or the run is reset. To fail the run,
+// return a different error. To accept any JSON, use a channel of json.RawMessage.
 func (c Channel[T]) Receive(ctx Context) (T, error) {
 	s := ctx.s
 	co := c.m.enterChanging()
@@ -79,14 +79,14 @@ func (c Channel[T]) Receive(ctx Context) (T, error) {
 	return value, err
 }
 
-// TryReceive receives a signal that is there; ok reports whether one is.
+// TryReceive receives a signal without waiting; ok reports whether there was one.
 func (c Channel[T]) TryReceive(Context) (value T, ok bool, err error) {
 	c.m.enterChanging()
 	return c.take()
 }
 
-// ReceiveFor waits for a signal until d has passed, durably; ok reports whether one came.
-// An error is one of Receive, or of the timer.
+// ReceiveFor waits up to d for a signal, with a durable timer; ok reports whether one arrived. It
+// returns the errors of Receive and of the timer.
 func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, err error) {
 	c.m.enterChanging()
 	if !c.ready() {
@@ -102,7 +102,7 @@ func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, 
 	return c.take()
 }
 
-// Len returns how many signals are there.
+// Len returns how many signals are waiting.
 func (c Channel[T]) Len() int {
 	c.m.enter()
 	n := 0

@@ -9,17 +9,18 @@ type Start struct {
 	Version uint32 // 0: the newest that workers serve, or that a person has set
 	Input   []byte // JSON, may be empty
 	Reuse   ReusePolicy
-	// Conflict applies if a run of the ID is under way.
+	// Conflict applies if a run with this ID is in progress.
 	Conflict ConflictPolicy
 	// Delay is how long the run waits before its code is called.
 	Delay time.Duration
-	// Timeout ends the run with a failure, from its begin on; 0: never.
+	// Timeout is how long the run may take before it fails, not counting Delay; 0: no limit.
 	Timeout    time.Duration
 	Attributes map[string]any
 	Memo       []byte // JSON, at most 32 KiB; kept, shown, not searched
 	// Correlation is in each event of the run and of its effects; default: the ID.
 	Correlation string
-	// Signal is received first; also where the run is there already (signal-with-start).
+	// Signal is the first signal of the new run. If the start uses an existing run, that run gets
+	// it (signal-with-start).
 	Signal *Signal
 }
 
@@ -39,20 +40,20 @@ const (
 	ReuseNever    ReusePolicy = "never"
 )
 
-// ConflictPolicy is the result of a start if a run of its ID is under way.
+// ConflictPolicy says what a start does if a run with its ID is in progress.
 type ConflictPolicy string
 
 // The policies.
 const (
-	ConflictFail      ConflictPolicy = "fail" // exists; the default
-	ConflictUse       ConflictPolicy = "use"  // that run is the result
+	ConflictFail      ConflictPolicy = "fail" // the start fails with exists; the default
+	ConflictUse       ConflictPolicy = "use"  // the start returns the existing run
 	ConflictTerminate ConflictPolicy = "terminate"
 )
 
-// Status is how a run stands.
+// Status is the state of a run.
 type Status string
 
-// The statuses. A paused run is under way, with Paused set beside it.
+// The statuses. A paused run has the status Running; a separate field says that it is paused.
 const (
 	Running    Status = "running"
 	Completed  Status = "completed"

@@ -9,26 +9,26 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Step is a Go function that a workflow has run outside of its own code: it may do
+// Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
 // anything, and its result is recorded.
 //
-// It runs at least once: if a worker is lost before the result was committed, it runs again, so
-// its effects outside are to be deduplicated by EffectID. With one attempt (Retry.Attempts 1) it
-// runs at most once: its start is committed before it runs, and if the worker is lost then, it
-// fails with ErrorUnknown.
+// It runs at least once: if a worker is lost before the result was committed, it runs again. Use
+// EffectID to deduplicate its effects outside the cluster. With one attempt (Retry.Attempts 1) it
+// runs at most once. Its start is committed before it runs. If the worker is lost then, it fails
+// with ErrorUnknown.
 type Step[In, Out any] struct{ spec *stepSpec }
 
-// StepOptions are a step's policies. Of the timeouts, 0 is none.
+// StepOptions are a step's policies. A timeout of 0 means no limit.
 type StepOptions struct {
 	Retry Retry
-	// ScheduleToStart is how long an attempt may wait for a worker to have room for it.
+	// ScheduleToStart is how long an attempt may wait for a free slot on a worker.
 	ScheduleToStart time.Duration
 	// StartToClose is how long an attempt may run. Its context ends then.
 	StartToClose time.Duration
 	// ScheduleToClose is how long all attempts may take together, with the waits between.
 	ScheduleToClose time.Duration
-	// Heartbeat is how long an attempt may be silent, see the function Heartbeat. Its details
-	// are kept without it too.
+	// Heartbeat is the longest time allowed between calls of the function Heartbeat. Heartbeat
+	// details are kept even without this timeout.
 	Heartbeat time.Duration
 }
 
@@ -50,7 +50,7 @@ type stepCall struct {
 // once says that the step runs at most once.
 func (s *stepSpec) once() bool { return s.options.Retry.Attempts == 1 }
 
-// NewStep returns a step that runs f. Histories call it by its name.
+// NewStep returns a step that runs f. The name identifies the step in histories.
 func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error), options ...StepOptions) Step[In, Out] {
 	s := &stepSpec{name: name}
 	if len(options) > 0 {
@@ -88,14 +88,14 @@ func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
 	return Step[In, Out]{&spec}
 }
 
-// Do has the step run and waits for its result. An error is an *Error.
+// Do runs the step and waits for its result. An error is an *Error.
 func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 	f := s.Start(ctx, in)
 	return f.get(ctx.s, f.o.m.co.current)
 }
 
-// Start has the step run. Where ctx is canceled, the context of the step's function is;
-// the result is still the function's.
+// Start starts the step without waiting for it. If ctx is canceled, the context of the step's
+// function is canceled too. The result is still whatever the function returns.
 func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	m := ctx.s.m
 	m.enterChanging()

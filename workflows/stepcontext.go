@@ -18,17 +18,17 @@ func taskOf(ctx context.Context) *task {
 	return t
 }
 
-// Effects returns a step's changes in the cluster, for its function to add to: events and keys,
-// which are committed together with its result, or not at all if it fails. It must not be used
-// after the function returned.
+// Effects returns the step's effects, to which its function can add events and changes of keys.
+// They are committed together with the step's result, or not at all if the step fails. Do not use
+// them after the function has returned.
 func Effects(ctx context.Context) *managers.Effects { return &taskOf(ctx).effects }
 
-// EffectID is the same for every attempt of a step, and no other step's: systems outside the
-// cluster deduplicate by it.
+// EffectID returns an id that is unique to a step and the same for all its attempts. Use it as the
+// idempotency key in external systems.
 func EffectID(ctx context.Context) string {
 	t := taskOf(ctx)
 	return fmt.Sprintf("%s/%d/%d", t.r.run.ID, t.r.run.Number, t.seq)
 }
 
-// Attempt counts the attempts of a step, from 1.
+// Attempt returns the number of the step's current attempt, counting from 1.
 func Attempt(ctx context.Context) int { return taskOf(ctx).attempt }

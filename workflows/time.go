@@ -8,15 +8,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Now returns the run's time: the cluster's when the code was called, the same on each replay,
-// and never before an earlier one. It stands still until the code waits.
+// Now returns the run's time, which is the cluster's time when the code was last called. It does
+// not change until the code waits, never goes backward, and is the same on each replay.
 func Now(ctx Context) time.Time {
 	ctx.s.m.enter()
 	return ctx.s.m.time()
 }
 
-// Sleep waits, durably: no worker is needed meanwhile. It returns an error where ctx is
-// canceled and, of type ErrorInvalid, where d is more than 100 years.
+// Sleep waits for d. The timer survives crashes and needs no worker. Sleep returns an error if ctx
+// is canceled, or if d is more than 100 years (ErrorInvalid).
 func Sleep(ctx Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()
@@ -26,8 +26,8 @@ func Sleep(ctx Context, d time.Duration) error {
 	return err
 }
 
-// After returns a future that is ready when d has passed, durably. Of more than 100 years it
-// is ready at once, with an error of type ErrorInvalid.
+// After returns a future that is ready when d has passed. The timer survives crashes. If d is more
+// than 100 years, the future is ready at once, with an error of type ErrorInvalid.
 func After(ctx Context, d time.Duration) *Future[struct{}] {
 	m := ctx.s.m
 	m.enterChanging()
@@ -68,25 +68,25 @@ func NewID(ctx Context) string {
 	return fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64())
 }
 
-// RunInfo says which run the code runs for.
+// RunInfo describes the current run.
 type RunInfo struct {
 	ID      string
 	Type    string
 	Version uint32
 	Parent  string // ID/number, empty: it has none
 	Memo    []byte // JSON
-	// ScheduledFor is the time for which a schedule started the run, or the one that this
-	// run continues; zero: none did. Of a backfill it is the time that is made up for.
+	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
+	// Otherwise it is zero. In a backfill, it is the past time that the run stands for.
 	ScheduledFor time.Time
-	// Position is that of the first event of the run's history: no event that the run causes is
-	// before it. See Match.After.
+	// Position is the position of the first event of the run's history: no event that the run
+	// causes is before it. See Match.After.
 	Position event.Position
-	// Events is how long the history is: a run that goes on for ever continues as new
-	// before it has 50,000.
+	// Events is the number of events in the history. A long-lived run must call ContinueAsNew
+	// before it reaches 50,000.
 	Events int
 }
 
-// Info returns the run.
+// Info describes the current run.
 func Info(ctx Context) RunInfo {
 	m := ctx.s.m
 	m.enter()

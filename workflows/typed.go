@@ -5,11 +5,10 @@ import (
 	"time"
 )
 
-// SignalOf is a signal by its name and the type of its input, for the workflow's code and for
-// those who send it.
+// SignalOf declares a signal's name and input type. The workflow's code and the senders share it.
 type SignalOf[In any] struct{ name string }
 
-// NewSignal returns the signal of a name.
+// NewSignal declares a signal with the given name.
 func NewSignal[In any](name string) SignalOf[In] { return SignalOf[In]{name} }
 
 // Send sends the signal, once, to the last run of an ID.
@@ -27,10 +26,10 @@ func (s SignalOf[In]) Message(in In) (Signal, error) {
 	return Signal{Name: s.name, Input: input}, err
 }
 
-// Receive waits for the signal in the workflow's code, as that of Channel does.
+// Receive waits for the signal in the workflow's code, like Channel.Receive.
 func (s SignalOf[In]) Receive(ctx Context) (In, error) { return s.Channel(ctx).Receive(ctx) }
 
-// ReceiveFor waits for the signal until d has passed, as that of Channel does.
+// ReceiveFor waits for the signal until d has passed, like Channel.ReceiveFor.
 func (s SignalOf[In]) ReceiveFor(ctx Context, d time.Duration) (in In, ok bool, err error) {
 	return s.Channel(ctx).ReceiveFor(ctx, d)
 }
@@ -38,41 +37,41 @@ func (s SignalOf[In]) ReceiveFor(ctx Context, d time.Duration) (in In, ok bool, 
 // Channel returns the channel of the signal, which First and All can wait for too.
 func (s SignalOf[In]) Channel(ctx Context) Channel[In] { return Signals[In](ctx, s.name) }
 
-// QueryOf is a query by its name and types, for the workflow's code and for those who ask.
+// QueryOf declares a query's name and types. The workflow's code and the senders share it.
 type QueryOf[In, Out any] struct{ name string }
 
-// NewQuery returns the query of a name.
+// NewQuery declares a query with the given name.
 func NewQuery[In, Out any](name string) QueryOf[In, Out] { return QueryOf[In, Out]{name} }
 
-// Send asks the last run of an ID, also after its end, and returns the answer. It waits for a
-// worker that has the run's code. An *Error is the answer of the code.
+// Send queries the latest run with the ID, even if it has ended, and returns the answer. It waits
+// for a worker that has the run's code. An *Error comes from the code.
 func (q QueryOf[In, Out]) Send(ctx context.Context, c Client, run string, in In) (Out, error) {
 	return ask[Out]("query "+q.name, in, func(input []byte) ([]byte, error) {
 		return c.QueryRun(ctx, RunID{ID: run}, q.name, input)
 	})
 }
 
-// Handle makes handle answer the query, as HandleQuery does.
+// Handle registers the query's handler, as HandleQuery does.
 func (q QueryOf[In, Out]) Handle(ctx Context, handle func(In) (Out, error)) {
 	HandleQuery(ctx, q.name, handle)
 }
 
-// UpdateOf is an update by its name and types, for the workflow's code and for those who send it.
+// UpdateOf declares an update's name and types. The workflow's code and the senders share it.
 type UpdateOf[In, Out any] struct{ name string }
 
-// NewUpdate returns the update of a name.
+// NewUpdate declares an update with the given name.
 func NewUpdate[In, Out any](name string) UpdateOf[In, Out] { return UpdateOf[In, Out]{name} }
 
-// Send has the last run of an ID change something, once, and returns the answer. An *Error is that
-// of the code, or of its validator: then nothing was changed. Each call is a new update; to repeat
-// one that got no answer, give UpdateRun an id.
+// Send sends the update, once, to the latest run with the ID, and returns the answer. An *Error
+// comes from the handler or the validator. If the validator refused the update, nothing was
+// changed. Each call is a new update; to repeat one that got no answer, give UpdateRun an id.
 func (u UpdateOf[In, Out]) Send(ctx context.Context, c Client, run string, in In) (Out, error) {
 	return ask[Out]("update "+u.name, in, func(input []byte) ([]byte, error) {
 		return c.UpdateRun(ctx, RunID{ID: run}, "", u.name, input)
 	})
 }
 
-// Handle makes handle execute the update, as HandleUpdate does; validate may be nil.
+// Handle registers the update's handler, as HandleUpdate does; validate may be nil.
 func (u UpdateOf[In, Out]) Handle(ctx Context, handle func(Context, In) (Out, error), validate func(In) error) {
 	HandleUpdate(ctx, u.name, handle, validate)
 }

@@ -45,7 +45,7 @@ func (c *Cluster) SignalRun(ctx context.Context, run workflows.RunID, s workflow
 	return err
 }
 
-// QueryRun asks a run's code, and waits for a worker that has it until ctx ends.
+// QueryRun sends a query to a run's code. It waits for a worker with that code until ctx ends.
 func (c *Cluster) QueryRun(ctx context.Context, run workflows.RunID, name string, input []byte) ([]byte, error) {
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		answer, err := c.query(ctx, run, name, input)
@@ -55,7 +55,7 @@ func (c *Cluster) QueryRun(ctx context.Context, run workflows.RunID, name string
 	}
 }
 
-// UpdateRun asks a run's code to change something. The same id again is the same update.
+// UpdateRun asks a run's code to change something. Calls with the same id count as one update.
 func (c *Cluster) UpdateRun(ctx context.Context, run workflows.RunID, id, name string, input []byte) ([]byte, error) {
 	if id == "" {
 		id = newID()

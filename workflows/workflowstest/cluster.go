@@ -48,7 +48,7 @@ type Cluster struct {
 	values   map[string]any // that attributes were set to, by their JSON
 }
 
-// NewCluster returns an empty cluster. It needs no end.
+// NewCluster returns an empty cluster. It need not be closed.
 func NewCluster() *Cluster {
 	logger := slog.New(slog.DiscardHandler)
 	table := timers.New()
@@ -89,7 +89,7 @@ func (c *Cluster) leadLocked() {
 	c.settleLocked()
 }
 
-// Define makes a definition known.
+// Define registers a definition.
 func (c *Cluster) Define(ctx context.Context, d workflows.Definition) error {
 	m, err := wire.DefinitionMessage(d)
 	if err != nil {

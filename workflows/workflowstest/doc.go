@@ -13,17 +13,16 @@
 // [Test] is for signals, times and lost workers: it calls the test with a [Cluster] that has a
 // worker, in a bubble of testing/synctest, where hours pass at once.
 //
-// Cluster is a [workflows.Client], by which runs are started and spoken to, and a
-// [workflows.Cluster] for workers. It has the state and the state machines of a real node, without
-// Raft, network and files, so its answers are those of a node, errors included; [Run] holds both to
-// the same ones. The loops of a
-// node's leader have no goroutines here: whoever calls the cluster makes their steps until nothing
-// is due, and a timer of package time does so later. So a month in which nothing happens costs
+// Cluster is a [workflows.Client], for starting runs and sending to them, and a [workflows.Cluster]
+// for workers. It has the state and the state machines of a real node, without Raft, network and
+// files, so its answers are those of a node, errors included. [Run] tests that both give the same
+// answers. The leader's loops have no goroutines here. Each call to the cluster does the work that
+// is due, and a timer of package time does later work. So a month in which nothing happens costs
 // nothing.
 //
-// One thing is easier than at a node: a bucket of keys is there as soon as a step names it, until
-// the test calls [Cluster.CreateBucket].
+// Unlike a node, Cluster creates a bucket as soon as a step uses it. It stops doing so once the
+// test calls [Cluster.CreateBucket].
 //
-// It can lose workers and answers, and refuse advances: see [Cluster.OnAdvance] and
+// Cluster can lose workers and answers, and refuse advances: see [Cluster.OnAdvance] and
 // [Cluster.LoseWorkers].
 package workflowstest

@@ -8,18 +8,18 @@ import (
 	"github.com/edri-io/edri/workflows/wire"
 )
 
-// Fate is the fate that a test gives an advance.
+// Fate says which failure a test injects into an advance.
 type Fate struct {
-	// Refuse is the answer: nothing takes effect. Nil: it is up to the cluster.
+	// Refuse, if not nil, makes the advance fail with this error, without effect.
 	Refuse *event.Error
-	// LoseAnswer has the worker told that the outcome is not known.
+	// LoseAnswer tells the worker that the outcome is unknown.
 	LoseAnswer bool
-	// LoseWorkers loses all workers: Before it takes effect, so that it does not, or
-	// After.
+	// LoseBefore loses all workers before the advance is committed, so it has no effect. LoseAfter
+	// loses them after the commit.
 	LoseBefore, LoseAfter bool
 }
 
-// OnAdvance has f decide on each advance. It is called with the cluster locked.
+// OnAdvance makes f decide the Fate of each advance. f is called with the cluster locked.
 func (c *Cluster) OnAdvance(f func(*workflows.Advance) Fate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -16,11 +16,11 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// Handler answers the requests of a type. An error is a problem of status 500.
+// Handler answers the requests of a type. An error becomes a problem with status 500.
 type Handler func(request event.Event) (data any, err error)
 
-// Handle has h answer the requests of a type, each on a goroutine of its own, those that
-// wait already included. Nil: they wait.
+// Handle makes h answer the requests of a type, including those that are already waiting. Each call
+// has its own goroutine. If h is nil, the requests wait.
 func (c *Cluster) Handle(typ string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -105,14 +105,14 @@ func (c *Cluster) respond(request event.Recorded, h Handler) {
 	}
 }
 
-// Append appends an event, for runs to wait for, and returns its position; 0: a cluster refuses such
-// an event, and AppendEvent says why. An event without an id gets one.
+// Append appends an event, for runs to wait for, and returns its position. It returns 0 if the
+// event is refused; AppendEvent says why. An event without an id gets one.
 func (c *Cluster) Append(stream string, e event.Event) event.Position {
 	position, _ := c.AppendEvent(stream, e)
 	return position
 }
 
-// AppendEvent is Append with the error.
+// AppendEvent is like Append, but also returns the error.
 func (c *Cluster) AppendEvent(stream string, e event.Event) (event.Position, error) {
 	e, err := runwire.WithID(e)
 	if err != nil {

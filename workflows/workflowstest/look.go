@@ -11,17 +11,17 @@ import (
 	"github.com/edri-io/edri/workflows/wire"
 )
 
-// Result is how a run stands, or ended.
+// Result is the current or final state of a run.
 type Result struct {
 	Number   uint64
 	Status   workflows.Status
 	Result   json.RawMessage
 	Err      *workflows.Error
-	Blocked  *workflows.Block // nil: it is not
+	Blocked  *workflows.Block // nil: not blocked
 	Advances uint64
 }
 
-// Look returns how the last run of an id stands.
+// Look returns the state of the latest run with the id.
 func (c *Cluster) Look(id string) (Result, error) { return c.look(workflows.RunID{ID: id}) }
 
 func (c *Cluster) look(run workflows.RunID) (Result, error) {

@@ -35,8 +35,8 @@ func (c *Cluster) Terminate(id, reason string) error {
 	return err
 }
 
-// Retry lets a run that is blocked go on: steps without attempts left begin anew. Of a run that has
-// failed it starts another, in which only the steps run again whose failures ended it.
+// Retry resumes a blocked run; steps without attempts left get new ones. For a failed run, Retry
+// starts a new run that repeats only the steps that made it fail.
 func (c *Cluster) Retry(id string) error {
 	v := c.state.View()
 	defer v.Close()
@@ -54,9 +54,9 @@ func (c *Cluster) Retry(id string) error {
 	return err
 }
 
-// CompleteStep gives an open step its result, encoded as JSON, in the place of its function: an attempt
-// that is under way ends. A *workflows.Error is the step's error. Seq is the step's number; 0: the run
-// has one open step of the name.
+// CompleteStep gives an open step its result, encoded as JSON, and ends any running attempt. If
+// result is a *workflows.Error, the step fails with it. seq is the step's sequence number. It may
+// be 0 if only one step with that name is open.
 func (c *Cluster) CompleteStep(ctx context.Context, id, step string, seq uint64, result any) error {
 	m := &edriv1.CompleteStep{Id: id, Step: step, Seq: seq}
 	var err error
@@ -88,15 +88,15 @@ func (c *Cluster) complete(ctx context.Context, m *edriv1.CompleteStep) error {
 	}
 }
 
-// Resume lets a run that is blocked go on, as it is.
+// Resume resumes a blocked run, without giving its steps new attempts.
 func (c *Cluster) Resume(id string) error {
 	_, err := c.execute(context.Background(), ops.PauseRun, &edriv1.PauseRun{Id: id})
 	return err
 }
 
-// Reset runs the last run of an id again from a revision of its history, the last that
-// holds, as a new run of the id, whose number it returns. Signals that came after that are
-// received again. A revision at which the code has ended is invalid.
+// Reset replaces the latest run with the id by a new run, and returns the new number. The new run
+// keeps the history up to and including revision, and receives later signals again. A revision at
+// which the code has ended is invalid.
 func (c *Cluster) Reset(id string, revision event.Revision) (number uint64, err error) {
 	reset := &edriv1.ResetRun{Id: id, Revision: uint64(revision)}
 	for {

@@ -125,8 +125,8 @@ func (c *Cluster) loseAllLocked() {
 	}
 }
 
-// CutSessions ends all sessions by a change of the leader: the workers may be back for their runs
-// within two seconds.
+// CutSessions ends all sessions by a change of leader. The workers have two seconds to reconnect
+// and keep their runs.
 func (c *Cluster) CutSessions() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -137,8 +137,8 @@ func (c *Cluster) CutSessions() {
 	c.leadLocked()
 }
 
-// StealFrom gives a run to another worker than the one that has it, as if that had been
-// silent for long, and does not tell it. There must be another.
+// StealFrom gives a run to another worker, as if its worker had been silent for too long. The old
+// worker is not told. There must be a second worker.
 func (c *Cluster) StealFrom(id string) {
 	c.withRun(id, func(number uint64) error { return c.leader.Steal(number) })
 }

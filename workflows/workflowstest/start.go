@@ -18,7 +18,7 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// Start starts a run and returns its number. A start without an ID gets that of its type and
+// Start starts a run and returns its number. A start without an ID gets one made of its type and
 // number, like "fulfil-7".
 func (c *Cluster) Start(s workflows.Start) (number uint64, err error) {
 	run, _, err := c.StartRun(context.Background(), s)

@@ -16,13 +16,13 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Harness is a cluster with the suite's own access to it, from outside.
+// Harness is the cluster under test, with the functions that the suite uses to control it.
 type Harness struct {
 	Cluster interface {
 		workflows.Cluster
 		workflows.Client
 	}
-	// Cancel, Terminate and Retry are for the last run of an id, and so is Reset, to a revision.
+	// Cancel, Terminate, Retry and Reset act on the latest run with the id.
 	Cancel, Terminate func(ctx context.Context, id, reason string) error
 	Retry             func(ctx context.Context, id string) error
 	Reset             func(ctx context.Context, id string, to event.Revision) error
@@ -58,8 +58,8 @@ func (c *Cluster) Harness() Harness {
 	}
 }
 
-// Run tests that a cluster gives the answers on which programs and their tests rely: the test
-// cluster the same as a real node. open returns an empty cluster.
+// Run tests that a cluster gives the answers on which programs and their tests rely. The test
+// cluster and a real node must both pass. open returns an empty cluster.
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	h := open(t)
 	ctx := t.Context()

@@ -21,8 +21,8 @@ var (
 	errWaits   = errors.New("a run waits for something that does not come, such as a signal")
 )
 
-// Execute runs a workflow in a cluster in memory and in virtual time, and returns its result.
-// Workflows of its children are named in with. If the run does not complete, the error is a
+// Execute runs a workflow in a cluster in memory and in virtual time, and returns its result. Pass
+// the workflows of its children as the last arguments. If the run does not complete, the error is a
 // *workflows.Error. Another error says why the run cannot end: its code panics, for example.
 func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, with ...workflows.Defined) (out Out, err error) {
 	t.Helper()
@@ -64,9 +64,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // Test calls f with a cluster in memory and a worker of the workflows, in a bubble of
-// testing/synctest: while everything waits, the clock jumps to the next timer. Use ctx in f, and not
-// t.Context, which belongs to the time outside. If the cluster loses its worker, a new one comes,
-// which knows nothing of the first.
+// testing/synctest: while everything waits, the clock jumps to the next timer. Use ctx in f, and
+// not t.Context, which is outside the bubble. If the cluster loses its worker, a new one starts
+// with empty memory.
 func Test(t *testing.T, f func(ctx context.Context, c *Cluster), flows ...workflows.Defined) {
 	t.Helper()
 	test(t, func(ctx context.Context, c *Cluster, _ *workflows.Runner) { f(ctx, c) }, flows...)
