@@ -16,29 +16,30 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 )
 
-// Role is a name for rights. A principal gets them with BindRole.
+// Role is a named set of rights. A principal gets them with BindRole.
 type Role struct {
 	Name   string
 	Grants []Grant
 	Limit  RoleLimit
-	// ReadyMade: every cluster has the role, and nobody changes it.
+	// ReadyMade is true for a built-in role. Every cluster has it, and it cannot be changed.
 	ReadyMade bool
 }
 
-// Grant allows each of its verbs on each of its names, where verb and object fit. The verbs are
-// append, read, write, define, control, consume, respond, produce, start, signal and work.
+// Grant allows each of its verbs on each of its names, if the verb applies to that kind of object.
+// The verbs are append, read, write, define, control, consume, respond, produce, start, signal and
+// work.
 //
-// Names are by object: streams, sources, subscriptions, keys (BUCKET/KEY), schedules, workflows,
-// producers, cluster. A name is whole, or ends in *, which stands for any rest.
+// The keys of Names are the kinds of objects: streams, sources, subscriptions, keys (BUCKET/KEY),
+// schedules, workflows, producers, cluster. A name is exact, or a prefix followed by *.
 type Grant struct {
 	May   []string
 	Names map[string][]string
 }
 
-// RoleLimit is how much all callers with a role together may ask of each node in a second; 0: no limit.
-// Beyond it calls are overloaded, and the client repeats them by itself when there is room.
+// RoleLimit is a rate limit, per node and second, that all callers with the role share; 0: no
+// limit. The node refuses calls above the limit with overloaded, and the client retries them.
 type RoleLimit struct {
-	Requests uint64 // each commit is one
+	Requests uint64 // each commit counts as one request
 	Bytes    uint64 // of requests and answers
 }
 
@@ -52,7 +53,7 @@ type AccessList struct {
 
 // TokenInfo describes a token, without the token itself.
 type TokenInfo struct {
-	ID   string // tells it from others, also of its name
+	ID   string // unique, even among tokens with the same name
 	Name string // its principal is token/NAME
 	Made time.Time
 	Ends time.Time // zero: never
@@ -106,7 +107,7 @@ func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 	return list, err
 }
 
-// SetRole makes a role, or gives it other grants.
+// SetRole creates a role, or replaces its grants and limit.
 func (c *Client) SetRole(ctx context.Context, r Role) error {
 	return changeAccess(ctx, c, c.repeat, r.message(), func(a *access) *connect.Client[edriv1.Role, edriv1.AccessChanged] { return a.setRole })
 }
@@ -117,22 +118,22 @@ func (c *Client) DeleteRole(ctx context.Context, name string) error {
 		func(a *access) *connect.Client[edriv1.DeleteRoleRequest, edriv1.AccessChanged] { return a.deleteRole })
 }
 
-// BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME or anonymous,
-// whose rights everyone has.
+// BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME or anonymous.
+// Every caller has the rights of anonymous.
 func (c *Client) BindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role},
 		func(a *access) *connect.Client[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.bindRole })
 }
 
-// UnbindRole takes a role from a principal. Once it has returned, no commit follows that needed the
-// role.
+// UnbindRole takes a role from a principal. After it returns, no commit of that principal is
+// executed if it needs the role.
 func (c *Client) UnbindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role},
 		func(a *access) *connect.Client[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.unbindRole })
 }
 
-// CreateToken makes a token for the principal token/NAME, which ends at a time, never if that is
-// zero. Nobody can read the token again: the cluster knows its hash alone.
+// CreateToken creates a token for the principal token/NAME. The token expires at ends, or never if
+// ends is zero. Save the token: the cluster keeps only its hash.
 func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (token string, err error) {
 	var random [32]byte
 	_, _ = rand.Read(random[:]) // never fails (crypto/rand)
@@ -150,20 +151,20 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 	return token, nil
 }
 
-// DeleteToken ends a token, which AccessList has.
+// DeleteToken deletes a token. Take t from the result of [Client.Access].
 func (c *Client) DeleteToken(ctx context.Context, t TokenInfo) error {
 	return changeAccess(ctx, c, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash},
 		func(a *access) *connect.Client[edriv1.DeleteTokenRequest, edriv1.AccessChanged] { return a.deleteToken })
 }
 
-// RevokeKey makes all nodes refuse certificates of a key, the SHA-256 of their
-// RawSubjectPublicKeyInfo. The name is for people.
+// RevokeKey makes all nodes refuse the certificates of a public key. key is the SHA-256 of their
+// RawSubjectPublicKeyInfo, and name is a label for people.
 func (c *Client) RevokeKey(ctx context.Context, key [32]byte, name string) error {
 	return changeAccess(ctx, c, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name},
 		func(a *access) *connect.Client[edriv1.RevokedKey, edriv1.AccessChanged] { return a.revokeKey })
 }
 
-// RestoreKey makes nodes take certificates of a revoked key again.
+// RestoreKey makes nodes accept certificates of a revoked key again.
 func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
 	return changeAccess(ctx, c, c.once, &edriv1.RevokedKey{Key: key[:]},
 		func(a *access) *connect.Client[edriv1.RevokedKey, edriv1.AccessChanged] { return a.restoreKey })

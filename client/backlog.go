@@ -8,10 +8,10 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Backlog is what a subscription has not done.
+// Backlog describes the unfinished events of a subscription.
 type Backlog struct {
-	// Matching counts the events beyond the cursor that match, up to 10,000. More: there may
-	// be others.
+	// Matching counts the matching events after the cursor, up to 10,000. If More is true, there
+	// may be others.
 	Matching int
 	More     bool
 	// Pending are the oldest pending events, in the order of positions.
@@ -21,21 +21,21 @@ type Backlog struct {
 // PendingEvent is an event at or below the cursor that is not done.
 type PendingEvent struct {
 	Position event.Position
-	// Attempts have failed; Last is the last of them, if there is one.
+	// Attempts counts the failed attempts. Last is the latest of them, if any.
 	Attempts int
 	Last     Attempt
 	// Next is when the next attempt may be made; zero: now.
 	Next time.Time
-	// InFlight: a member has it.
+	// InFlight is true while a member has the event.
 	InFlight bool
-	// Behind is the event of the same ordering key that has to be done before; 0: none.
-	// Held: that is a dead letter.
+	// Behind is the event with the same ordering key that must be done first; 0: none. Held is true
+	// if that event is a dead letter.
 	Behind event.Position
 	Held   bool
 }
 
-// SubscriptionBacklog is Subscription with its Backlog, and in it up to so many pending events, at
-// most 1,000. Servers of earlier releases leave it out.
+// SubscriptionBacklog is like Subscription, but also sets Backlog. The argument pending says how
+// many pending events to list, at most 1,000. Servers of earlier releases return no Backlog.
 func (c *Client) SubscriptionBacklog(ctx context.Context, name string, pending int, consistency Consistency) (info SubscriptionInfo, err error) {
 	if err := event.CheckName("subscription", name); err != nil {
 		return info, err

@@ -16,8 +16,8 @@ type BackupOptions struct {
 	Since []EarlierBackup
 	// Rate limits the bytes that the node reads in a second; 0: no limit.
 	Rate int64
-	// Stale backs up the node's applied state, also without a leader. Otherwise the backup has
-	// all that was acknowledged before the call.
+	// Stale backs up the node's applied state, even without a leader. Otherwise the backup has
+	// every write that was acknowledged before the call.
 	Stale bool
 }
 
@@ -28,9 +28,9 @@ type EarlierBackup struct {
 	Digests [][32]byte
 }
 
-// Backup has a node write a backup to the writer that begin returns. If the node fails,
-// another one starts anew: begin is called once for each try and must then return an empty
-// writer. The backup is whole if the error is nil.
+// Backup writes a backup from one node to the writer that begin returns. If the node fails, Backup
+// starts again with another node. It calls begin for each try, and begin must return an empty
+// writer each time. The backup is complete if the error is nil.
 func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.Writer, error)) error {
 	request := &edriv1.BackupRequest{Rate: uint64(o.Rate), Stale: o.Stale}
 	for _, b := range o.Since {

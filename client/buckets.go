@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/ops"
 )
 
-// BucketConfig are the limits of a bucket. The zero value is the default.
+// BucketConfig holds the limits of a bucket. The zero value is the default.
 type BucketConfig struct {
 	// History is how many changes of a key are kept, the last included; default 1, at
 	// most 1,000.
@@ -21,7 +21,7 @@ type BucketConfig struct {
 	TTL time.Duration
 	// MaxValueBytes is the size of the largest value; default and at most 1 MiB.
 	MaxValueBytes int
-	// MaxKeys is how many keys there may be; 0: no bound.
+	// MaxKeys is the maximum number of keys; 0: no limit.
 	MaxKeys uint64
 	// KeepDeleted is how long the history of a key stays after the key is gone; default one
 	// day.
@@ -48,7 +48,7 @@ func (c *Client) EnsureBucket(ctx context.Context, name string, config BucketCon
 	return c.changeBucket(ctx, name, config, ops.CreateBucket, true)
 }
 
-// UpdateBucket replaces the config, for changes from then on.
+// UpdateBucket replaces the config. The new limits apply to later writes.
 func (c *Client) UpdateBucket(ctx context.Context, name string, config BucketConfig) (BucketInfo, error) {
 	return c.changeBucket(ctx, name, config, ops.UpdateBucket, false)
 }
@@ -81,7 +81,7 @@ func (b BucketConfig) message() (*edriv1.BucketConfig, error) {
 	}, nil
 }
 
-// DeleteBucket ends a bucket with all its keys.
+// DeleteBucket deletes a bucket with all its keys.
 func (c *Client) DeleteBucket(ctx context.Context, name string) error {
 	_, err := c.Commit(ctx, keyOp(ops.DeleteBucket, &edriv1.DeleteBucket{Name: name}))
 	return err

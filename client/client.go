@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Client talks to one cluster. Close it.
+// Client talks to one cluster. Call Close when you no longer need it.
 type Client struct {
 	cfg     Config
 	ownHTTP bool // Config had no HTTPClient
@@ -55,8 +55,8 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Close ends all calls and releases the connections. A commit that is under way
-// ends as outcome_unknown. Closing twice is fine.
+// Close ends all calls and releases the connections. A commit that is in progress fails with
+// outcome_unknown. Closing twice is fine.
 func (c *Client) Close() error {
 	c.pool.close()
 	c.mu.Lock()
@@ -92,11 +92,13 @@ func (c *Client) launch(f func()) bool {
 	return true
 }
 
-// Append adds one event to a stream; stream "" is the event's subject, else its
-// source. It is safe to retry by itself and does so until ctx ends. An event without an ID gets
-// a new one; give it one if your program may append it again, such as after an outcome_unknown:
-// then it is there once. The data is stored as it is, unchecked against its content type: see
-// event.CheckData.
+// Append adds one event to a stream. If stream is "", it uses the event's subject, or its source if
+// there is no subject. Append retries until ctx ends, and its retries never store the event twice.
+//
+// An event without an ID gets a new one. Set the ID if your program may append the event again, for
+// example after outcome_unknown: the cluster then recognizes the duplicate.
+//
+// Append does not check the data against its content type; see event.CheckData.
 func (c *Client) Append(ctx context.Context, stream string, expected event.Expected, e event.Event) (Appended, error) {
 	result, err := c.Commit(ctx, AppendOp(stream, expected, e))
 	if err != nil {
@@ -105,8 +107,8 @@ func (c *Client) Append(ctx context.Context, stream string, expected event.Expec
 	return result.Results[0].Appended, nil
 }
 
-// Commit executes the operations, all of them or none. Of several operations
-// that fail the error is check_failed, with every violation.
+// Commit executes the operations, all of them or none. If an operation fails in a commit with
+// several operations, the error is check_failed and lists every violation.
 func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
 	encoded, err := joinOps(ops)
 	if err != nil {

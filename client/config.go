@@ -20,41 +20,42 @@ const DefaultServer = "http://127.0.0.1:" + defaultPort
 
 const defaultPort = "7420"
 
-// Config says how to reach a cluster. The zero Config is a node on this machine.
+// Config says how to reach a cluster. The zero Config connects to a node on this machine.
 type Config struct {
-	// Servers are base URLs of nodes, such as "http://10.0.0.1:7420"; one is
-	// enough, more are tried in their order when one does not answer. Without a
-	// scheme it is https if TLS is set, or if a Token must not travel by http; else http. The
-	// port is 7420 by default.
+	// Servers are base URLs of nodes, such as "http://10.0.0.1:7420". One is enough. If a node does
+	// not answer, the client tries the next. Default: the node on this machine.
+	//
+	// The default port is 7420. The default scheme is http. It is https if TLS is set, or if Token
+	// is set and the node is on another machine.
+	//
 	// "unix:/var/lib/edri/admin.sock" is the socket in the data directory of a node on this
-	// machine. A client with such an address and neither TLS nor Token calls no other
-	// servers than these, since there it would be another caller with other rights.
-	// Default: the node on this machine.
+	// machine. A client with such an address and neither TLS nor Token calls only the listed
+	// servers. Other servers would see it as a different caller with different rights.
 	Servers []string
-	// TLS returns the certificates for a new connection by https: RootCAs are the
-	// authorities that the client trusts, Certificates its own. It is called for each
-	// connection, so that certificates can change while the program runs; see TLSFolder.
-	// With it, the client calls by https every member that the cluster names, also if the
-	// cluster says http, as one does that is moving to TLS. Only a server that Servers has
-	// with http:// is called in plain text. Such connections take no proxy from the
-	// environment. Default: the authorities that the system trusts, and no certificate.
+	// TLS returns the certificates for a new connection by https: RootCAs are the authorities that
+	// the client trusts, Certificates its own. It is called for each connection, so that
+	// certificates can change while the program runs; see TLSFolder. Default: the authorities that
+	// the system trusts, and no certificate.
+	//
+	// If TLS is set, the client calls every member by https, even if the cluster lists it with
+	// http, as it does while moving to TLS. Only servers listed in Servers with http:// are called
+	// in plain text. The client then also ignores proxy settings in the environment.
 	TLS func() (*tls.Config, error)
 	// Token returns the token that names the caller, without "Bearer". It is called for each
-	// request and must be quick; see TokenFile. The token is sent by https, or in plain text
-	// to this machine: New refuses other servers with http://, and members that the cluster
-	// names so are called by https. It is not sent to a socket, which needs none.
+	// request and must be quick; see TokenFile. The token goes to other machines only by https. New
+	// refuses their URLs if they begin with http://, and the client uses https even for members
+	// that the cluster lists with http://. The token is not sent to a socket, which needs none.
 	Token func(context.Context) (string, error)
-	// HTTPClient sends all requests but those to sockets. It must speak HTTP/2 (without TLS
-	// too where a server's URL is http) and must not have a Timeout, which would end tails.
-	// It has its own certificates, so that TLS must not be set.
-	// Default: a client of its own with connect timeouts and pings.
+	// HTTPClient sends all requests except those to sockets. It must support HTTP/2, for http://
+	// URLs also without TLS. It must not have a Timeout, which would end tails. It brings its own
+	// certificates, so do not set TLS too. Default: a client with connect timeouts and pings.
 	HTTPClient *http.Client
-	// Logger gets a debug line for each reconnect, and warnings, such as that no server has
-	// served for 3 s. Default: none.
+	// Logger gets a debug line for each reconnect, and warnings, for example if no server has been
+	// available for 3 s. Default: none.
 	Logger *slog.Logger
-	// GiveUpAfter is how long a call goes on trying while no server serves it;
-	// then it ends as if its context had. It ends at once if all servers refuse TLS for
-	// a reason that stays, such as an unknown authority. 0: until its context ends.
+	// GiveUpAfter is how long a call retries while no server is available. The call then fails as
+	// if its context had ended. It fails at once if TLS fails with all servers for a permanent
+	// reason, such as an unknown authority. 0: the call retries until its context ends.
 	GiveUpAfter time.Duration
 	// Source of the events that the functions Append, Call and Send make: a URI reference of
 	// your program, such as "/shop". Default: "/edri/client".

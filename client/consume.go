@@ -33,10 +33,10 @@ var (
 	errEnding  = errors.New("the member leaves")
 )
 
-// Consume is a member of a subscription until ctx ends: see managers.Cluster. It also
-// returns, with the last reason, when no server has served for Config.GiveUpAfter, and
-// when the client is closed. k.Refused may be called from several goroutines, and
-// nothing is received while it runs.
+// Consume joins a subscription as a member and handles deliveries until ctx ends; see
+// managers.Cluster. It also returns when the client is closed, or with the last error when no
+// server has been available for Config.GiveUpAfter. k.Refused may be called from several
+// goroutines, and nothing is received while it runs.
 func (c *Client) Consume(ctx context.Context, subscription string, k managers.Consumer) error {
 	if err := event.CheckName("subscription", subscription); err != nil {
 		return err

@@ -13,12 +13,12 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// DeadLetter is an event that a subscription gave up.
+// DeadLetter is an event that a subscription has stopped trying to deliver.
 type DeadLetter struct {
 	Position event.Position
-	// Event is nil if retention has ended it.
+	// Event is nil if retention has removed it.
 	Event *event.Recorded
-	// Stamp is when it was given up.
+	// Stamp is when the event became a dead letter.
 	Stamp    time.Time
 	Attempts []Attempt
 }
@@ -77,8 +77,9 @@ func newDeadLetter(m *edriv1.DeadLetter) (DeadLetter, error) {
 }
 
 // Dismiss deletes dead letters that nobody has to handle any more, and returns how many. An event
-// in the dead-letter stream has the reason. The events that they held back are delivered. Without
-// positions it takes all, at most 1,000 a call. After an outcome_unknown it may have taken effect.
+// in the dead-letter stream records the reason. The events that the dead letters held back are
+// delivered. Without positions it deletes all dead letters, at most 1,000 a call. After an
+// outcome_unknown it may have taken effect.
 func (c *Client) Dismiss(ctx context.Context, subscription, reason string, positions ...event.Position) (count int, err error) {
 	request := &edriv1.Dismiss{Subscription: subscription, Reason: reason}
 	for _, p := range positions {
@@ -94,8 +95,8 @@ func (c *Client) Dismiss(ctx context.Context, subscription, reason string, posit
 	return count, err
 }
 
-// Redrive makes dead letters pending again, with no attempts, and returns how many.
-// Without positions it takes all, at most 1,000 a call. After an outcome_unknown it may
+// Redrive makes dead letters pending again, resets their attempts, and returns how many. Without
+// positions it redrives all dead letters, at most 1,000 a call. After an outcome_unknown it may
 // have taken effect: its events are then pending, settled, or dead letters again.
 func (c *Client) Redrive(ctx context.Context, subscription string, positions ...event.Position) (count int, err error) {
 	request := &edriv1.Redrive{Subscription: subscription}

@@ -16,56 +16,55 @@
 //
 // # Errors
 //
-// Every error that a call returns carries a code of package event
-// ([event.CodeOf]). Of a write, outcome_unknown says that it took effect, did
-// not, or will yet; any other code says that it had no effect and never will.
-// The client never turns the one into the other: it retries by itself all that
-// can be retried without risk, and it asks again where the answer is lost.
+// Every error that a call returns carries a code of package event ([event.CodeOf]). If a write
+// fails with outcome_unknown, it may have taken effect, or may still do so. Any other code means
+// that the write had no effect and never will. The client never reports an unknown outcome as a
+// failure. It retries whenever that is safe, and asks again if an answer is lost.
 //
 // # How writes travel
 //
-// Calls from any number of goroutines share lanes. A lane is a session of the
-// cluster and one open CommitStream: its sender puts all that is pending into
-// one frame, each commit with the session's next sequence; results come back by
-// sequence. At most 256 commits of a lane are unanswered, since the cluster
-// keeps that many results of a session; where more callers wait, another lane is
-// opened, up to 16.
+// Calls from any number of goroutines share lanes. A lane is a session of the cluster and one open
+// CommitStream. Its sender puts all pending commits into one frame and gives each the session's
+// next sequence number. Results carry the same numbers. A lane has at most 256 unanswered commits,
+// since the cluster keeps that many results of a session. If more callers wait, the client opens
+// more lanes, up to 16.
 //
 //	Append ─┐                       ┌─ sender ──── frames ───▶ leader
 //	Append ─┼─▶ queue of the lane ──┤                            │
 //	Commit ─┘   (order = sequence)  └─ receiver ◀── results ─────┘
 //
-// When a stream breaks, or the server says that it is not the leader or cannot serve, the
-// lane finds the leader and sends its unanswered commits again, in order, under the same
-// sequences: those already executed return their kept results, the rest are executed then.
-// When the node is found not to lead any more, the lane lets its stream run dry and moves.
-// A node that owes results for 3 s is asked whether it lives and knows a leader; while it
-// does, the lane waits, up to 12 s, since a slow cluster gets slower if commits that are
-// in its log already are sent again.
+// A stream may break, or the server may say that it is not the leader or is unavailable. The lane
+// then finds the leader and resends its unanswered commits, in order and with the same sequence
+// numbers. The cluster returns the saved results of commits that it has already executed, and
+// executes the others. If the lane only learns that another node leads now, it waits for the
+// outstanding results and then moves there.
 //
-// The remaining cases are outcome_unknown: the caller's context (or GiveUpAfter, or the
-// client) ends while its commit is under way; the session expires, or the cluster is
-// restored from a backup, with commits that were sent more than once; a node with lower
-// limits refuses a commit that another may have taken.
+// If results are outstanding for 3 s, the lane asks whether the node is alive and knows a leader.
+// If so, the lane waits up to 12 s: resending commits would make a slow cluster slower.
+//
+// A commit fails with outcome_unknown in these cases:
+//
+//   - While it is in progress, its context ends, GiveUpAfter passes or the client is closed.
+//   - It was sent more than once, and the session expires or the cluster is restored from a backup.
+//   - A node with lower limits refuses it, but another node may have accepted it before.
 //
 // A [Producer] is a lane of its own with a named session that never expires.
 //
 // # How events are delivered
 //
-// [Client.Consume] is a member of a subscription, over one Deliver stream to the
-// leader: its sender puts all that is pending into one frame (settlements with
-// their effects, credits, leases to extend), its receiver starts a goroutine for
-// each delivery. A settlement is the member's until its result is there. When the
-// stream breaks the member goes to another node, shows the tokens of its deliveries and
-// sends settlements without a result again; already_acked then means that an earlier try
-// has won. See member.go for the life of a delivery.
+// [Client.Consume] joins a subscription as a member, over one Deliver stream to the leader. Its
+// sender puts all pending settlements, effects, credits and lease extensions into one frame. Its
+// receiver starts a goroutine for each delivery. The member keeps a settlement until its result
+// arrives. If the stream breaks, the member connects to another node, presents the tokens of its
+// deliveries and resends the unanswered settlements. already_acked then means that an earlier try
+// succeeded. See member.go for the life of a delivery.
 //
 // # Which servers are asked
 //
-// The configured servers say which cluster is meant, and where its other members are. A
-// restored cluster has another epoch; the client follows it at the configured URLs. A
-// member that is not configured must have the epoch that these said last. Else another
-// cluster stands at its URL by now, and the client leaves it.
+// The configured servers identify the cluster and tell the client about its other members. A
+// restored cluster has a new epoch, which the client accepts from the configured URLs. Any other
+// member must have the epoch that the configured servers reported last. Otherwise its URL now
+// belongs to another cluster, and the client stops using it.
 //
 // # Who calls
 //
@@ -73,24 +72,23 @@
 // ([Config.Token], [TokenFile]), or by the socket in a node's data directory, which only the
 // owner of the node may open. Certificates and tokens may change while the program runs.
 //
-// With [Config.TLS] all members are called by https, but those that Config.Servers has with
-// http://. A member that cannot be called is no loss: the others pass commits on to the leader.
+// With [Config.TLS] all members are called by https, except those listed in Config.Servers with
+// http://. The client need not reach every member: the others forward commits to the leader.
 //
 // # Which calls are sent again
 //
-// The client sends a call again while no node has given an answer, unless a second
-// execution would do harm:
+// The client resends a call until a node answers, unless a second execution would do harm:
 //
 //	commits: appends, keys, buckets, runs           again: their session executes them once
-//	requests, updates of runs, later appends        again: their id joins them to the first
-//	create, ensure, update, pause, define,          again: twice comes to the same as once
+//	requests, updates of runs, later appends        again: the cluster knows a repeat by its id
+//	create, ensure, update, pause, define,          again: they are idempotent
 //	reset, retention, purge, erase, members
-//	trigger, backfill, seek, redrive,               not after it may have been executed: then
+//	trigger, backfill, seek, redrive,               not if it may have been executed; then
 //	cancel later, delete of a schedule or           the error is outcome_unknown
 //	subscription
 //
-// A node's errors contain an edri.v1.Error. Any other comes from something between, such
-// as a gateway whose patience is over, and says nothing about the call.
+// A node's errors contain an edri.v1.Error. Any other error comes from the network or a proxy, such
+// as a proxy's timeout. It does not say whether the call was executed.
 //
 // # Concurrency
 //

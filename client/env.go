@@ -11,10 +11,10 @@ import (
 //	EDRI_URL         Servers, with commas between them
 //	EDRI_TLS         the folder of certificates; see TLSFolder
 //	EDRI_TOKEN_FILE  the file of the token; see TokenFile
-//	EDRI_TOKEN       the token itself, which goes before its file
+//	EDRI_TOKEN       the token itself, which overrides EDRI_TOKEN_FILE
 //
-// Without any it is the zero Config. [New] returns the error of a folder or file that cannot
-// be read, so that a program needs one line:
+// If none is set, it returns the zero Config. [New] returns the error of a folder or file that
+// cannot be read, so that a program needs one line:
 //
 //	c, err := client.New(client.FromEnv())
 func FromEnv() Config {

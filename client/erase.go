@@ -14,9 +14,8 @@ import (
 // erasedPoll is how often WaitErased asks.
 const erasedPoll = 500 * time.Millisecond
 
-// Erase takes the events that no read returns any more from the disks of all nodes: purged ones and
-// those that retention has ended. Each node does so in the background, which WaitErased waits for
-// with the position that is returned.
+// Erase deletes purged events, and those that retention has removed, from the disks of all nodes.
+// Each node does this in the background. To wait for it, pass the returned position to WaitErased.
 func (c *Client) Erase(ctx context.Context) (position event.Position, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := n.erase.CallUnary(ctx, connect.NewRequest(&edriv1.EraseRequest{}))
@@ -28,9 +27,9 @@ func (c *Client) Erase(ctx context.Context) (position event.Position, err error)
 	return position, err
 }
 
-// WaitErased waits until all members have carried out an erasure. It calls waiting, unless that is
-// nil, with those that have not, at first and when they change. A member that is down has to come
-// back, or to be removed.
+// WaitErased waits until all members have finished an erasure. If waiting is not nil, it gets the
+// members that have not finished: at the start, and whenever their number changes. If a member is
+// down, WaitErased waits until it returns or is removed.
 func (c *Client) WaitErased(ctx context.Context, position event.Position, waiting func(servers []string)) error {
 	told := -1
 	for {

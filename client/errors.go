@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// ErrClosed is the cause of errors of calls that meet a closed client.
+// ErrClosed is wrapped by the error of a call on a closed client.
 var ErrClosed = errors.New("client is closed")
 
 // fromRPC turns an error of connect into one of edri's vocabulary. Whatever kept the

@@ -8,15 +8,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Fingerprinted is a recorded event's fingerprint, with its place.
+// Fingerprinted is a recorded event's fingerprint, with its position and stream.
 type Fingerprinted struct {
 	Position event.Position
-	Stream   []byte // valid until the next
+	Stream   []byte // valid until the next iteration
 	event.Fingerprint
 }
 
-// Fingerprints reads as Read does, but yields only the events' fingerprints. That costs
-// half of decoding them.
+// Fingerprints reads as Read does, but yields only the events' fingerprints. That costs half as
+// much as decoding the events.
 func (c *Client) Fingerprints(ctx context.Context, q Query) iter.Seq2[Fingerprinted, error] {
 	return func(yield func(Fingerprinted, error) bool) {
 		r := c.OpenRead(ctx, q)

@@ -37,7 +37,7 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 	return recorded, err
 }
 
-// Stream is a stream and where it ends.
+// Stream describes a stream and its last event.
 type Stream struct {
 	Name string
 	// Revision and Position are those of its last event.
@@ -45,9 +45,8 @@ type Stream struct {
 	Position event.Position
 }
 
-// Streams returns the streams whose names begin with prefix, in the order of
-// their names' bytes. The sequence ends after the first error. A stream that is
-// made while it runs is in it or not.
+// Streams returns the streams whose names begin with prefix, in the order of their names' bytes.
+// The sequence ends after the first error. A stream that is created meanwhile may be missing.
 func (c *Client) Streams(ctx context.Context, prefix string) iter.Seq2[Stream, error] {
 	return func(yield func(Stream, error) bool) {
 		request := &edriv1.ListStreamsRequest{Prefix: prefix}

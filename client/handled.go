@@ -12,20 +12,22 @@ import (
 // Handled says that a subscription has handled all events up to a position.
 type Handled struct {
 	Position event.Position
-	// Dead are the positions of its dead letters up to there, the last first, at most 100. A
+	// Dead are the positions of its dead letters up to Position, newest first, at most 100. A
 	// projection lacks these events.
 	Dead []event.Position
-	// Held are the same of events that are held back behind dead letters of their ordering key.
+	// Held lists, in the same way, the events that wait behind a dead letter with their ordering
+	// key.
 	Held []event.Position
 }
 
-// WaitHandled returns once a subscription has handled all events up to a position: each that
-// matches is done, a dead letter, or held back behind one. Then a program can read its own write,
-// at that position, in a projection that the subscription keeps. Position 0 is the journal's end when the call comes.
+// WaitHandled waits until a subscription has handled all events up to a position. Each matching
+// event is then done, a dead letter, or held back behind a dead letter. Use it to read your own
+// write from a projection that the subscription keeps. Position 0 means the end of the journal at
+// the time of the call.
 //
-// An event that is tried again is waited for until it is done or given up. A subscription that
-// is paused or has no members may never get there: let ctx end. The error is not_found if there
-// is no such subscription or position.
+// WaitHandled also waits for the retries of an event. If the subscription is paused or has no
+// members, it may wait for ever, so give ctx a deadline. The error is not_found if the subscription
+// or the position does not exist.
 func (c *Client) WaitHandled(ctx context.Context, subscription string, position event.Position) (h Handled, err error) {
 	request := &edriv1.WaitSubscriptionRequest{Name: subscription, Position: uint64(position)}
 	err = c.askLeader(ctx, func(ctx context.Context, n *server) error {

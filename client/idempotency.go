@@ -16,18 +16,19 @@ import (
 type Once struct {
 	// Key is an idempotency key of 1 to 255 bytes, such as the id of an order.
 	Key string
-	// Digest of the data that the key stands for, at most 64 bytes. If the key comes with another digest,
-	// the error is id_conflict. Default: for a request, the cluster makes one of the event's type, subject
-	// and data and of the stream; for a commit, none is compared.
+	// Digest is a hash of the data that belongs to the key, at most 64 bytes. Using the key again
+	// with another digest fails with id_conflict. For a request, the default is a hash of the
+	// stream and the event's type, subject and data. For a commit, no digest is compared by
+	// default.
 	Digest []byte
-	// Keep is how long the key is known, at most 7 days; by default 1 hour. The key of a request, and its
-	// outcome, are known until an hour after the request's deadline at least.
+	// Keep is how long the cluster remembers the key; default 1 hour, at most 7 days. The key and
+	// outcome of a request are kept for at least an hour after its deadline.
 	Keep time.Duration
 }
 
-// OnceOp returns the operation that makes its commit take effect once per key. It must be the first, and
-// others must follow. If the key was used before, the commit has no effect, and UsedAt returns where the
-// first one stands.
+// OnceOp returns the operation that makes its commit take effect once per key. It must be the first
+// operation, and not the only one. If the key was used before, the commit has no effect, and UsedAt
+// returns the position of the earlier commit.
 func OnceOp(o Once) Op {
 	m, err := o.message()
 	if err != nil {
@@ -36,8 +37,8 @@ func OnceOp(o Once) Op {
 	return keyOp(ops.Once, m)
 }
 
-// UsedAt returns the position of the first event of the commit that used an idempotency key first, if err
-// is the error of a later commit with that key.
+// UsedAt reports whether err says that a commit's idempotency key was used before. If so, it
+// returns the position of the first event of the earlier commit.
 func UsedAt(err error) (first event.Position, ok bool) {
 	var e *event.Error
 	if !errors.As(err, &e) || e.Code != event.CodeExists {

@@ -12,10 +12,10 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// NoTTL lets a key never expire, whatever its bucket says.
+// NoTTL means that a key never expires, even if its bucket has a TTL.
 const NoTTL = managers.NoTTL
 
-// PutOptions are a put's settings beside key and value.
+// PutOptions are the optional settings of a put.
 type PutOptions struct {
 	// ContentType is a media type; empty: none.
 	ContentType string
@@ -25,7 +25,7 @@ type PutOptions struct {
 	Expected *event.Position
 }
 
-// DeleteOptions are a delete's settings beside the key.
+// DeleteOptions are the optional settings of a delete.
 type DeleteOptions struct {
 	// Expected, if not nil, is the revision that the key must have.
 	Expected *event.Position
@@ -41,8 +41,8 @@ type KeyChanged struct {
 	Previous event.Position
 }
 
-// PutKeyOp returns the operation that sets a key. Like those below it can stand in any
-// commit, beside appends.
+// PutKeyOp returns the operation that sets a key. Operations on keys can be part of any commit,
+// together with appends.
 func PutKeyOp(bucket, key string, value []byte, o PutOptions) Op {
 	return keyOp(ops.PutKey, putMessage(bucket, key, value, o))
 }
@@ -70,7 +70,7 @@ func KeyAt(bucket, key string, revision event.Position) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Revision{Revision: uint64(revision)}}}
 }
 
-// KeyExists holds if the key exists, or does not.
+// KeyExists holds if the key exists. With exists false, it holds if the key does not exist.
 func KeyExists(bucket, key string, exists bool) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Exists{Exists: exists}}}
 }
@@ -103,7 +103,7 @@ func DeleteKey(bucket, key string, o DeleteOptions) KeyStep {
 	return KeyStep{&edriv1.KeyOp{Op: &edriv1.KeyOp_Delete{Delete: deleteMessage(bucket, key, o)}}}
 }
 
-// GetKey reads a key in a transaction. All values that one gets have at most 64 KiB.
+// GetKey reads a key in a transaction. One transaction can read at most 64 KiB of values.
 func GetKey(bucket, key string) KeyStep {
 	return KeyStep{&edriv1.KeyOp{Op: &edriv1.KeyOp_Get{Get: &edriv1.GetKey{Bucket: bucket, Key: key}}}}
 }
@@ -116,8 +116,8 @@ type KeyTxnResult struct {
 	Steps []KeyStepResult
 }
 
-// KeyStepResult is the change by a put or delete, or the entry that a get found; nil:
-// none.
+// KeyStepResult is the result of one step: KeyChanged for a put or delete, Entry for a get. Entry
+// is nil if the get found no key.
 type KeyStepResult struct {
 	KeyChanged
 	Entry *KeyEntry

@@ -18,8 +18,8 @@ type KeyEntry struct {
 	Value []byte
 	// ContentType is a media type; empty: none was given.
 	ContentType string
-	// Revision is the position of the change. Created is the revision with which the key
-	// came to be; a watch does not tell it.
+	// Revision is the position of the change. Created is the revision that created the key; a watch
+	// does not set it.
 	Revision, Created event.Position
 	// Stamp is when it was committed, Expires when it expires; zero: never.
 	Stamp, Expires time.Time
@@ -29,7 +29,7 @@ type KeyEntry struct {
 // KeyKind is the kind of a change.
 type KeyKind int
 
-// The kinds of changes. BucketDeleted, in a watch alone, ends all keys at once.
+// The kinds of changes. BucketDeleted occurs only in a watch, and means that all keys are gone.
 const (
 	KeyPut KeyKind = iota
 	KeyDeleted
@@ -56,10 +56,10 @@ func (k KeyKind) String() string {
 type KeyReadOptions struct {
 	// Stale reads the server's applied state.
 	Stale bool
-	// MinPosition makes the server wait until it has applied the position, and asks for
-	// nothing beyond that.
+	// MinPosition makes the server wait until it has applied the position. The read may then miss
+	// later writes.
 	MinPosition event.Position
-	// At asks for the key as it was when this position was the last; 0: now. Only for Get.
+	// At asks for the key as it was at this position; 0: now. Only for Get.
 	At event.Position
 }
 
@@ -79,12 +79,12 @@ type Bucket struct {
 	name   string
 }
 
-// Bucket returns a bucket, which need not be there yet: "default" is made by its first
-// put, others by CreateBucket.
+// Bucket returns a handle for a bucket, which need not exist yet. The first put creates the bucket
+// "default". Create other buckets with CreateBucket.
 func (c *Client) Bucket(name string) *Bucket { return &Bucket{client: c, name: name} }
 
-// Put sets a key and returns its revision. It takes effect once, however often it has to
-// be sent; of all errors only outcome_unknown says that it may have.
+// Put sets a key and returns its revision. It takes effect once, even if the client must resend it.
+// After outcome_unknown the key may be set; after any other error it is not.
 func (b *Bucket) Put(ctx context.Context, key string, value []byte, o PutOptions) (event.Position, error) {
 	return b.change(ctx, PutKeyOp(b.name, key, value, o))
 }
@@ -115,7 +115,7 @@ func (b *Bucket) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 	return b.client.Txn(ctx, t)
 }
 
-// Txn is Bucket.Txn.
+// Txn is the same as Bucket.Txn.
 func (c *Client) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 	result, err := c.Commit(ctx, KeyTxnOp(t))
 	if err != nil {
@@ -130,8 +130,8 @@ func (c *Client) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 	return *result.Results[0].Txn, nil
 }
 
-// Get returns a key, or not_found. If At is before the kept history, the error is
-// compacted. Concurrent reads travel together.
+// Get returns a key, or not_found. If At is before the kept history, the error is compacted.
+// Concurrent reads are sent in batches.
 func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEntry, err error) {
 	if o == (KeyReadOptions{}) {
 		return b.client.reads.get(ctx, b.name, key)
@@ -162,15 +162,15 @@ var _ managers.KeyReader = (*Client)(nil)
 // KeyPage is a part of a list.
 type KeyPage struct {
 	Keys []KeyEntry
-	// More: there are more, after the last of these.
+	// More is true if more keys follow this page.
 	More bool
-	// Position was the last one when the list was read. A watch from the next on misses
-	// nothing.
+	// Position is the last position at the time of the read. A watch from Position+1 misses no
+	// change.
 	Position event.Position
 }
 
-// Page returns keys that begin with prefix and come after the key after, in the order of
-// their bytes: at most limit, 0 for 1,000, and less where their values are large.
+// Page returns the keys that begin with prefix and sort after the argument after, in byte order. It
+// returns at most limit keys (0 means 1,000), and fewer if the values are large.
 func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o KeyReadOptions) (page KeyPage, err error) {
 	request := &edriv1.ListKeysRequest{
 		Bucket: b.name, Prefix: prefix, After: after, Limit: uint32(max(limit, 0)),
@@ -187,9 +187,8 @@ func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o Ke
 	return page, err
 }
 
-// List returns the keys that begin with prefix, in the order of their bytes. The sequence
-// ends after the first error. A key that changes meanwhile is listed as before or after
-// the change.
+// List returns the keys that begin with prefix, in the order of their bytes. The sequence ends
+// after the first error. A key that changes meanwhile is listed in either its old or its new state.
 func (b *Bucket) List(ctx context.Context, prefix string, o KeyReadOptions) iter.Seq2[KeyEntry, error] {
 	return func(yield func(KeyEntry, error) bool) {
 		after := ""
@@ -213,8 +212,8 @@ func (b *Bucket) List(ctx context.Context, prefix string, o KeyReadOptions) iter
 	}
 }
 
-// History returns the kept changes of a key, oldest first, with its deletions; cut says
-// that there were earlier ones.
+// History returns the kept changes of a key, oldest first, with its deletions. cut is true if
+// earlier changes are no longer kept.
 func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (list []KeyEntry, cut bool, err error) {
 	request := &edriv1.KeyHistoryRequest{Bucket: b.name, Key: key, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
 	for more := true; more; {

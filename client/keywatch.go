@@ -13,15 +13,15 @@ import (
 type WatchOptions struct {
 	// Key or Prefix; neither: all keys of the bucket.
 	Key, Prefix string
-	// From is the first position whose changes are told; 0: from now on.
+	// From is the first position whose changes are returned; 0: from now on.
 	From event.Position
 	// Cursor, instead of From, continues an earlier watch of the same keys.
 	Cursor string
 }
 
-// Watch follows the changes of a bucket: in their order, none left out, none twice, those
-// of one commit together. If a server does not serve, or stops serving, it goes on at
-// another from the same place.
+// Watch follows the changes of a bucket in order, without gaps or duplicates. The changes of one
+// commit arrive together. If a server is unavailable, the watch continues from the same place on
+// another.
 //
 //	for w := b.Watch(ctx, o); w.Next(); {
 //		use(w.Changes())
@@ -39,7 +39,7 @@ func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 	return w
 }
 
-// KeyWatch is a watch under way. Only Close may be called from other goroutines.
+// KeyWatch is an open watch. Only Close may be called from other goroutines.
 type KeyWatch struct {
 	client  *Client
 	request edriv1.WatchKeysRequest // where it goes on: cursor and min position move
@@ -56,8 +56,8 @@ type KeyWatch struct {
 	err      error
 }
 
-// Next waits for changes, or for the word that there were none for a while. False: Err
-// says why.
+// Next waits for changes, or for the server's periodic notice that there were none. If it returns
+// false, Err says why.
 func (w *KeyWatch) Next() bool {
 	for w.err == nil {
 		if w.stream == nil && !w.connect() {
@@ -79,19 +79,20 @@ func (w *KeyWatch) Next() bool {
 	return false
 }
 
-// Changes are of whole commits, in their order; none: there were none up to Position.
+// Changes returns the changes that Next received, in order and as whole commits. It is empty if
+// nothing changed up to Position.
 func (w *KeyWatch) Changes() []KeyEntry { return w.changes }
 
-// Position is the last position up to which all changes were told.
+// Position returns the position up to which the watch has returned all changes.
 func (w *KeyWatch) Position() event.Position { return w.position }
 
-// Cursor lets another watch of the same keys go on after the changes.
+// Cursor lets another watch of the same keys continue after the current changes.
 func (w *KeyWatch) Cursor() string { return w.request.Cursor }
 
 // Err is why Next returned false.
 func (w *KeyWatch) Err() error { return w.err }
 
-// Close ends the watch. It may be called at any time, and again.
+// Close ends the watch. It may be called at any time, and more than once.
 func (w *KeyWatch) Close() { w.cancel() }
 
 func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {

@@ -13,10 +13,9 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// AppendLater has the cluster append an event to a stream at a time, or at once if that
-// has passed. duplicate: the event was waiting already. An event without an ID gets a new
-// one, so that a repeat is no duplicate. It is appended whatever the stream's revision is
-// then.
+// AppendLater makes the cluster append an event to a stream at the given time, or at once if that
+// time has passed. The stream's revision is not checked. duplicate is true if the event was already
+// waiting. An event without an ID gets a new one, so a second call adds a second event.
 func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, at time.Time) (duplicate bool, err error) {
 	request, err := laterMessage(stream, e, at)
 	if err != nil {
@@ -36,7 +35,7 @@ func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, 
 
 // ops.AppendLater is the number of the operation in edri.v1.Op.
 
-// AppendLaterOp returns the operation of AppendLater. It can stand in any commit.
+// AppendLaterOp returns the operation of AppendLater. It can be part of any commit.
 func AppendLaterOp(stream string, e event.Event, at time.Time) Op {
 	m, err := laterMessage(stream, e, at)
 	if err != nil {
@@ -61,8 +60,8 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 	return m, nil
 }
 
-// CancelLater takes back an event that waits to be appended. not_found: none does; it may
-// have been appended already.
+// CancelLater cancels an event of AppendLater. The error is not_found if no such event is waiting;
+// it may have been appended already.
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
 	request := &edriv1.CancelLater{Source: source, Id: id}
 	return c.once(ctx, func(ctx context.Context, n *server) error {

@@ -13,15 +13,14 @@ import (
 type MemberChange struct {
 	// Text describes the change for people; Kind is join, remove or replace.
 	Text, Kind string
-	// NewID and OldID are server ids, empty where there is none.
+	// NewID and OldID are server ids, empty if there is none.
 	NewID, OldID string
 	Began        time.Time
 }
 
-// RemoveMember takes a member, called by its name or server id, out of the
-// cluster for good, and returns its server id when that is done. It fails with
-// check_failed if the quorum would be lost by it and force is false. While another change
-// is under way it waits its turn, up to Config.GiveUpAfter.
+// RemoveMember permanently removes a member, given by name or server id, and then returns its
+// server id. Unless force is true, it fails with check_failed if the cluster would lose its quorum.
+// If another change of members is in progress, it waits, up to Config.GiveUpAfter.
 func (c *Client) RemoveMember(ctx context.Context, member string, force bool) (serverID string, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := n.remove.CallUnary(ctx, connect.NewRequest(&edriv1.RemoveMemberRequest{Member: member, Force: force}))
@@ -33,13 +32,14 @@ func (c *Client) RemoveMember(ctx context.Context, member string, force bool) (s
 	return serverID, err
 }
 
-// ReplaceMember lets the next node of a name, by default the member's own, take
-// the place of a member whose disk is gone. It returns the member's server id.
+// ReplaceMember prepares to replace a member that has lost its disk. The next node that joins as
+// nodeName takes its place; the default is the member's own name. It returns the member's server
+// id.
 func (c *Client) ReplaceMember(ctx context.Context, member, nodeName string) (serverID string, err error) {
 	return c.replaceMember(ctx, &edriv1.ReplaceMemberRequest{Member: member, NodeName: nodeName})
 }
 
-// CancelReplacement takes ReplaceMember back, as long as the node has not come.
+// CancelReplacement undoes ReplaceMember, if the new node has not joined yet.
 func (c *Client) CancelReplacement(ctx context.Context, member, nodeName string) (serverID string, err error) {
 	return c.replaceMember(ctx, &edriv1.ReplaceMemberRequest{Member: member, NodeName: nodeName, Cancel: true})
 }
@@ -55,8 +55,8 @@ func (c *Client) replaceMember(ctx context.Context, request *edriv1.ReplaceMembe
 	return serverID, err
 }
 
-// ResumeCluster lets a cluster that was restored paused act by itself: its schedules,
-// delayed events, subscriptions and runs go on. To repeat it is safe.
+// ResumeCluster resumes a cluster that is paused after a restore. Its schedules, delayed events,
+// subscriptions and runs continue. It is safe to repeat.
 func (c *Client) ResumeCluster(ctx context.Context) error {
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
 		_, err := n.resume.CallUnary(ctx, connect.NewRequest(&edriv1.ResumeRequest{}))

@@ -14,10 +14,9 @@ type Op struct {
 	err     error
 }
 
-// AppendOp returns the operation that appends e to a stream; stream "" is the
-// event's subject, else its source. An event without an ID gets a new one. An event that is
-// not valid, or that only the cluster itself may append (event.CheckUnreserved), makes the
-// commit that contains the operation fail.
+// AppendOp returns the operation that appends e to a stream. If stream is "", it uses the event's
+// subject, or its source if there is no subject. An event without an ID gets a new one. The commit
+// fails if the event is invalid, or reserved for the cluster itself (event.CheckUnreserved).
 func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 	e, err := runwire.WithID(e)
 	if err != nil {
@@ -43,16 +42,15 @@ type Appended struct {
 	Duplicate bool
 }
 
-// OpResult is the result of one operation: of an append, Appended; of changes to keys and
-// runs, the other fields. Err is set only in a Producer's commits with each, see
-// Producer.Commit.
+// OpResult is the result of one operation. An append sets Appended; operations on keys and runs set
+// the other fields. Err is set only by Producer.Commit with each set to true.
 type OpResult struct {
 	Appended
 	// Key is the result of a put or delete of a key, Txn that of a transaction.
 	Key KeyChanged
 	Txn *KeyTxnResult
-	// Run is the number of the run that a start, signal or the like is about, Started
-	// whether the start made it.
+	// Run is the run's number, for a start, a signal or another operation on a run. Started is true
+	// if this start created the run.
 	Run     uint64
 	Started bool
 	Err     *event.Error

@@ -17,7 +17,7 @@ type Problem struct {
 	// Type is a URI reference of the kind of problem; empty: about:blank.
 	Type     string `json:"type,omitempty"`
 	Title    string `json:"title,omitempty"`
-	Status   int    `json:"status,omitempty"` // as of HTTP; 0: not given
+	Status   int    `json:"status,omitempty"` // HTTP status; 0: not given
 	Detail   string `json:"detail,omitempty"`
 	Instance string `json:"instance,omitempty"`
 	// Response is the event, with the rest of its data.
@@ -39,8 +39,8 @@ func (p *Problem) Error() string {
 	return b.String()
 }
 
-// AsProblem returns the *Problem that a response is, nil where it is none. Members of
-// a problem that are not of their type are ignored, as the RFC says.
+// AsProblem returns a *Problem if the response is one, and nil otherwise. It ignores JSON members
+// of the wrong type, as RFC 9457 requires.
 func AsProblem(r *event.Recorded) error {
 	mediaType, _, err := mime.ParseMediaType(r.DataContentType)
 	if err != nil || mediaType != problemType {

@@ -7,14 +7,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Producer writes under a name that the cluster remembers, with how far it came:
-// for imports, whose sequence is the line number. After any interruption, open
-// it again and go on after Last; nothing is lost and nothing comes twice,
-// whatever the size of the file. The name stays until DeleteProducer.
+// Producer writes under a name, and the cluster remembers its progress until DeleteProducer. It is
+// meant for imports, with line numbers as sequences. After an interruption, open it again and
+// continue after Last. No line is lost or stored twice, however large the file is.
 //
-// One producer of a name at a time. Two that use it together with the same
-// sequences and the same content each get the same results; with different ones,
-// one of them ends as invalid.
+// Use a name in one producer at a time. If two producers send the same sequences with the same
+// content, both get the same results. If they differ, one producer fails with invalid.
 type Producer struct {
 	name string
 	lane *lane
@@ -70,22 +68,24 @@ func (p *Producer) Name() string { return p.name }
 // Last is the last sequence that had been executed when it was opened; 0: none.
 func (p *Producer) Last() uint64 { return p.last }
 
-// Commit sends the operations as the sequences first..last, the next that this
-// producer has: first is Last()+1, then one after the last of the commit before.
-// With each, every operation takes effect or fails by itself, else all or none.
-// An empty commit consumes its sequences too.
+// Commit sends the operations under the sequences first to last. Sequences have no gaps: the first
+// commit begins at Last()+1, and each later one right after the previous commit. An empty commit
+// uses up its sequences too. If each is true, every operation succeeds or fails on its own.
+// Otherwise all take effect or none.
 //
-// It waits while the producer's window is full, and not for the result. Commits
-// take effect in their order.
+// Commit does not wait for the result, but it blocks while too many commits are unanswered. Commits
+// take effect in order.
 func (p *Producer) Commit(ctx context.Context, first, last uint64, each bool, ops []Op) (*Pending, error) {
 	return p.commit(ctx, 0, first, last, each, ops)
 }
 
-// CommitSearched is Commit for events that are to be unique in the whole history, and not
-// only within the deduplication window: the caller has looked for them up to the position
-// searched, and found none. Where the window begins later, the result is the error
-// compacted, and the producer ends: open it again, look on, and send the commit again.
-// Only for clusters that tell their window (see Retention).
+// CommitSearched is like Commit, for events that must be unique in the whole history, not only in
+// the deduplication window. The caller must have searched the history up to the position searched,
+// without finding them.
+//
+// If there is a gap between that position and the window, the commit fails with compacted and the
+// producer ends. Open it again, search further and resend the commit. CommitSearched needs a
+// cluster that reports Retention.Window.
 func (p *Producer) CommitSearched(ctx context.Context, searched event.Position, first, last uint64, each bool, ops []Op) (*Pending, error) {
 	return p.commit(ctx, searched+1, first, last, each, ops)
 }
@@ -120,24 +120,24 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 	return &Pending{call: c, FirstSequence: first, LastSequence: last}, nil
 }
 
-// Close ends the producer; commits without a result end as outcome_unknown. The
-// cluster remembers it.
+// Close ends the producer; commits without a result end as outcome_unknown. The cluster still
+// remembers its name and progress.
 func (p *Producer) Close() {
 	p.lane.stop()
 }
 
-// Pending is a commit that a Producer has taken.
+// Pending is a commit that a Producer has accepted for sending.
 type Pending struct {
 	call *call
 	// FirstSequence and LastSequence are those of the commit.
 	FirstSequence, LastSequence uint64
 }
 
-// Done is closed when the result is there.
+// Done returns a channel that is closed when the result arrives.
 func (p *Pending) Done() <-chan struct{} { return p.call.done }
 
-// Wait returns the result when it is there. When ctx ends before, the commit is
-// still under way, and Wait may be called again.
+// Wait waits for the result. If ctx ends first, the commit is still in progress, and Wait may be
+// called again.
 func (p *Pending) Wait(ctx context.Context) (Result, error) {
 	select {
 	case <-p.call.done:

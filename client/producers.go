@@ -11,12 +11,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// ProducerInfo is a producer's name as the cluster remembers it.
+// ProducerInfo describes a named producer.
 type ProducerInfo struct {
 	Name string
 	// Last is the last sequence that was executed; 0: none.
 	Last uint64
-	// Used is when the producer committed last, or else when it was opened first.
+	// Used is the time of the producer's last commit, or of its creation if it has none.
 	Used time.Time
 }
 
@@ -53,13 +53,15 @@ func (c *Client) listProducers(ctx context.Context, request *edriv1.ListProducer
 	return page, err
 }
 
-// DeleteProducer lets the cluster forget a producer's name, and with it Last. It is for
-// imports that have ended and are not repeated. A Producer that is open under the name
-// ends: its commits under way are outcome_unknown, later ones session_expired. One that opens the name later begins at sequence 1: what it sends
-// again is stored twice if the events are older than the deduplication window
-// (Retention.Window), unless it looks for them itself (CommitSearched).
+// DeleteProducer makes the cluster forget a producer's name and progress. Use it for finished
+// imports that will not be repeated. After outcome_unknown the name may still exist.
 //
-// After an outcome_unknown the name may be there or not.
+// An open Producer with that name ends. Its commits in progress fail with outcome_unknown, later
+// ones with session_expired.
+//
+// A new Producer with that name begins at sequence 1. If it resends events that are older than the
+// deduplication window (Retention.Window), they are stored twice. To avoid that, search for them
+// first and use CommitSearched.
 func (c *Client) DeleteProducer(ctx context.Context, name string) error {
 	if err := event.CheckName("producer", name); err != nil {
 		return err

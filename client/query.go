@@ -9,23 +9,22 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Consistency says how fresh the state must be that a read sees.
+// Consistency says how fresh the result of a read must be.
 type Consistency int
 
 const (
-	// Stale reads the node's applied state.
+	// Stale reads the node's applied state, which may lack the latest writes.
 	Stale Consistency = iota
-	// Linearizable reads all that was acknowledged, to anyone, before the read
-	// began.
+	// Linearizable sees every write that was acknowledged to any client before the read began.
 	Linearizable
 )
 
-// Query selects recorded events; a zero field does not restrict.
+// Query selects recorded events. A zero field matches all events.
 type Query struct {
 	Stream       string
-	StreamPrefix string // events of all streams that begin so, such as "account/"
-	// StreamPrefixes selects the events of all streams that begin with one of them. No index helps
-	// with it: it is for tails.
+	StreamPrefix string // events of all streams with this prefix, such as "account/"
+	// StreamPrefixes selects the events of all streams that begin with one of them. It uses no
+	// index, so it is meant for tails.
 	StreamPrefixes Prefixes
 	Type           string // exact
 	Types          Types  // events of any of these types, and of Type if that is given too
@@ -33,28 +32,28 @@ type Query struct {
 	Subject        string
 	Source         string
 	Correlation    string
-	Actor          string // the principal who had them appended
+	Actor          string // the principal who appended them
 	// From and To are positions, both included.
 	From, To event.Position
 	// Since and Until are commit times, both included.
 	Since, Until time.Time
 	// Reverse reads from the newest to the oldest; not for a tail.
 	Reverse bool
-	// Limit is the most events to read; 0: all.
+	// Limit is the maximum number of events to read; 0: all.
 	Limit uint64
 	// Cursor continues another reader of the same filter and direction, see Reader.Cursor.
 	Cursor string
-	// Epoch is that of the cluster for which the positions are meant: another one refuses the
-	// read with epoch_changed. Zero: any. See Client.Epoch.
+	// Epoch is the cluster epoch to which the positions belong. A cluster with another epoch
+	// refuses the read with epoch_changed. Zero accepts any epoch. See Client.Epoch.
 	Epoch event.Epoch
 
 	Consistency Consistency
-	// MinPosition makes the read wait until the node has applied the position,
-	// such as that of an own write.
+	// MinPosition makes the read wait until the node has applied the position, such as that of your
+	// own write.
 	MinPosition event.Position
 }
 
-// Types are types of events. They are no slice, so that queries can be compared.
+// Types is a list of event types. It is not a slice, so that Query values can be compared with ==.
 type Types struct{ joined string }
 
 // separator is in no name, since it is not UTF-8.
@@ -72,7 +71,7 @@ func split(joined string) []string {
 	return strings.Split(joined, separator)
 }
 
-// Prefixes are beginnings of names, as Types are types.
+// Prefixes is a list of name prefixes. Like Types, it can be compared with ==.
 type Prefixes struct{ joined string }
 
 // PrefixesOf returns the prefixes as a Query takes them. If one of them is empty, they select

@@ -17,8 +17,8 @@ func (c *Client) Read(ctx context.Context, q Query) iter.Seq2[event.Recorded, er
 	return c.OpenRead(ctx, q).all
 }
 
-// Tail returns the events that match, and goes on with those that are appended,
-// until ctx ends, which is its last error, or the limit or To is reached.
+// Tail returns the matching events, and then new ones as they are appended. It stops at Limit or
+// To, or with an error when ctx ends.
 func (c *Client) Tail(ctx context.Context, q Query) iter.Seq2[event.Recorded, error] {
 	return c.OpenTail(ctx, q).all
 }
@@ -29,8 +29,8 @@ func (c *Client) OpenRead(ctx context.Context, q Query) *Reader { return newRead
 // OpenTail is Tail with a Reader.
 func (c *Client) OpenTail(ctx context.Context, q Query) *Reader { return newReader(ctx, c, q, true) }
 
-// Reader reads events one after another. If a server does not serve, or stops serving, it
-// goes on at another from the same place: no event is left out, none comes twice.
+// Reader reads events one after another. If a server is unavailable, the Reader continues from the
+// same place on another, without gaps or duplicates.
 //
 //	for r := c.OpenRead(ctx, q); r.Next(); {
 //		use(r.Event())
@@ -74,8 +74,8 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 	return r
 }
 
-// Next goes to the next event; of a tail it waits for it. False: there is none,
-// or Err says why.
+// Next advances to the next event; a tail waits for one. It returns false at the end of the read or
+// after an error; see Err.
 func (r *Reader) Next() bool {
 	return r.fill() && r.decode()
 }
@@ -96,20 +96,20 @@ func (r *Reader) fill() bool {
 }
 
 // OnProgress has Next call f with a position whenever the caller has all matching events up to it.
-// Of a tail, f hears within about 20 ms of events that do not match. Call OnProgress before Next.
-// Older servers say nothing, so that f is not called.
+// In a tail, f is also called within about 20 ms after an event that does not match. Call
+// OnProgress before Next. Older servers report no progress, so f is not called.
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 
-// Event is the event that Next went to.
+// Event returns the current event.
 func (r *Reader) Event() event.Recorded { return r.current }
 
 // Err is why Next returned false, nil if all was read.
 func (r *Reader) Err() error { return r.err }
 
-// Cursor lets another reader of the same filter go on here. It skips nothing. It
-// moves in the batches that the server sends: where the reader stands inside
-// one, its events come again, except after the last that Next can give. To go on
-// after one event of a forward read exactly, use From with its position + 1.
+// Cursor lets another reader with the same filter continue from here, without skipping an event.
+// The cursor advances only after the last event of each batch from the server. So a cursor from the
+// middle of a batch repeats that batch. To continue a forward read exactly after one event, set
+// From to its position + 1.
 func (r *Reader) Cursor() string {
 	if r.at < len(r.batch) {
 		return r.before
@@ -117,7 +117,7 @@ func (r *Reader) Cursor() string {
 	return r.query.Cursor
 }
 
-// Close ends the read. It may be called at any time, and again.
+// Close ends the read. It may be called at any time, and more than once.
 func (r *Reader) Close() {
 	r.done = true
 	r.cancel()

@@ -12,7 +12,7 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// DefaultRequestTimeout is how long responses to a request are taken by default.
+// DefaultRequestTimeout is how long responses to a request are accepted by default.
 const DefaultRequestTimeout = 30 * time.Second
 
 // maxGather is how many responses a request may ask for.
@@ -23,22 +23,22 @@ const callSlack = 5 * time.Second
 
 // CallOptions say how a request is made.
 type CallOptions struct {
-	// Timeout is how long responses are taken, from the commit of the request on; 1 ms
-	// to 30 days, by default DefaultRequestTimeout.
+	// Timeout is how long responses are accepted, counted from the commit of the request; 1 ms to
+	// 30 days, by default DefaultRequestTimeout.
 	Timeout time.Duration
-	// Once gives the request an idempotency key: if the key was used before, no request is made, and the
-	// answer is that of the first. Not of Gather.
+	// Once gives the request an idempotency key. If the key was used before, no new request is
+	// made, and the call returns the answer to the first one. Gather has no such option.
 	Once *Once
 }
 
-// RequestState says how far a request is.
+// RequestState is the state of a request.
 type RequestState int
 
 // The states.
 const (
 	RequestOpen     RequestState = iota // responses may come
-	RequestAnswered                     // all that were asked for are there
-	RequestExpired                      // the deadline has passed before
+	RequestAnswered                     // all requested responses have arrived
+	RequestExpired                      // the deadline passed first
 )
 
 // String returns the state's name.
@@ -48,23 +48,25 @@ func (s RequestState) String() string {
 
 // Outcome is a request's state and responses.
 type Outcome struct {
-	// Request is its id: its position.
+	// Request is the id of the request, which is the position of its event.
 	Request   event.Position
 	State     RequestState
 	Responses []event.Recorded
-	// Deadline is when responses are no longer taken, by the cluster's time.
+	// Deadline is when responses are no longer accepted, by the cluster's time.
 	Deadline time.Time
-	// Replayed: the request was made before under its idempotency key. That may have been this very call,
-	// if it was sent again after a lost answer. Only of CallOutcome.
+	// Replayed is true if the idempotency key was used before. This same call may have used it, if
+	// the client resent it after a lost answer. Only CallOutcome sets Replayed.
 	Replayed bool
 }
 
-// Call sends a request, an event to which the kind request is given, and returns the
-// first response. A response that is a problem (RFC 9457) is a *Problem as an error; of
-// type event.ProblemGivenUp it is edri's own: the handlers failed, and are not called again.
-// no_responder: no subscription would receive it; deadline_exceeded: nobody answered
-// within the timeout. If the cluster's answer is lost, the same request is sent again and
-// joins the first.
+// Call sends e as a request and returns the first response. It sets the event's kind itself. If the
+// cluster's answer is lost, Call resends the request, and the cluster treats both as one. Its
+// errors include:
+//
+//   - *Problem: the response is a problem (RFC 9457). The type event.ProblemGivenUp comes from edri
+//     itself: the handlers failed and will not be called again.
+//   - no_responder: no subscription would receive the request.
+//   - deadline_exceeded: nobody answered within the timeout.
 func (c *Client) Call(ctx context.Context, stream string, e event.Event, o CallOptions) (event.Recorded, error) {
 	outcome, err := c.call(ctx, stream, e, o, 1)
 	if err != nil {
@@ -73,14 +75,14 @@ func (c *Client) Call(ctx context.Context, stream string, e event.Event, o CallO
 	return outcome.response()
 }
 
-// CallOutcome is Call for callers who want more than the first response. The outcome of a request that
-// nobody answered is RequestExpired, and a response that is a problem is no error.
+// CallOutcome is like Call, but returns the whole Outcome. If nobody answered, its State is
+// RequestExpired. A response that is a problem is returned as a response, not as an error.
 func (c *Client) CallOutcome(ctx context.Context, stream string, e event.Event, o CallOptions) (Outcome, error) {
 	return c.call(ctx, stream, e, o, 1)
 }
 
-// Gather sends a request and returns the first n responses, or those that came within
-// the window. Among them may be problems, see AsProblem.
+// Gather sends a request and returns the first n responses, or those that came within the window.
+// Responses may be problems; see AsProblem.
 func (c *Client) Gather(ctx context.Context, stream string, e event.Event, n int, window time.Duration) ([]event.Recorded, error) {
 	if n < 1 || n > maxGather {
 		return nil, event.Errorf(event.CodeInvalid, "%d responses: must be 1 to %d", n, maxGather)
@@ -107,10 +109,9 @@ func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallO
 	return id, err
 }
 
-// Attach waits for the response to a request that was sent before, by anyone, and returns
-// the same as Call. An outcome is known until one hour after the deadline; after that, and
-// for a request that does not exist, also beyond the journal's end, the error is
-// not_found.
+// Attach waits for the response to a request that was sent before, by anyone, and returns the same
+// as Call. The cluster keeps an outcome until one hour after the deadline. After that the error is
+// not_found. It is also not_found if the position has no request or is beyond the journal's end.
 func (c *Client) Attach(ctx context.Context, request event.Position) (event.Recorded, error) {
 	outcome, err := c.attach(ctx, request, 0)
 	if err != nil {
@@ -119,7 +120,7 @@ func (c *Client) Attach(ctx context.Context, request event.Position) (event.Reco
 	return outcome.response()
 }
 
-// RequestOutcome returns how far a request is, without waiting.
+// RequestOutcome returns the current state and responses of a request, without waiting.
 func (c *Client) RequestOutcome(ctx context.Context, request event.Position) (Outcome, error) {
 	return c.attach(ctx, request, -1)
 }

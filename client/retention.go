@@ -12,24 +12,24 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Retention says how much of the history stays, and which part is there. A bound of 0 is
-// none.
+// Retention has the limits on the history, and the range of positions that is still kept. A limit
+// of 0 means no limit.
 type Retention struct {
 	// Age is how old an event may become, by the time of its commit.
 	Age time.Duration
-	// Bytes bounds the records in the journal's files, which go as a whole.
+	// Bytes limits the size of the records in the journal's files. Only whole files are deleted.
 	Bytes uint64
 	// Events is how many of the last events stay.
 	Events uint64
-	// First and Last are the positions of the first event that is left, or would
-	// be, and of the last.
+	// First and Last are the positions of the oldest kept event and of the newest event. If no
+	// event is kept, First is the next position.
 	First, Last event.Position
-	// Window is the deduplication window: the number of last events among which the cluster
-	// finds one that is appended again. 0: the server is of a version that does not tell.
+	// Window is the deduplication window: the cluster detects duplicates among this many of the
+	// latest events. It is 0 if the server is too old to report it.
 	Window uint64
 }
 
-// RetentionChange has the new bounds; nil leaves one as it is.
+// RetentionChange has the new limits. A nil field leaves its limit unchanged.
 type RetentionChange struct {
 	Age    *time.Duration
 	Bytes  *uint64
@@ -49,8 +49,8 @@ func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Rete
 	return r, err
 }
 
-// SetRetention changes how much of the history stays, on all nodes. Events beyond the new
-// bounds are gone within seconds and for good: a read of them is compacted.
+// SetRetention changes how much of the history stays, on all nodes. Events beyond the new limits
+// are removed permanently within seconds. Reading them fails with compacted.
 func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Retention, err error) {
 	request := &edriv1.SetRetentionRequest{Bytes: change.Bytes, Events: change.Events}
 	if change.Age != nil {
@@ -67,9 +67,9 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 	return r, err
 }
 
-// PurgeStream ends the events of a stream before a revision: no read on any node
-// returns them from then on. The stream's revisions go on as before. The error is
-// check_failed while the history of a known run is among them: see DeleteRun.
+// PurgeStream removes the events of a stream before a revision. From then on, no read on any node
+// returns them. The numbering of the stream's revisions continues. The error is check_failed if the
+// events include the history of a run that still exists; see DeleteRun.
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
@@ -81,10 +81,10 @@ func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Re
 // purgesAtOnce is how many streams PurgeStreams purges at a time.
 const purgesAtOnce = 16
 
-// PurgeStreams ends all events of the streams whose names begin with prefix, such as those of
+// PurgeStreams removes all events of the streams whose names begin with prefix, such as those of
 // one tenant. Events that are appended meanwhile may stay. It returns how many streams it has
-// purged. An error is that of PurgeStream for one of them. Others are purged by then: call it
-// again to go on.
+// purged. If one stream fails, it returns the error of PurgeStream, and other streams may be purged
+// already. Call it again to continue.
 func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, err error) {
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return 0, err

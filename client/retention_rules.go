@@ -10,20 +10,20 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// RetentionRule ends the events of some streams or types at an age, while others stay.
+// RetentionRule removes the events of some streams or types at a given age. Other events stay.
 type RetentionRule struct {
-	// StreamPrefix and TypePrefix select the events whose stream and type begin so. An empty
-	// one is that of all; one of the two is given. Together they are the rule's name.
+	// StreamPrefix and TypePrefix select events by stream and type. An empty prefix matches all,
+	// but at least one must be set. Together they identify the rule.
 	StreamPrefix, TypePrefix string
-	// Age is how old such an event may become, by the time of its commit. 0: the rule was
-	// unset, and ends no more events.
+	// Age is how old such an event may become, by the time of its commit. 0: the rule was unset,
+	// and removes no more events.
 	Age time.Duration
-	// Through is the position up to which the rule has ended its events, 0 if it has not begun.
+	// Through is the position up to which the rule has removed its events, 0 if it has not begun.
 	Through event.Position
 }
 
-// RetentionRules returns the rules of retention, in the order of their prefixes. One that was
-// unset is listed until retention has passed the events that it has ended.
+// RetentionRules returns the rules of retention, in the order of their prefixes. An unset rule
+// stays in the list until Retention.First has passed the events that it removed.
 func (c *Client) RetentionRules(ctx context.Context, consistency Consistency) (rules []RetentionRule, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
@@ -36,9 +36,8 @@ func (c *Client) RetentionRules(ctx context.Context, consistency Consistency) (r
 	return rules, err
 }
 
-// SetRetentionRule sets the age of a rule, which need not be there before, and returns all
-// rules; Through does not count. With the age 0 the rule is unset: the events that it has ended
-// stay gone. There can be 100 rules.
+// SetRetentionRule creates a rule or changes its age, and returns all rules. It ignores Through.
+// Age 0 unsets the rule, but does not bring removed events back. A cluster has at most 100 rules.
 func (c *Client) SetRetentionRule(ctx context.Context, rule RetentionRule) (rules []RetentionRule, err error) {
 	request := &edriv1.SetRetentionRuleRequest{
 		StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix, Age: int64(rule.Age),

@@ -13,7 +13,8 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// RunWaiter waits for many runs on one stream: a WaitRun of its own costs a request.
+// RunWaiter waits for many runs over one stream. That is cheaper than WaitRun, which makes one
+// request for each run.
 type RunWaiter struct {
 	client *Client
 
@@ -42,10 +43,10 @@ type waited struct {
 	err     *event.Error
 }
 
-// RunWaiter returns a waiter, which is to be closed.
+// RunWaiter returns a new waiter. Close it after use.
 func (c *Client) RunWaiter() *RunWaiter { return &RunWaiter{client: c} }
 
-// Wait is WaitRun.
+// Wait works like Client.WaitRun.
 func (w *RunWaiter) Wait(ctx context.Context, run RunID) (RunOutcome, error) {
 	var m *edriv1.RunOutcome
 	err := w.client.askLeader(ctx, func(ctx context.Context, n *server) error {

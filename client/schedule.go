@@ -8,17 +8,16 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Overlap is the policy for a schedule that fires while a request of it is open.
+// Overlap is the policy for a schedule that fires while its previous request or run has not ended.
 type Overlap int
 
-// The overlap policies. OverlapDefault is OverlapSkip for requests; an appended event has
-// no end.
+// The overlap policies. OverlapDefault is OverlapSkip for requests. Appended events never overlap.
 const (
 	OverlapDefault     Overlap = iota
 	OverlapSkip                // the fire is left out
-	OverlapBufferOne           // one waits until the end
-	OverlapBufferAll           // up to 1,000 wait
-	OverlapCancelOther         // the one that is open is canceled; a run has time to clean up first
+	OverlapBufferOne           // at most one fire waits for the open action to end
+	OverlapBufferAll           // up to 1,000 fires wait
+	OverlapCancelOther         // the open action is canceled; a run has time to clean up first
 	OverlapAllow               // it fires
 )
 
@@ -77,7 +76,7 @@ type ScheduleSpec struct {
 	// Cron has five fields, six with the second before them, or is a descriptor such as
 	// @daily.
 	Cron string
-	// Every is at least 1 s; it counts from Start, or from when the schedule was made.
+	// Every is at least 1 s; it counts from Start, or from the creation of the schedule.
 	Every time.Duration
 	At    time.Time
 	// Zone is the IANA zone of Cron and of the exclusions; default UTC.
@@ -89,7 +88,7 @@ type ScheduleSpec struct {
 	ExcludeCron []string
 	// Jitter is the longest delay of a fire, up to 24 h.
 	Jitter time.Duration
-	// Start and End, both included, bound the times; zero: they do not.
+	// Start and End are the earliest and the latest time to fire, both included; zero: no limit.
 	Start, End time.Time
 	// Limit is the highest number of fires; 0: no limit.
 	Limit   uint64
@@ -106,17 +105,17 @@ type ScheduleSpec struct {
 // ScheduleAction is the action of a fire: it appends an event, sends a request, changes
 // keys or starts a run of a workflow.
 type ScheduleAction struct {
-	// Start, if not nil, starts a run; then nothing else is given. Without an ID the run has
-	// the schedule's name and the fire's id.
+	// Start, if not nil, starts a run; leave the other fields empty. The default ID of the run
+	// consists of the schedule's name and the fire's id.
 	Start *workflows.Start
-	// Keys, if not nil, is a transaction that changes keys; then nothing else is given.
+	// Keys, if not nil, is a transaction that changes keys; leave the other fields empty.
 	Keys *KeyTxn
 	// Stream is as for Append.
 	Stream string
-	// Event has neither ID nor Time: it gets the fire's id and time. Default source:
+	// Event must have neither ID nor Time: it gets the fire's id and time. Default source:
 	// /edri/schedules.
 	Event event.Event
-	// Request: the event is a request, to which a response is awaited for Timeout.
+	// Request sends the event as a request, which accepts a response for Timeout.
 	Request bool
 	Timeout time.Duration // default 30 s
 }
@@ -130,30 +129,31 @@ type Schedule struct {
 	Created               time.Time
 	Paused                bool
 	Note                  string // why it is paused
-	Actor                 string // principal who has given it its spec; empty: nobody with a name
-	// Ended: it never fires again by its times.
+	Actor                 string // principal who set the spec; empty: anonymous
+	// Ended is true if no scheduled time is left.
 	Ended bool
-	// Next is its next time, and Due when it fires for that, with the jitter; zero: not
-	// worked out yet, or there is none.
+	// Next is the next scheduled time, and Due is Next plus the jitter. They are zero if there is
+	// no next time, or it is not computed yet.
 	Next, Due time.Time
-	// Left is how many fires are left, where there is a limit.
+	// Left is how many fires are left, if there is a limit.
 	Left uint64
-	// Counts of its times by outcome. Fired includes Late.
+	// Counts of the scheduled times by outcome. Fired includes Late.
 	Fired, Skipped, Missed, Late, Failed uint64
-	// Running are requests that are open, Buffered fires that wait for their end.
+	// Running counts the open requests or runs. Buffered counts the fires that wait for them to
+	// end.
 	Running, Buffered int
-	// Backfills are those under way.
+	// Backfills are the backfills in progress.
 	Backfills []Backfill
 }
 
-// Backfill is one that is under way. Its times up to Through are dealt with.
+// Backfill describes a backfill in progress. It has processed the times up to Through.
 type Backfill struct {
 	Batch       uint64
 	Through, To time.Time
 }
 
-// ReasonConditions is the reason of a fire whose transaction did its Otherwise, since the
-// conditions do not hold. It counts as fired.
+// ReasonConditions is the Reason of a fire whose transaction ran Otherwise because a condition was
+// false. It counts as fired.
 const ReasonConditions = "conditions do not hold"
 
 // Fired is the result of a fire.
@@ -167,8 +167,8 @@ type Fired struct {
 	Reason string
 }
 
-// Failed reports whether the fire was due to be made and could not be, unlike one that an
-// overlap left out or made wait. Reason says why.
+// Failed reports whether the action of the fire failed; Reason then says why. A fire that the
+// overlap policy skipped or buffered has not failed.
 func (f Fired) Failed() bool {
 	switch f.Reason {
 	case "", ReasonConditions, "overlap", "buffer is full", "buffered":

@@ -46,8 +46,8 @@ func newSchedules(h connect.HTTPClient, url string, options connect.ClientOption
 	}
 }
 
-// CreateSchedule makes a schedule, or fails with exists. After a lost answer, an existing
-// one with the same spec counts as made.
+// CreateSchedule makes a schedule, or fails with exists. If the client had to retry after a lost
+// answer, an existing schedule with the same spec counts as success.
 func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleSpec) (Schedule, error) {
 	m, err := specMessage(spec)
 	if err != nil {
@@ -85,12 +85,12 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	return s, err
 }
 
-// PauseSchedule stops a schedule; note says why, for whoever looks.
+// PauseSchedule pauses a schedule. The note tells operators why.
 func (c *Client) PauseSchedule(ctx context.Context, name, note string) (Schedule, error) {
 	return c.pauseSchedule(ctx, &edriv1.PauseSchedule{Name: name, Paused: true, Note: note})
 }
 
-// ResumeSchedule lets a schedule go on, with the times after now.
+// ResumeSchedule resumes a schedule. It does not fire for the times that passed during the pause.
 func (c *Client) ResumeSchedule(ctx context.Context, name string) (Schedule, error) {
 	return c.pauseSchedule(ctx, &edriv1.PauseSchedule{Name: name})
 }
@@ -123,8 +123,8 @@ func (c *Client) changeSchedule(ctx context.Context,
 	return s, unsure, tookEffect(err)
 }
 
-// DeleteSchedule ends a schedule. After an outcome_unknown it may still exist; one that
-// exists may also be another, made since.
+// DeleteSchedule deletes a schedule. After outcome_unknown it may still exist. Check before you
+// retry: a schedule with that name may also be a new one.
 func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 	request := &edriv1.DeleteSchedule{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
@@ -136,8 +136,8 @@ func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 	})
 }
 
-// Trigger fires a schedule now, also a paused one. After an outcome_unknown it may have
-// fired; a repeat fires it again.
+// Trigger fires a schedule now, even if it is paused. After an outcome_unknown it may have fired; a
+// repeat fires it again.
 func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) {
 	request := &edriv1.TriggerSchedule{Name: name}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
@@ -150,15 +150,15 @@ func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) 
 	return f, err
 }
 
-// Backfill begins to fire a schedule for its times in a past range, from and to included,
-// and returns the batch number in the ids of these fires. None is left out: each request or
-// run waits for the end of the one before, while the schedule's own fires go on. After an
-// outcome_unknown it may have begun; a repeat fires them again.
+// Backfill begins to fire a schedule for its times in a past range, from and to included. It
+// returns the batch number, which is part of the ids of these fires. No time is skipped: each
+// request or run waits for the end of the one before, while the schedule's own fires go on. After
+// an outcome_unknown it may have begun; a repeat fires them again.
 func (c *Client) Backfill(ctx context.Context, name string, from, to time.Time) (batch uint64, err error) {
 	return c.BackfillWith(ctx, name, from, to, BackfillOptions{})
 }
 
-// BackfillOptions are those of a backfill.
+// BackfillOptions are the options of a backfill.
 type BackfillOptions struct {
 	// Overlap says whether its requests or runs wait for each other: OverlapBufferAll or
 	// OverlapAllow; by default they do unless the schedule has OverlapAllow.
@@ -180,8 +180,8 @@ func (c *Client) BackfillWith(ctx context.Context, name string, from, to time.Ti
 	return batch, err
 }
 
-// StopBackfill ends a backfill that is under way, see [Schedule.Backfills], or is not_found.
-// Requests and runs that it has begun go on.
+// StopBackfill stops a backfill in progress (see [Schedule.Backfills]), or fails with not_found.
+// Requests and runs that it has started continue.
 func (c *Client) StopBackfill(ctx context.Context, name string, batch uint64) (Schedule, error) {
 	request := &edriv1.StopBackfill{Name: name, Batch: batch}
 	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Schedule], error) {
@@ -247,14 +247,14 @@ func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consi
 	}
 }
 
-// PreviewSchedule returns the times after another (zero: now) at which a schedule fires,
-// up to n; 1 to 1,000.
+// PreviewSchedule returns up to n times at which a schedule fires after the given time (zero: now).
+// n is 1 to 1,000.
 func (c *Client) PreviewSchedule(ctx context.Context, name string, after time.Time, n int) ([]time.Time, error) {
 	return c.preview(ctx, &edriv1.PreviewScheduleRequest{Name: name, After: nanoseconds(after), Count: uint32(max(n, 0))})
 }
 
-// PreviewSpec is PreviewSchedule for a spec, as if its schedule were made at the time
-// after.
+// PreviewSpec is like PreviewSchedule for a spec. It assumes that the schedule is created at the
+// given time.
 func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.Time, n int) ([]time.Time, error) {
 	m, err := specMessage(spec)
 	if err != nil {

@@ -35,15 +35,14 @@ type Status struct {
 	Ready  bool
 	Reason string
 
-	// Change is the change of the members that is under way, nil if none is.
+	// Change is the change of members in progress, or nil.
 	Change *MemberChange
-	// Replacements are the members that are to be replaced, by the name of the node
-	// that is to come.
+	// Replacements maps the name of each expected new node to the member that it will replace.
 	Replacements map[string]string
 
 	// Alarms need a person's attention.
 	Alarms []string
-	// FeatureLevel is the cluster's: which commands may be in its log.
+	// FeatureLevel is the cluster's feature level. It decides which commands may be in the log.
 	FeatureLevel uint32
 	// Diverged: some member's state differs from this node's.
 	Diverged bool
@@ -60,39 +59,39 @@ type Member struct {
 	Leader      bool
 	// Pulse is the member's health, as the asked server knows it.
 	Pulse Pulse
-	// MatchIndex is the index up to which the member's log matches the leader's; 0 unless the
-	// asked server leads and knows it. Silent is how long ago the member answered it, negative
-	// for never.
+	// MatchIndex is the index up to which the member's log matches the leader's. It is 0 unless the
+	// asked server is the leader and knows it. Silent is the time since the member last answered
+	// the leader; negative if it never did.
 	MatchIndex uint64
 	Silent     time.Duration
 }
 
-// Pulse is a node's knowledge of a member's health, its own included. Members tell each
-// other every second.
+// Pulse is the health of a member, as one node knows it. The member may be that node itself.
+// Members report to each other every second.
 type Pulse struct {
-	// Known is false if the member has told nothing since the node started.
+	// Known is false if the member has not reported since the node started.
 	Known bool
-	// Age is how long ago it told something.
+	// Age is the time since the member's last report.
 	Age time.Duration
 	// ClockSkew is how far the member's clock is ahead of the cluster's time.
 	ClockKnown bool
 	ClockSkew  time.Duration
 	// Stalled: a write of its raft log hangs.
 	Stalled bool
-	// Bytes of its data directory's disk; all 0 when unknown. While fewer than a
-	// majority of the voters, the leader among them, have their reserve free,
-	// appends fail with no_space.
+	// The disk of the member's data directory, in bytes; all 0 if unknown. The leader and a
+	// majority of the voters must have their reserve free, or appends fail with no_space.
 	DiskFree, DiskTotal, DiskReserve uint64
-	// FeatureLevel is the newest that its binary applies.
+	// FeatureLevel is the highest level that the member's binary supports.
 	FeatureLevel uint32
-	// StateHash is the hash of its state at the newest entry that is compared,
-	// StateIndex; 0: none yet.
+	// StateHash is the hash of the member's state at StateIndex, the latest entry at which nodes
+	// compare their states; 0: none yet.
 	StateIndex, StateHash uint64
-	// Erased is the position of the last erasure that it has carried out since it runs; see Erase.
+	// Erased is the position of the last erasure that the member has finished since it started; see
+	// Erase.
 	Erased event.Position
 }
 
-// Status asks the first server that answers.
+// Status returns the status of the first server that answers.
 func (c *Client) Status(ctx context.Context) (status Status, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
 		status, err = c.statusOf(ctx, n)
@@ -101,7 +100,8 @@ func (c *Client) Status(ctx context.Context) (status Status, err error) {
 	return status, err
 }
 
-// StatusOf asks one server by its URL, once: one of Servers, or one that the cluster names.
+// StatusOf asks one server for its status, without retries. url is one of Servers, or the URL of a
+// member.
 func (c *Client) StatusOf(ctx context.Context, url string) (Status, error) {
 	base, err := c.cfg.memberURL(url)
 	if err != nil {

@@ -15,40 +15,41 @@ import (
 // SubscriptionInfo is a subscription and its progress.
 type SubscriptionInfo struct {
 	event.Subscription
-	// Generation is new at each seek, and of no other subscription.
+	// Generation changes at each seek. No two subscriptions share one.
 	Generation uint64
 	Paused     bool
 	Note       string // why it is paused
-	Actor      string // principal who has given it its settings; empty: nobody with a name
+	Actor      string // principal who set the config; empty: anonymous
 	// Cursor: each event at or below it that matches is done, pending or dead.
 	Cursor event.Position
 	// Behind counts the positions between the cursor and the journal's end, whether
 	// they match or not.
 	Behind        uint64
 	Pending, Dead int
-	// OldestPosition and OldestStamp are of the oldest event that is not done; zero:
-	// none is pending.
+	// OldestPosition and OldestStamp describe the oldest event that is not done; zero: none is
+	// pending.
 	OldestPosition event.Position
 	OldestStamp    time.Time
 
-	// Only the leader knows the next fields: members, the deliveries that they have, and how
-	// far it has looked for more events.
+	// Only the leader reports the next fields. Members counts the members, and InFlight their
+	// deliveries. Matched is the position up to which the leader has searched for matching events.
 	Members, InFlight int
 	Matched           event.Position
-	// Blocked: nothing new is handed out since MaxPending events are pending;
-	// BlockingKey is the ordering key of the oldest.
+	// Blocked is true if no new events are delivered because MaxPending events are pending.
+	// BlockingKey is the ordering key of the oldest pending event.
 	Blocked     bool
 	BlockingKey string
 
 	// Warnings say why the filter may select nothing, and suggest a better one.
 	Warnings []string
 
-	// Backlog is nil but from SubscriptionBacklog.
+	// Backlog is set only by SubscriptionBacklog.
 	Backlog *Backlog
 }
 
-// CreateSubscription makes a subscription that begins at start, or fails with exists.
-// After a lost answer, an existing one with the same config counts as made.
+// CreateSubscription makes a subscription that begins at start, or fails with exists. If the client
+// had to retry after a lost answer, an existing subscription with the same config counts as
+// success.
 func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
@@ -65,8 +66,8 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	return info, err
 }
 
-// EnsureSubscription makes a subscription that begins at start, or gives the existing one
-// this config and keeps its progress. exists: the existing one has a newer Version.
+// EnsureSubscription makes a subscription that begins at start, or gives the existing one this
+// config and keeps its progress. It fails with exists if the existing one has a newer Version.
 func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
@@ -87,10 +88,12 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 	return err
 }
 
-// UpdateSubscription replaces the config. A new filter holds for events beyond the cursor.
-// The error is check_failed for another ordering key while events are pending, and for a
-// lower Version unless force is true: a lower one brings back members of the earlier
-// definition.
+// UpdateSubscription replaces the config. A new filter applies to events after the cursor. The
+// error is check_failed in two cases:
+//
+//   - The ordering key changes while events are pending.
+//   - Version is lower than before, and force is false. A lower Version lets members with the
+//     earlier definition join again.
 func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, force bool) (SubscriptionInfo, error) {
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
@@ -102,12 +105,12 @@ func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, f
 	return info, err
 }
 
-// PauseSubscription stops delivery; note says why, for whoever looks.
+// PauseSubscription pauses delivery. The note tells operators why.
 func (c *Client) PauseSubscription(ctx context.Context, name, note string) (SubscriptionInfo, error) {
 	return c.pauseSubscription(ctx, &edriv1.PauseSubscription{Name: name, Paused: true, Note: note})
 }
 
-// ResumeSubscription lets delivery go on.
+// ResumeSubscription resumes delivery.
 func (c *Client) ResumeSubscription(ctx context.Context, name string) (SubscriptionInfo, error) {
 	return c.pauseSubscription(ctx, &edriv1.PauseSubscription{Name: name})
 }
@@ -139,8 +142,8 @@ func (c *Client) SeekSubscription(ctx context.Context, name string, start manage
 	return info, tookEffect(err)
 }
 
-// DeleteSubscription ends a subscription and all that is pending. After an outcome_unknown
-// it may still exist; one that exists may also be another, made since.
+// DeleteSubscription deletes a subscription and its pending deliveries. After outcome_unknown it
+// may still exist. Check before you retry: a subscription with that name may also be a new one.
 func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
 	request := &edriv1.DeleteSubscription{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {

@@ -12,9 +12,9 @@ import (
 // tokenLook is how long a changed file may go unnoticed.
 const tokenLook = time.Second
 
-// TokenFile returns a [Config.Token] that reads a file, with or without a newline at its end.
-// It is read again within a second of a change. While that gives no token, the one before it
-// stays in use.
+// TokenFile returns a [Config.Token] that reads a file, with or without a newline at its end. It is
+// read again within a second of a change. If the file then is unreadable or has no token, the
+// previous token stays in use.
 func TokenFile(path string) (func(context.Context) (string, error), error) {
 	token, err := readToken(path)
 	if err != nil {

@@ -34,9 +34,9 @@ type gaveUp struct {
 
 func (g *gaveUp) Unwrap() error { return g.error }
 
-// LastTry returns why a call had no result when its context ended: the last answer of a
-// server, or why none was reached. nil: a server had the call until then and did not
-// answer, or err is not the error of such a call.
+// LastTry explains the error of a call whose context ended. It returns the last error from a
+// server, or the reason why no server was reached. It returns nil if the call was still waiting for
+// a server's answer, or if err is another kind of error.
 func LastTry(err error) *event.Error {
 	if g := (*gaveUp)(nil); errors.As(err, &g) {
 		return g.last

@@ -14,22 +14,22 @@ const defaultSource = "/edri/client"
 // RequestOptions say how Call and Send make a typed request. The zero RequestOptions has all
 // defaults.
 type RequestOptions struct {
-	// ID names the request among those of Config.Source. If a program makes it again under the
-	// same ID, it joins the first. Default: a new one.
+	// ID identifies the request within Config.Source. The cluster treats requests with the same ID
+	// as one. Default: a new ID.
 	ID string
 	// Subject of the event. Default: none.
 	Subject string
 	// Stream is where the request is appended. Default: the subject, else the source.
 	Stream string
-	// Timeout is how long responses are taken; see CallOptions.
+	// Timeout is how long responses are accepted; see CallOptions.
 	Timeout time.Duration
 	// Once gives the request an idempotency key; see CallOptions.
 	Once *Once
 }
 
-// Append appends a notification, as Client.Append does. It compiles only if data is that of the type
-// n. The event's source is Config.Source. For an event with an ID or a subject, use n.Event and
-// Client.Append.
+// Append appends a notification, as Client.Append does. The compiler checks that data has the Go
+// type of n. The event's source is Config.Source. For an event with an ID or a subject, use n.Event
+// and Client.Append.
 func Append[T any](ctx context.Context, c *Client, stream string, expected event.Expected, n schema.Notification[T], data T) (Appended, error) {
 	e, err := n.Event(data)
 	if err != nil {
@@ -39,9 +39,9 @@ func Append[T any](ctx context.Context, c *Client, stream string, expected event
 	return c.Append(ctx, stream, expected, e)
 }
 
-// Call sends a request and returns the answer, as Client.Call does, with the same errors: one that
-// is answered with a problem is a *Problem. It compiles only if data is that of the type r. If the
-// answer has other data than the type says, the error is internal: the request was done.
+// Call sends a request and returns the decoded answer. The compiler checks that data has the Go
+// type of r. The errors are those of Client.Call, including *Problem. If the answer cannot be
+// decoded as an A, the error is internal, although the request was handled.
 func Call[Q, A any](ctx context.Context, c *Client, r schema.Request[Q, A], data Q, options ...RequestOptions) (A, error) {
 	stream, e, o, err := typedRequest(c, r, data, options)
 	if err != nil {

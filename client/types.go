@@ -13,8 +13,9 @@ import (
 // EventType is a registered event type.
 type EventType struct {
 	Name string
-	Set  string // the types of one file
-	// Number counts the changes of all types; this one came with that change.
+	Set  string // name of its TypeSet
+	// Number identifies the change that created this version of the type. One counter numbers the
+	// changes of all types.
 	Number uint64
 	// Definition is the type as JSON, with the schemas that it refers to.
 	Definition string
@@ -23,28 +24,30 @@ type EventType struct {
 // TypeSet is a set of event types, which come from one file.
 type TypeSet struct {
 	Name string
-	// Closed are beginnings of types: the cluster refuses one that begins so, unless it is registered.
+	// Closed lists type prefixes. The cluster refuses an event whose type has such a prefix but is
+	// not registered.
 	Closed []string
 }
 
 // TypeDifference says how a file changes a type.
 type TypeDifference struct {
-	// Name is that of a type, or PREFIX* for the types that begin so.
+	// Name is the name of a type, or PREFIX* for a type prefix.
 	Name string
-	// Is "new", "changed" or "gone"; "closed" or "open" for a beginning of types.
+	// Is says how it changes: "new", "changed" or "gone" for a type, "closed" or "open" for a
+	// prefix.
 	Is string
-	// Breaks say why events that were accepted may be refused.
+	// Breaks lists the breaking changes: reasons why events that are valid now may be refused.
 	Breaks []string
 }
 
-// ApplyTypesOptions are those of ApplyTypes.
+// ApplyTypesOptions are the options of ApplyTypes.
 type ApplyTypesOptions struct {
-	// Name is that of the file, for errors.
+	// Name is the file name to show in errors.
 	Name string
-	// DryRun changes nothing.
+	// DryRun returns the differences without applying them.
 	DryRun bool
-	// Break is the reason why events that were accepted may be refused from now on. Without one the
-	// error is check_failed.
+	// Break is your reason for a breaking change, which may refuse events that are valid now.
+	// Without a reason, such a change fails with check_failed.
 	Break string
 }
 
@@ -63,8 +66,8 @@ func newTypes(h connect.HTTPClient, url string, options connect.ClientOption) ty
 	}
 }
 
-// ApplyTypes replaces a set of event types by a file in YAML or JSON, and returns how that changes it:
-// not at all if the set is as the file has it. To repeat it is safe.
+// ApplyTypes replaces a set of event types with those of a YAML or JSON file. It returns the
+// differences, or none if the set already matches the file. It is safe to repeat.
 func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypesOptions) (differences []TypeDifference, err error) {
 	request := &edriv1.ApplyTypesRequest{File: file, Name: options.Name, DryRun: options.DryRun, BreakReason: options.Break}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
@@ -101,7 +104,7 @@ func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeS
 	return list, sets, err
 }
 
-// EventType returns a type as it was when the event at a position came; 0: as it is now.
+// EventType returns a type as it was when the event at a position was appended; 0: as it is now.
 func (c *Client) EventType(ctx context.Context, name string, at event.Position) (t EventType, err error) {
 	request := &edriv1.GetTypeRequest{Name: name, Position: uint64(at), Consistency: Linearizable.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {

@@ -8,30 +8,32 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 )
 
-// WorkflowVersions are the versions of a workflow that workers or runs have, the highest that is
-// defined, and that of new runs.
+// WorkflowVersions lists versions of a workflow: those that workers or runs use, the highest
+// defined version, and the version for new runs.
 type WorkflowVersions struct {
 	Workflow string
-	// NewRuns is the version with which new runs begin, where their start names none: the newest
-	// that workers serve, or, if Set, the one that SetWorkflowVersion has set.
+	// NewRuns is the version for new runs whose start names no version. If Set is true,
+	// SetWorkflowVersion chose it. Otherwise it is the newest version that workers serve.
 	NewRuns  uint32
 	Set      bool
 	Versions []VersionUse // the newest first
-	// More says that Running counts only the 100,000 runs of all workflows that were started last.
+	// More is true if Running is incomplete: it counts only among the latest 100,000 runs of all
+	// workflows.
 	More bool
 }
 
-// VersionUse says who has and who needs a version of a workflow.
+// VersionUse counts the workers and runs of one version of a workflow.
 type VersionUse struct {
 	Version uint32
 	Workers int
 	Running uint64 // runs under way
-	Waiting uint64 // of these wait for a worker
-	// Unbegun are runs without a worker whose code has recorded nothing: MoveRuns moves them.
+	Waiting uint64 // how many of these wait for a worker
+	// Unbegun counts the runs that have no worker and have recorded nothing. MoveRuns can move
+	// them.
 	Unbegun uint64
 }
 
-// WorkflowVersions returns the versions of a workflow, or of all where its name is empty.
+// WorkflowVersions returns the versions of a workflow, or of all workflows if the name is empty.
 func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]WorkflowVersions, error) {
 	var m *edriv1.ListVersionsResponse
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
@@ -56,8 +58,8 @@ func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]Workf
 	return list, nil
 }
 
-// SetWorkflowVersion lets new runs of a workflow begin with a version, where their start names
-// none, and returns it. 0 is the newest that workers serve, as it is by default.
+// SetWorkflowVersion sets the version for new runs whose start names no version, and returns it. 0
+// restores the default: the newest version that workers serve.
 func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, version uint32) (uint32, error) {
 	var newRuns uint32
 	err := c.repeat(ctx, func(ctx context.Context, n *server) error {
@@ -70,9 +72,10 @@ func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, versio
 	return newRuns, err
 }
 
-// MoveRuns lets runs of a version of a workflow begin with another; to 0 is that of new runs. It
-// moves those that have no worker and whose code has recorded nothing, and returns how many. A
-// step that their last worker had begun may have taken effect outside of the cluster.
+// MoveRuns moves runs from one version of a workflow to another. If to is 0, it uses the version
+// for new runs. It moves only runs that have no worker and whose code has recorded nothing, and
+// returns how many. A step that their last worker had begun may have taken effect outside of the
+// cluster.
 func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32) (moved uint64, err error) {
 	request := &edriv1.MoveRunsRequest{Workflow: workflow, From: from, To: to}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {

@@ -71,8 +71,8 @@ func newRuns(h connect.HTTPClient, url string, options connect.ClientOption) run
 // of the ID.
 type RunID = workflows.RunID
 
-// StartRunOp returns the operation that starts a run. Like those below it can stand in
-// any commit, beside appends. The start needs an ID here.
+// StartRunOp returns the operation that starts a run. Operations on runs can be part of any commit,
+// together with appends. The start needs an ID here.
 func StartRunOp(s workflows.Start) Op {
 	m, err := runwire.StartMessage(s)
 	if err != nil {
@@ -86,9 +86,9 @@ func SignalRunOp(run RunID, s workflows.Signal) Op {
 	return keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s)})
 }
 
-// StartRun starts a run once, however often it has to be sent, and returns its ID and
-// number. A start without an ID gets one. byThis: this call started the run, which was not
-// under way before.
+// StartRun starts a run and returns its ID and number. It takes effect once, even if the client
+// must resend it. A start without an ID gets a new one. byThis is true if this call started the
+// run, and false if the run existed already.
 func (c *Client) StartRun(ctx context.Context, s workflows.Start) (run RunID, byThis bool, err error) {
 	if s.ID == "" {
 		s.ID = uuid.Must(uuid.NewV7()).String()
@@ -105,14 +105,14 @@ func (c *Client) commitOne(ctx context.Context, op Op) (OpResult, error) {
 	return result.Results[0], nil
 }
 
-// SignalRun sends a run a signal, once, however often it has to be sent.
+// SignalRun sends a signal to a run. The run gets it once, even if the client must resend it.
 func (c *Client) SignalRun(ctx context.Context, run RunID, s workflows.Signal) error {
 	_, err := c.commitOne(ctx, SignalRunOp(run, s))
 	return err
 }
 
-// CancelRun asks a run's code to clean up and end; a run that waits for its delay ends at once. To
-// repeat it is harmless.
+// CancelRun asks a run's code to clean up and end; a run that waits for its delay ends at once. It
+// is safe to repeat.
 func (c *Client) CancelRun(ctx context.Context, run RunID, reason string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.CancelRun, &edriv1.CancelRun{Id: run.ID, Number: run.Number, Reason: reason}))
 	return err
@@ -124,34 +124,34 @@ func (c *Client) TerminateRun(ctx context.Context, run RunID, reason string) err
 	return err
 }
 
-// PauseRun keeps a run from going on; note says why, for whoever looks.
+// PauseRun pauses a run. The note tells operators why.
 func (c *Client) PauseRun(ctx context.Context, run RunID, note string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.PauseRun, &edriv1.PauseRun{Id: run.ID, Number: run.Number, Paused: true, Note: note}))
 	return err
 }
 
-// ResumeRun lets a paused run go on.
+// ResumeRun resumes a paused run.
 func (c *Client) ResumeRun(ctx context.Context, run RunID, note string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.PauseRun, &edriv1.PauseRun{Id: run.ID, Number: run.Number, Note: note}))
 	return err
 }
 
-// RetryRun lets a run that its code or a step has paused go on, with new attempts of the
-// step. check_failed: it is not paused, or was by PauseRun. For a run that has failed there is
+// RetryRun resumes a run that was paused by its code or by a step. The step gets new attempts. The
+// error is check_failed if the run is not paused, or was paused by PauseRun. For a failed run, use
 // RetryFailedRun.
 func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.RetryRun, &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: note}))
 	return err
 }
 
-// DeleteRun forgets a run that has ended. Its history stays as long as retention keeps it.
+// DeleteRun deletes a run that has ended. Its history stays as long as retention keeps it.
 func (c *Client) DeleteRun(ctx context.Context, run RunID) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DeleteRun, &edriv1.DeleteRun{Id: run.ID, Number: run.Number}))
 	return err
 }
 
-// UpdateRun asks a run's code to change something, and returns its answer. An update that
-// is refused or fails is a *workflows.Error. The same id again is the same update.
+// UpdateRun asks a run's code to change something, and returns its answer. If the update is refused
+// or fails, the error is a *workflows.Error. Calls with the same id count as one update.
 func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, input []byte) ([]byte, error) {
 	if id == "" {
 		id = uuid.Must(uuid.NewV7()).String()
@@ -174,8 +174,8 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 	return answerOf(m.Result, m.Error)
 }
 
-// QueryRun asks a run's code, and waits for a worker of its version until ctx ends. If
-// there was none by then, the error is the server's unavailable.
+// QueryRun sends a query to a run's code and returns the answer. It needs a worker with the run's
+// version. If there is none before ctx ends, the error is unavailable.
 func (c *Client) QueryRun(ctx context.Context, run RunID, name string, input []byte) ([]byte, error) {
 	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input)}
 	var m *edriv1.QueryRunResponse
@@ -206,8 +206,8 @@ func answerOf(result, failure string) ([]byte, error) {
 // RunOutcome is how a run ended.
 type RunOutcome = workflows.RunOutcome
 
-// WaitRun waits until a run has ended, and the runs that continue it. It goes on over
-// changes of the leader until ctx ends.
+// WaitRun waits until a run and all runs that continue it have ended, or until ctx ends. A change
+// of leader does not interrupt it.
 func (c *Client) WaitRun(ctx context.Context, run RunID) (RunOutcome, error) {
 	request := &edriv1.WaitRunRequest{Id: run.ID, Number: run.Number}
 	var m *edriv1.RunOutcome

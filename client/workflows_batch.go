@@ -15,7 +15,7 @@ const (
 type BatchOptions struct {
 	// Concurrency is how many runs are changed at a time, up to 256; 0: 16.
 	Concurrency int
-	// Page is how many runs are done between two results, at most 1,000; 0: 100.
+	// Page is the number of runs in one BatchPage, at most 1,000; 0: 100.
 	Page int
 	// Cursor is where an earlier batch with the same filter ended.
 	Cursor string
@@ -24,7 +24,7 @@ type BatchOptions struct {
 // BatchPage has the results of some of the runs.
 type BatchPage struct {
 	Results []BatchResult // in the order of the list
-	// Cursor goes on with the next runs; empty: all are done.
+	// Cursor continues with the next runs; empty: all are done.
 	Cursor string
 }
 
@@ -34,12 +34,13 @@ type BatchResult struct {
 	Err error
 }
 
-// Batch does something to each run that matches a filter. do gets the run by its number, so
-// that no later run of the ID is meant, and is called on several goroutines. do may change
-// a run so that the filter does not match it any more. After an interruption, begin again
-// from the start or from a cursor, if do may run twice for a run. The sequence ends after
-// the first error of the list itself; when ctx ends, the results of the remaining runs have
-// its error.
+// Batch calls do for each run that matches a filter, from several goroutines. The RunID includes
+// the number, so it never refers to a later run with the same ID. do may change a run so that it no
+// longer matches the filter.
+//
+// After an interruption, start again from the beginning or from a cursor; do must then be safe to
+// repeat for a run. The sequence ends after the first error in listing the runs. If ctx ends, the
+// results of the remaining runs have its error.
 func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do func(context.Context, RunID) error) iter.Seq2[BatchPage, error] {
 	workers := o.Concurrency
 	if workers <= 0 {

@@ -11,24 +11,28 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Completion is what a person gives a step of a run, in the place of the step's function.
+// Completion is a result or an error that a person supplies for a step, instead of the step's
+// function.
 type Completion struct {
 	Step string // its name
-	// Seq is its sequence number; 0: the run has only one open step of the name.
+	// Seq is the step's sequence number. It may be 0 if only one step with that name is open.
 	Seq uint64
-	// Result is JSON of the type that the step returns; nil: Err is the step's error, which is
-	// returned to the code without another attempt.
+	// Result is JSON of the type that the step returns. If it is nil, the code gets Err as the
+	// step's error, without another attempt.
 	Result json.RawMessage
 	Err    *workflows.Error
-	Note   string // why, for whoever looks
+	Note   string // the reason, for operators
 }
 
-// CompleteStep gives an open step of a run its result or its error. An attempt that is under way ends,
-// and its own result is dropped. It returns the step's sequence number; 0: no worker was there
-// to say which step is open, so it is the first one of the name once a worker has the run.
+// CompleteStep gives an open step of a run its result or its error. A running attempt ends, and its
+// result is dropped. CompleteStep returns the step's sequence number, or 0 if no worker could say
+// which step is open. In that case, the next worker of the run completes the first open step with
+// that name. Errors:
 //
-// check_failed: the run has no open step of the name, or several, whose numbers the error has. invalid: the
-// code cannot take the result. outcome_unknown: an answer was lost, and the step is not open any more.
+//   - check_failed: the run has no open step with that name, or has several. The error lists their
+//     numbers.
+//   - invalid: the code cannot decode the result.
+//   - outcome_unknown: an answer was lost, and the step is no longer open.
 func (c *Client) CompleteStep(ctx context.Context, run RunID, with Completion) (seq uint64, err error) {
 	m := &edriv1.CompleteStep{Id: run.ID, Number: run.Number, Step: with.Step, Seq: with.Seq, Result: string(with.Result), Note: with.Note}
 	if with.Err != nil {

@@ -18,7 +18,7 @@ import (
 type ListOptions struct {
 	// Page is how many runs one call asks for, at most 1,000; 0: 100.
 	Page int
-	// Cursor is where an earlier list with the same filter ended; see RunList.
+	// Cursor is where an earlier list with the same filter ended; see RunPage.
 	Cursor      string
 	Consistency Consistency // default: Stale
 }
@@ -26,8 +26,8 @@ type ListOptions struct {
 // RunPage is a part of a list of runs.
 type RunPage struct {
 	Runs []Run // without Open
-	// Cursor goes on with the next runs; empty: there are no more. A page may have few runs,
-	// or none, and still have a Cursor.
+	// Cursor continues with the next runs; empty: there are no more. A page may have few runs, or
+	// none, and still have a Cursor.
 	Cursor string
 }
 
@@ -35,8 +35,8 @@ type RunPage struct {
 //
 //	status = "running" and type in ("order", "return") and started >= "2026-01-01"
 //
-// The last started come first. If the filter narrows the list only by a range or prefix of
-// an attribute, the runs with its highest value come first. The sequence ends after the
+// The most recently started runs come first. If the filter narrows the list only by a range or
+// prefix of an attribute, the runs with its highest value come first. The sequence ends after the
 // first error.
 func (c *Client) RunPages(ctx context.Context, filter string, o ListOptions) iter.Seq2[RunPage, error] {
 	return func(yield func(RunPage, error) bool) {
@@ -76,7 +76,7 @@ func newRunPage(m *edriv1.ListRunsResponse) (RunPage, error) {
 	return page, nil
 }
 
-// ListRuns returns the runs that match a filter, page by page as they are taken; see
+// ListRuns returns the runs that match a filter. It fetches pages as the caller iterates; see
 // RunPages. The sequence ends after the first error.
 func (c *Client) ListRuns(ctx context.Context, filter string, o ListOptions) iter.Seq2[Run, error] {
 	return func(yield func(Run, error) bool) {
@@ -96,19 +96,19 @@ func (c *Client) ListRuns(ctx context.Context, filter string, o ListOptions) ite
 
 // Reset names the point to which a run is reset.
 type Reset struct {
-	// Revision is that of the last event of the history to keep. Instead of it, Step names a
-	// step, or Seq gives its sequence number: the history before its first attempt is kept.
+	// Revision is the last event of the history to keep. Or give a step by name (Step) or sequence
+	// number (Seq), to keep the history before its first attempt.
 	Revision event.Revision
 	Step     string
 	Seq      uint64
 	Reason   string
-	// DropSignals: signals after it are not received again.
+	// DropSignals drops the signals after that point. By default the new run receives them again.
 	DropSignals bool
 }
 
-// ResetRun ends a run, if it has not ended, and starts another of its ID with the
-// beginning of its history. The new run goes on from there, and does later steps again. If
-// the run is not the last of its ID, the error is check_failed.
+// ResetRun ends a run, if it has not ended, and starts a new run with the same ID and the beginning
+// of its history. The new run continues from there and repeats the later steps. If the run is not
+// the last of its ID, the error is check_failed.
 func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, error) {
 	if to.Revision == 0 || run.Number == 0 {
 		// By its number, so that a repeat does not reset the run that the first try started.
@@ -135,10 +135,13 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 	})
 }
 
-// RetryFailedRun starts another run in the place of one that has failed, with all its results. Only
-// the steps run again whose failures ended it, of one name unless step is empty, with all their
-// attempts. check_failed: the run has not failed, is not the last of its ID, or its code did
-// more than end after the failure, such as compensate.
+// RetryFailedRun replaces a failed run with a new run that keeps all its results. Only the steps
+// that made it fail run again, with a full set of attempts. If step is not empty, only steps with
+// that name do. The error is check_failed in these cases:
+//
+//   - The run has not failed.
+//   - It is not the latest run with its ID.
+//   - Its code did more work after the failure, such as compensation.
 func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note string) (RunID, error) {
 	if run.Number == 0 {
 		r, err := c.Run(ctx, run, Linearizable)

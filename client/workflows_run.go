@@ -22,7 +22,7 @@ type Run struct {
 	Paused  bool
 	Note    string // why it is paused
 	Started time.Time
-	Ended   time.Time // zero: it has not
+	Ended   time.Time // zero: not ended yet
 	// Advance counts the commits that its code has made, Events the events in them.
 	Advance, Events uint64
 	History         []workflows.Range
@@ -32,15 +32,15 @@ type Run struct {
 	Result          []byte // JSON
 	Err             *workflows.Error
 	Parent          string // ID/number
-	// ScheduledFor is the time for which a schedule started it, or the run that it continues;
-	// zero: none did.
+	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
+	// Otherwise it is zero.
 	ScheduledFor time.Time
-	First, Next  uint64 // of its chain
-	Unread       uint64 // entries that have come for it
+	First, Next  uint64 // numbers of the first and the next run in its chain
+	Unread       uint64 // entries that it has not consumed
 	Open         []OpenItem
 	Busy         bool   // steps are under way, or its code is to be called
-	Worker       string // that has it
-	// Signals are names of those that its code waits for, as far as they are known.
+	Worker       string // the worker that holds the run
+	// Signals are the names of the signals that its code waits for, as far as they are known.
 	Signals []string
 	// Workers is how many workers have its code; nil: the leader was not asked, or does not say.
 	Workers *int

@@ -1,4 +1,4 @@
-// Package clienttest has a client ready for the suites of clusters (packages
-// managerstest and workflowstest): whoever has a cluster to reach, over the network or in the same
-// process, is held to it in the same way. Only tests import it.
+// Package clienttest adapts a client to the test suites of packages managerstest and workflowstest.
+// So the same tests run against any cluster, over the network or in the same process. Only tests
+// import it.
 package clienttest

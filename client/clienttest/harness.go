@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/managers/managerstest"
 )
 
-// Harness returns the suite's harness for the cluster that c reaches.
+// Harness returns the managerstest harness for the cluster that c reaches.
 func Harness(c *client.Client) managerstest.Harness {
 	return managerstest.Harness{
 		Cluster: c,

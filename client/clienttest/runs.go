@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
-// Runs returns the harness of the suite of package workflowstest for the cluster that c reaches.
+// Runs returns the workflowstest harness for the cluster that c reaches.
 func Runs(c *client.Client) workflowstest.Harness {
 	managers := Harness(c)
 	return workflowstest.Harness{
