@@ -82,8 +82,8 @@ func isUnspecified(host string) bool {
 	return err == nil && ip.IsUnspecified()
 }
 
-// IsLoopback reports whether only this machine reaches the address. Any host name but
-// localhost counts as one of elsewhere: its address can change.
+// IsLoopback reports whether only this machine reaches the address. It is false for every host name
+// except localhost, since a name's address can change.
 func IsLoopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -33,10 +33,10 @@ type BackupInfo struct {
 	First   event.Position `json:"first_position,string"`
 	Last    event.Position `json:"last_position,string"`
 	Bytes   int64          `json:"bytes"` // of the file
-	// Segments of the history, and how many of them are in this file.
+	// Segments counts the segments of the history, and Here those that are in this file.
 	Segments int `json:"segments"`
 	Here     int `json:"segments_here"`
-	// Since are the names of the earlier backups that hold the others.
+	// Since are the names of the earlier backups that hold the other segments.
 	Since []string `json:"since,omitempty"`
 }
 
@@ -60,19 +60,17 @@ func newBackupInfo(f *backup.File) BackupInfo {
 type BackupOptions struct {
 	Path  string // of the file, which must not exist
 	Since string // path of the backup that this one adds to; empty: none
-	Rate  int64  // bytes read in a second; 0: as many as there are
+	Rate  int64  // bytes read per second; 0: no limit
 	Stale bool   // see client.BackupOptions
-	// Progress, if not nil, is told how many bytes were received, and read to check
-	// them.
+	// Progress, if not nil, is called with the bytes received and the bytes checked so far.
 	Progress func(received, checked int64)
 }
 
-// ErrExists says that a file is there that would have to be replaced.
+// ErrExists says that the target file already exists.
 var ErrExists = errors.New("exists already")
 
-// TakeBackup has a node of the cluster write a backup and puts it at a path, whole
-// and checked, or not at all: it is written beside its name, synced, read back and
-// checked, and renamed.
+// TakeBackup fetches a backup from a node and saves it at o.Path. It writes a temporary file, syncs
+// it, checks it and then renames it. So the path has either a complete backup or no file.
 func TakeBackup(ctx context.Context, c *client.Client, o BackupOptions) (BackupInfo, error) {
 	if _, err := os.Lstat(o.Path); !errors.Is(err, os.ErrNotExist) {
 		if err == nil {
@@ -173,8 +171,8 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // VerifyOptions say how VerifyBackup reads.
 type VerifyOptions struct {
-	Rate     int64            // bytes in a second; 0: as many as there are
-	Progress func(read int64) // nil: nobody is told. Each byte is read twice
+	Rate     int64            // bytes per second; 0: no limit
+	Progress func(read int64) // may be nil. Each byte is read twice
 }
 
 // DamageError names the parts of a backup, or the files of a data directory, that
@@ -201,8 +199,8 @@ func (e *DamageError) Error() string {
 // Is makes errors.Is(err, ErrDamaged) true.
 func (e *DamageError) Is(target error) bool { return target == ErrDamaged }
 
-// VerifyBackup reads a backup and checks all that is in it. Earlier backups must be
-// verified by themselves. Damage is a *DamageError, with the info all the same.
+// VerifyBackup reads and checks a whole backup. It does not check the earlier backups that this one
+// needs. If it finds damage, it returns a *DamageError together with the info.
 func VerifyBackup(ctx context.Context, path string, o VerifyOptions) (BackupInfo, error) {
 	f, err := backup.Open(path)
 	if err != nil {

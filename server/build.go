@@ -7,11 +7,11 @@ import (
 	"runtime/debug"
 )
 
-// Build describes the binary. Every field has a value, also where the binary carries
-// none (as in tests).
+// Build describes the binary. Every field has a value, even if the binary has no build information
+// (as in tests).
 type Build struct {
 	Version  string `json:"version"`  // of the module, such as "v1.2.0", else "devel"
-	Revision string `json:"revision"` // of the source, "+dirty" behind it if it was changed; else "unknown"
+	Revision string `json:"revision"` // the commit, with "+dirty" if files were modified; or "unknown"
 	Time     string `json:"time"`     // of the revision, RFC 3339; else "unknown"
 	Go       string `json:"go"`       // such as "go1.26.0"
 	Platform string `json:"platform"` // such as "linux/amd64"

@@ -24,18 +24,18 @@ type Config struct {
 	RaftAdvertise string   // host:port where peers dial; empty: RaftListen
 	AllowHosts    []string // names by which browsers may reach the API over loopback; "*": any
 	Peers         []Peer   // sorted by ID
-	Join          []string // URLs of members' APIs; empty: this node is of the first set
+	Join          []string // URLs of members' APIs; empty: this node is one of the initial Peers
 	Replace       string   // name or server id of the member whose place it takes when it joins
 
 	TLS       string    // folder of this node's certificates; empty: APICerts and PeerCerts, if any
-	APICerts  CertFiles // of another authority
-	PeerCerts CertFiles // of another authority
+	APICerts  CertFiles // instead of TLS, for certificates from another authority
+	PeerCerts CertFiles // instead of TLS, for certificates from another authority
 	Login     Login
-	Insecure  bool // connections without TLS are taken too
+	Insecure  bool // also accept connections without TLS
 
-	MaxConnections           int // to the API, from other machines than those of members
+	MaxConnections           int // to the API, not counting those from members' machines
 	MaxConnectionsPerAddress int
-	HeaderTimeout            time.Duration // also of the TLS handshake
+	HeaderTimeout            time.Duration // also limits the TLS handshake
 	IdleTimeout              time.Duration // of connections to the API
 
 	LogLevel  slog.Level
@@ -70,13 +70,13 @@ type Gateway struct {
 	Site      string // folder; empty: there is none
 	Listen    string // host:port
 	Cert, Key string // files; empty: without TLS
-	Insecure  bool   // without TLS off the loopback interface too
+	Insecure  bool   // allow a non-loopback address without TLS
 	Rate      int    // requests a second from an address; 0: any number
-	Develop   bool   // see gateway.Options; no setting
+	Develop   bool   // see gateway.Options; cannot be set by a setting
 }
 
-// CertFiles are the paths of a certificate, its key, and the authorities that sign those of
-// the callers.
+// CertFiles are the paths of a certificate, its key, and the authorities that sign the callers'
+// certificates.
 type CertFiles struct{ Cert, Key, CA string }
 
 // Peer is a member of the set of nodes that make a cluster.
@@ -85,7 +85,7 @@ type Peer struct {
 	Address string // host:port of its raft port
 }
 
-// APIURL is the URL of the node's API as clients of any node are told it.
+// APIURL returns the URL of this node's API that the cluster gives to clients.
 func (c Config) APIURL() string {
 	address := c.Advertise
 	if address == "" {

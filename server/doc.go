@@ -4,15 +4,15 @@
 //
 // # Configuration
 //
-// Every setting is one entry of the table in settings.go: its name, which is at
-// once the flag and the key in the YAML file and, in capitals behind EDRI_, the
-// environment variable; its default; its bounds; its text. [Load] looks in this
-// order and takes the first that has it:
+// Every setting is one entry of the table in settings.go, with its name, default, bounds and
+// description. The name is both the flag and the key in the YAML file. The environment variable is
+// EDRI_ followed by the name in capitals. [Load] takes the first value that it finds, in this
+// order:
 //
 //	flag  >  environment  >  YAML file  >  default
 //
-// and remembers where each value came from, so that an error can name the place
-// and [Effective.WriteYAML] can show it.
+// Load remembers where each value came from, so that an error can name the place and
+// [Effective.WriteYAML] can show it.
 //
 // # Start and stop
 //
@@ -21,7 +21,6 @@
 //	Run ── serves until ctx ends ──▶ not ready ──▶ leadership handed over, node
 //	                                 closed ──▶ streams ended, ports closed
 //
-// A node that cannot trust its storage any more ends the process at once with the
-// exit code of its reason (10 to 13, see package consensus): there is nothing left
-// that it could do without risk.
+// A node that cannot trust its storage any more ends the process at once with the exit code of its
+// reason (10 to 13, see package consensus). Any further work would put data at risk.
 package server

@@ -28,12 +28,12 @@ type Inspection struct {
 	Sound    bool               `json:"sound"`
 	Damaged  []Damage           `json:"damaged,omitempty"`
 
-	// Of a backup.
+	// These fields are set for a backup.
 	ID      string     `json:"id,omitempty"`
 	Created *time.Time `json:"created,omitempty"`
 	Since   []string   `json:"since,omitempty"`
 
-	// Of a data directory.
+	// These fields are set for a data directory.
 	Generation string            `json:"generation,omitempty"`
 	Members    []InspectedMember `json:"members,omitempty"`
 	Rows       map[string]int    `json:"rows,omitempty"` // of the state, by table
@@ -67,11 +67,11 @@ type InspectedLog struct {
 	Term     uint64 `json:"current_term,string"`
 	Segments int    `json:"segments"`
 	Bytes    int64  `json:"bytes"`
-	Torn     bool   `json:"torn"` // its last batch was not written whole, nor acknowledged
+	Torn     bool   `json:"torn"` // the last batch is incomplete, and was never acknowledged
 }
 
-// Inspect reads all of a data directory, which no node has open, or of a backup, and
-// checks it. Damage is in the result and also a *DamageError.
+// Inspect reads and checks a whole backup or data directory. No node may have the directory open.
+// If Inspect finds damage, it lists it in the result and also returns a *DamageError.
 func Inspect(ctx context.Context, path string) (Inspection, error) {
 	info, err := os.Stat(path)
 	if err != nil {

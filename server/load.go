@@ -10,12 +10,12 @@ import (
 	"github.com/edri-io/edri/internal/pki"
 )
 
-// Sources are the places where settings may stand.
+// Sources are the places from which settings are read.
 type Sources struct {
 	// Flags are the settings given on the command line, by name.
 	Flags map[string]string
-	// LookupEnv is os.LookupEnv. A variable that is set but empty counts as not
-	// set, as is usual where environments are templates.
+	// LookupEnv is os.LookupEnv. A variable that is set but empty counts as not set, since
+	// deployment templates often leave variables empty.
 	LookupEnv func(string) (string, bool)
 	// File is the path of the YAML file; empty: EDRI_CONFIG, else none.
 	File string
@@ -44,8 +44,8 @@ type given struct {
 	value, origin string
 }
 
-// Load reads all settings and checks them. Its errors are ErrConfig and name the
-// place of the value that is wrong.
+// Load reads all settings and checks them. Its errors match ErrConfig and say where the wrong value
+// came from.
 func Load(src Sources) (*Effective, error) {
 	e, err := Read(src)
 	if err == nil {
@@ -57,8 +57,8 @@ func Load(src Sources) (*Effective, error) {
 	return e, nil
 }
 
-// Read is Load for settings that are shown: some may be missing, or not go together.
-// Check tells.
+// Read is like Load, but accepts missing or conflicting settings, so that they can be shown.
+// Effective.Check reports such problems.
 func Read(src Sources) (*Effective, error) {
 	e, err := read(src)
 	if err != nil {
@@ -67,7 +67,7 @@ func Read(src Sources) (*Effective, error) {
 	return e, nil
 }
 
-// Check returns why no node can run with the settings.
+// Check returns an error if a node cannot run with the settings.
 func (e *Effective) Check() error {
 	problems := e.check()
 	if len(problems) == 0 {
@@ -153,8 +153,8 @@ func isClients(dir string) bool {
 	return err == nil && files == pki.FilesOf(dir, pki.Client)
 }
 
-// Misspelt returns a warning for each EDRI_ variable of an environment, as os.Environ
-// returns it, whose name is much like that of a setting: it would be left out in silence.
+// Misspelt returns a warning for each EDRI_ variable that looks like a misspelled setting, and
+// would otherwise be silently ignored. environ has the format of os.Environ.
 func Misspelt(environ []string) []string {
 	var found []string
 	for _, variable := range environ {

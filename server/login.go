@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/server/login"
 )
 
-// Login names an OpenID issuer whose tokens callers may show; see package login.
+// Login names an OpenID issuer whose tokens the node accepts; see package login.
 type Login struct {
 	Issuer   string // URL; empty: none
 	Audience string

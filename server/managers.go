@@ -17,8 +17,8 @@ import (
 // managersWait is how long a manager waits before it is run again after an error.
 const managersWait = 5 * time.Second
 
-// Client returns a client of this node's API, for managers and others in its process.
-// It goes on elsewhere while another node leads. Close it before the server ends.
+// Client returns a client of this node's API, for managers and others in its process. If another
+// node is the leader, the client connects to it. Close it before the server ends.
 func (s *Server) Client() (*client.Client, error) {
 	host, port, err := net.SplitHostPort(s.cfg.Listen)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// WriteYAML writes the configuration as a file that Load would read to the same
-// effect, each value with where it came from. Of a setting that is missing it says so.
+// WriteYAML writes the configuration as a file that Load can read back. Comments say where each
+// value came from, and mark missing settings.
 func (e *Effective) WriteYAML(w io.Writer) error {
 	var out bytes.Buffer
 	out.WriteString("# What this node runs with: flag > EDRI_* > file > default.\n")

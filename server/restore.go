@@ -12,19 +12,19 @@ import (
 	"github.com/edri-io/edri/internal/fault"
 )
 
-// ErrNotEmpty says that a directory to restore into has something in it.
+// ErrNotEmpty says that the target directory of a restore is not empty.
 var ErrNotEmpty = consensus.ErrNotEmpty
 
 // RestoreOptions are the arguments of Restore.
 type RestoreOptions struct {
 	Path          string   // of the backup
-	Earlier       []string // paths of those that it needs, in any order
-	DataDir       string   // empty, or not there
+	Earlier       []string // paths of the earlier backups that it needs, in any order
+	DataDir       string   // must be empty or not exist
 	NodeID        string
 	RaftAdvertise string // host:port where others will dial the node
 	Paused        bool   // the cluster does nothing by itself until it is resumed
 	Logger        *slog.Logger
-	// Progress, if not nil, is told how many bytes of all were written.
+	// Progress, if not nil, is called with the bytes written so far and the total.
 	Progress func(written, all int64)
 	Seam     fault.Seam // for tests
 }
@@ -44,9 +44,9 @@ type RestoreInfo struct {
 	Paused    bool           `json:"paused"`
 }
 
-// Restore makes the data directory of one node from a backup: a cluster of its own,
-// with a new epoch, which others join. It needs no server. Until it has returned
-// without an error no node starts on the directory.
+// Restore makes the data directory of one node from a backup. The node forms a new cluster with a
+// new epoch, which other nodes can join. Restore needs no running server. No node can start on the
+// directory until Restore has succeeded.
 func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 	if err := checkRestore(&o); err != nil {
 		return RestoreInfo{}, errors.Join(ErrConfig, err)

@@ -38,7 +38,7 @@ const (
 
 // Options are the arguments of New besides the configuration.
 type Options struct {
-	// Logger gets all the node says. Default: discarded.
+	// Logger gets the node's log. Default: discarded.
 	Logger *slog.Logger
 	// Exit ends the process when the node cannot trust its storage any more; it
 	// must not return. Required.
@@ -50,8 +50,8 @@ type Options struct {
 	Managers []*managers.Manager
 	// Services run with the node too. Each is run again if it ends.
 	Services []Service
-	// Restart starts the process anew, in its place, after damage that the next
-	// start repairs. It returns only if it cannot. Default: Exit.
+	// Restart replaces the process with a new one, after damage that the next start repairs. It
+	// returns only if it cannot. Default: Exit.
 	Restart func() error
 }
 
@@ -277,7 +277,7 @@ func (s *Server) Close() error {
 	return err
 }
 
-// ErrStopTooSlow says that the graceful stop took too long and was left.
+// ErrStopTooSlow says that the graceful stop took too long and was abandoned.
 var ErrStopTooSlow = errors.New("graceful stop took too long")
 
 func (s *Server) stop(running *runningManagers) error {

@@ -18,7 +18,7 @@ type Setting struct {
 	// Value is the placeholder of the value in help, as in HOST:PORT; empty for a
 	// switch, which is true or false.
 	Value string
-	// Default is the value in the form in which it is written.
+	// Default is the default value, as a user would write it.
 	Default string
 	// Doc is one sentence without a full stop. It names bounds, if any.
 	Doc string
@@ -159,7 +159,7 @@ var settings = []Setting{
 		func(c *Config) *time.Duration { return &c.LeaseTimeout }),
 }
 
-// Settings returns the table.
+// Settings returns all settings.
 func Settings() []Setting { return append([]Setting(nil), settings...) }
 
 func text(name, value, def, doc string, field func(*Config) *string) Setting {

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Worker is a process worker that a node runs: an entry of the list workers in the
-// file. Every node of a cluster whose file has it runs it, as one more member.
+// Worker is a process worker that a node runs: an entry of the list workers in the YAML file. Each
+// node that has the entry runs the worker, as one more member of the subscription.
 type Worker struct {
 	// Name is for the log, and unique in the file.
 	Name string
@@ -28,7 +28,7 @@ type Worker struct {
 // that they are no failed attempts.
 const workerGrace = finishManagers * 3 / 4
 
-// Manager returns the manager that runs the worker, as the member of that name.
+// Manager returns the manager that runs the worker. member is its name in the subscription.
 func (w Worker) Manager(member string, logger *slog.Logger) (*managers.Manager, error) {
 	m, err := managers.NewProcessWorker(w.Name, managers.Config{
 		Subscription: w.Subscription, Existing: w.Existing, Timeout: w.Timeout, Grace: workerGrace,

@@ -1,3 +1,3 @@
-// Package servertest runs a real node within a test, for programs that are to be tried with
-// one: a cluster of one member on the loopback interface, in a folder of the test.
+// Package servertest runs a real node inside a test. The node is a cluster of one member. It
+// listens on the loopback interface and keeps its data in the test's temporary folder.
 package servertest
