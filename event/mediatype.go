@@ -59,7 +59,7 @@ func IsProblemType[T text](contentType T) bool {
 // than all their other checks of an event.
 func CheckData(contentType string, data []byte) error {
 	if contentType != "" && data != nil && IsJSONType(contentType) && !json.Valid(data) {
-		return Errorf(CodeInvalid, "data: is no JSON, which its content type %s says", quote(contentType))
+		return Errorf(CodeInvalid, "data: is not valid JSON, but its content type is %s; fix the data or change the content type", quote(contentType))
 	}
 	return nil
 }

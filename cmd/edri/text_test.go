@@ -37,7 +37,7 @@ func TestTypedData(t *testing.T) {
 		"meant as text":      {"{{name}}, hello", "text/plain", "{{name}}, hello", "text/plain", ""},
 		"latin-1":            {"{\"city\":\"Z\xfcrich\"}", "", "", "", "save it as UTF-8"},
 		"declared latin-1":   {"{\"city\":\"Z\xfcrich\"}", "application/json", "", "", "save it as UTF-8"},
-		"declared and none":  {"{", "application/json", "", "", "which its content type"},
+		"declared and none":  {"{", "application/json", "", "", "but its content type"},
 	} {
 		data, typ, err := typedData([]byte(c.data), c.declared)
 		switch {
