@@ -17,7 +17,7 @@ const discoverInterval = 200 * time.Millisecond
 
 // ErrForeignDisk means that the cluster knows a node of this name by another
 // disk: this one was emptied, and has forgotten its votes and entries.
-var ErrForeignDisk = errors.New("the cluster knows this node by another disk")
+var ErrForeignDisk = errors.New("the cluster knows this node with a different data directory")
 
 // ErrNotMember means that the peers have a cluster that this node does not belong to.
 var ErrNotMember = errors.New("the cluster does not know this node")
@@ -93,7 +93,7 @@ func (ms *members) decide() (d decision, why string, err error) {
 			continue
 		}
 		if !slices.Equal(in.Peers, peerList(ms.self.peers)) {
-			return keepWaiting, "", fmt.Errorf("%s was started with peers %v, this node with %v", p.Name, in.Peers, peerList(ms.self.peers))
+			return keepWaiting, "", fmt.Errorf("%s was started with peers %v, this node with %v; give all nodes the same peers", p.Name, in.Peers, peerList(ms.self.peers))
 		}
 		ms.introductions[p.Name] = in
 	}

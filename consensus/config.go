@@ -157,7 +157,7 @@ func (c Config) checkPeers() error {
 	self := false
 	for i, p := range c.Peers {
 		if i > 0 && c.Peers[i-1].Name == p.Name {
-			return fmt.Errorf("peers: %q stands there twice", p.Name)
+			return fmt.Errorf("peers: %q appears twice", p.Name)
 		}
 		if p.Address == "" {
 			return fmt.Errorf("peers: %q has no address", p.Name)
@@ -165,7 +165,7 @@ func (c Config) checkPeers() error {
 		self = self || p.Name == c.Name
 	}
 	if !self && c.Seeds == nil {
-		return fmt.Errorf("peers: node %q itself is missing", c.Name)
+		return fmt.Errorf("peers: node %q itself is missing; add it", c.Name)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 	}
 	defer n.tasks.Done()
 	if (kind == kindCommits || kind == kindBoundCommits) && from != "" && !n.members.has(from) {
-		reply(errorReply(event.Errorf(event.CodeDenied, "%s is no member of the cluster: it passes no commits on", from)))
+		reply(errorReply(event.Errorf(event.CodeDenied, "%s is not a member of the cluster, so it cannot forward commits", from)))
 		return
 	}
 	switch kind {

@@ -69,7 +69,7 @@ func loadIdentity(seam fault.Seam, dir, name string) (identity, error) {
 }
 
 func (i identity) foreign(dir, name string) error {
-	return fmt.Errorf("data directory %s belongs to node %q, not to %q", dir, i.Name, name)
+	return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node-id or data-dir", dir, i.Name, name)
 }
 
 // readIdentity returns fs.ErrNotExist where no node has used the directory.

@@ -33,7 +33,7 @@ func (ms *members) requestJoin() (why string, err error) {
 			return "", core.TooOld(in.Feature, ms.self.level)
 		}
 		if in.Removed {
-			return "", fmt.Errorf("%w: %s says so of %s; to come back as a new one, empty the data directory", ErrRemoved, in.ServerID, ms.serverID)
+			return "", fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory", ErrRemoved, in.ServerID, ms.serverID)
 		}
 		if known = known || in.knows(ms.serverID); len(asked) == 1 {
 			why = "the cluster has no leader"

@@ -60,11 +60,11 @@ func (k knownMembers) find(name string) (raft.ServerID, error) {
 	}
 	switch len(named) {
 	case 0:
-		return "", event.Errorf(event.CodeNotFound, "the cluster has no member %q", name)
+		return "", event.Errorf(event.CodeNotFound, "the cluster has no member %q; 'edri cluster status' lists the members", name)
 	case 1:
 		return raft.ServerID(named[0]), nil
 	}
-	return "", event.Errorf(event.CodeInvalid, "%q is the name of several members, say which: %s", name, strings.Join(named, ", "))
+	return "", event.Errorf(event.CodeInvalid, "%q is the name of several members; use one of these server ids: %s", name, strings.Join(named, ", "))
 }
 
 // gone returns a removed server of this name or server id, empty if there is

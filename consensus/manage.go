@@ -29,7 +29,7 @@ func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
 	var changed []setting
 	if age := change.Age; age != nil {
 		if *age != 0 && *age < minRetentionAge {
-			return event.Errorf(event.CodeInvalid, "retention age %v: at least %v, or 0 for any", *age, minRetentionAge)
+			return event.Errorf(event.CodeInvalid, "retention age %v: must be at least %v, or 0 for no limit", *age, minRetentionAge)
 		}
 		changed = append(changed, setting{core.SettingRetentionAge, uint64(*age)})
 	}
@@ -41,7 +41,7 @@ func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
 	}
 	for _, s := range changed {
 		if most := core.MostOf(s.name); s.value > most {
-			return event.Errorf(event.CodeInvalid, "%s is %d, at most %d", s.name, s.value, most)
+			return event.Errorf(event.CodeInvalid, "%s is %d, must be at most %d", s.name, s.value, most)
 		}
 	}
 	for _, s := range changed {
@@ -66,10 +66,10 @@ func (n *Node) SetRule(ctx context.Context, r core.Rule) error {
 		return err
 	}
 	if r.Age != 0 && r.Age < minRetentionAge {
-		return event.Errorf(event.CodeInvalid, "retention age %v: at least %v, or 0 for any", r.Age, minRetentionAge)
+		return event.Errorf(event.CodeInvalid, "retention age %v: must be at least %v, or 0 for no limit", r.Age, minRetentionAge)
 	}
 	if r.Age != 0 && r.EndsAudit() {
-		return event.Errorf(event.CodeInvalid, "the rule would end events of %s or %s, which no rule may: name longer prefixes", event.AuditStream, event.TypesStream)
+		return event.Errorf(event.CodeInvalid, "the rule would remove events of %s or %s, which is not allowed; use longer prefixes", event.AuditStream, event.TypesStream)
 	}
 	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SetRuleCommit(r, waiter) })
 }
@@ -83,7 +83,7 @@ func (n *Node) PurgeStream(ctx context.Context, stream string, before event.Revi
 		return err
 	}
 	if stream == event.AuditStream || stream == event.TypesStream {
-		return event.Errorf(event.CodeInvalid, "stream %q cannot be purged: it has the changes of the cluster", stream)
+		return event.Errorf(event.CodeInvalid, "stream %q cannot be purged: it records the changes of the cluster", stream)
 	}
 	if before == 0 {
 		return event.Errorf(event.CodeInvalid, "purge before revision 0: revisions begin at 1")
@@ -108,7 +108,7 @@ func (n *Node) purgedBefore(stream string, before event.Revision) (event.Positio
 	case err != nil:
 		return 0, err
 	case before > head.Revision+1:
-		return 0, event.Errorf(event.CodeInvalid, "purge stream %q before revision %d: its last is %d", stream, before, head.Revision)
+		return 0, event.Errorf(event.CodeInvalid, "purge stream %q before revision %d: its last revision is %d", stream, before, head.Revision)
 	case before == 1:
 		return 0, nil
 	}

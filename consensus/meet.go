@@ -91,7 +91,7 @@ func (ms *members) meet(ids []raft.ServerID, seek bool) {
 		meeting.Go(func() {
 			in, err := ms.introduceAt(address)
 			if err == nil && in.Removed {
-				ms.failWith(ExitRemoved, fmt.Errorf("%w: %s says so of %s; it may come back as a new one: empty the data directory and start it with --join",
+				ms.failWith(ExitRemoved, fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory and start it with --join",
 					ErrRemoved, in.ServerID, ms.serverID))
 			}
 		})

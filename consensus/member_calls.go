@@ -59,14 +59,14 @@ func (ms *members) awaitChange(ctx context.Context, number uint64) error {
 		case err != nil:
 			return err
 		case ended == number && reason != "":
-			return event.Errorf(event.CodeCheckFailed, "given up: %s", reason)
+			return event.Errorf(event.CodeCheckFailed, "the change of members was given up: %s", reason)
 		case ended >= number:
 			return nil
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return event.Errorf(event.CodeDeadlineExceeded, "the change goes on, it has not ended yet: %v", ctx.Err())
+			return event.Errorf(event.CodeDeadlineExceeded, "the change is still in progress; follow it with 'edri cluster status': %v", ctx.Err())
 		case <-ms.closing:
 			return event.Errorf(event.CodeUnavailable, "the node is stopping")
 		}

@@ -134,13 +134,13 @@ func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRe
 	id := raft.ServerID(q.Server)
 	if level := ms.core.Load().FeatureLevel(); q.Feature < level {
 		// It learns so when it introduces itself next, and stops.
-		return memberReply{}, event.Errorf(event.CodeUnavailable, "the cluster has feature level %d, the binary of %s knows up to %d", level, id, q.Feature)
+		return memberReply{}, event.Errorf(event.CodeUnavailable, "the cluster has feature level %d, but the binary of %s supports only up to %d; upgrade that node", level, id, q.Feature)
 	}
 	if epoch := ms.core.Load().Meta().Epoch.String(); q.Epoch != "" && q.Epoch != epoch {
-		return memberReply{}, event.Errorf(event.CodeInvalid, "%s has the history of epoch %s, this cluster is of %s; to join, empty its data directory", id, q.Epoch, epoch)
+		return memberReply{}, event.Errorf(event.CodeInvalid, "%s has the history of epoch %s, but this cluster has epoch %s; to join, empty its data directory", id, q.Epoch, epoch)
 	}
 	if known.removed[q.Server] {
-		return memberReply{}, event.Errorf(event.CodeDenied, "%s was removed; to come back as a new one, empty its data directory", id)
+		return memberReply{}, event.Errorf(event.CodeDenied, "%s was removed; to join as a new node, empty its data directory", id)
 	}
 	if known.pending != nil && known.pending.New == q.Server || known.suffrage(id) == raft.Voter {
 		return memberReply{Server: q.Server}, nil
@@ -179,7 +179,7 @@ func (ms *members) beginRemove(ctx context.Context, known knownMembers, q member
 	}
 	rest := known.without(id)
 	if voters(rest) == 0 {
-		return memberReply{}, event.Errorf(event.CodeCheckFailed, "%s is the last voter", id)
+		return memberReply{}, event.Errorf(event.CodeCheckFailed, "%s is the last voter; add another node before you remove it", id)
 	}
 	if why := ms.losesQuorum(rest); why != "" && !q.Force {
 		return memberReply{}, event.Errorf(event.CodeCheckFailed, "without %s the cluster has no quorum: %s", id, why)
@@ -199,7 +199,7 @@ func (ms *members) setExpectation(ctx context.Context, known knownMembers, q mem
 	if q.Op == memberForget {
 		old = ""
 	} else if i := slices.IndexFunc(known.servers, func(s raft.Server) bool { return s.ID != id && nodeName(s.ID) == name }); i >= 0 {
-		return memberReply{}, event.Errorf(event.CodeExists, "there is a node %s already", known.servers[i].ID)
+		return memberReply{}, event.Errorf(event.CodeExists, "there is a node %s already; choose another name", known.servers[i].ID)
 	}
 	err = ms.writes.execute(ctx, func(waiter uint64) []byte { return core.ExpectCommit(name, old, waiter) })
 	return memberReply{Server: string(id)}, err

@@ -11,7 +11,7 @@ import (
 // of Config.Leading, and retention ends nothing. Work that is due meanwhile is as late as after
 // an outage.
 
-var errPaused = event.Errorf(event.CodeUnavailable, "the cluster is paused since it was restored; 'edri cluster resume' lets it go on")
+var errPaused = event.Errorf(event.CodeUnavailable, "the cluster is paused after a restore; run 'edri cluster resume'")
 
 // Paused returns why this cluster does nothing by itself, nil if it does.
 func (n *Node) Paused() error {

@@ -91,7 +91,7 @@ func (p *proposer) enqueue(items []queued, term uint64) *event.Error {
 	case p.term == 0 || term != 0 && term != p.term:
 		return event.Errorf(event.CodeNotLeader, "this node does not lead")
 	case len(p.queue) > 0 && (p.bytes+size > maxQueuedBytes || len(p.queue)+len(items) > maxQueuedCommits):
-		return event.Errorf(event.CodeOverloaded, "%d commits with %d bytes wait already; at most %d bytes may", len(p.queue), p.bytes, maxQueuedBytes)
+		return event.Errorf(event.CodeOverloaded, "%d commits with %d bytes are queued, and the limit is %d bytes; try again later", len(p.queue), p.bytes, maxQueuedBytes)
 	}
 	p.queue = append(p.queue, items...)
 	p.bytes += size

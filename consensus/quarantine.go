@@ -124,7 +124,7 @@ func (g generations) refuseMore() error {
 		return fmt.Errorf("read quarantine: %w", err)
 	}
 	if len(entries) >= maxQuarantined {
-		return fmt.Errorf("%s holds %d damaged things already: look at this machine's disk and memory, then empty it",
+		return fmt.Errorf("%s holds %d damaged items already; check this machine's disk and memory, then empty that folder",
 			filepath.Join(g.dir, quarantineDir), len(entries))
 	}
 	return nil

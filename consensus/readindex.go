@@ -174,7 +174,7 @@ func (r *readIndexes) awaitQuorum(round, term uint64) error {
 				waiting = false
 			case <-timeout.C:
 				again.Stop()
-				return event.Errorf(event.CodeUnavailable, "no quorum answered the leader within %v", maxRound)
+				return event.Errorf(event.CodeUnavailable, "no quorum answered the leader within %v; check that a majority of the nodes are reachable", maxRound)
 			}
 		}
 	}

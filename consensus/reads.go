@@ -70,7 +70,7 @@ func (r *reads) Await(ctx context.Context, linearizable bool, min event.Position
 
 func (r *reads) readError(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return event.Errorf(event.CodeDeadlineExceeded, "the node has not applied what the read asks for in time")
+		return event.Errorf(event.CodeDeadlineExceeded, "the node did not catch up in time for this read; try again, or ask another node")
 	}
 	var refused *event.Error
 	if errors.As(err, &refused) {

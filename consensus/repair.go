@@ -120,7 +120,7 @@ func (rp *repair) fetchStateFrom(address string) error {
 	case in.ServerID == string(rp.serverID):
 		return errNoImage // a seed may be this node's own address
 	case in.Removed:
-		return fmt.Errorf("%w: %s says so of %s", ErrRemoved, in.ServerID, rp.serverID)
+		return fmt.Errorf("%w: %s reports the removal of %s", ErrRemoved, in.ServerID, rp.serverID)
 	case in.Feature > rp.level:
 		return core.TooOld(in.Feature, rp.level)
 	case !in.knows(rp.serverID):

@@ -34,7 +34,7 @@ type resyncState struct {
 
 // ErrReplace says that a node cannot come back under its id.
 var ErrReplace = errors.New("this node must not vote again under its id: " +
-	"empty the data directory and run 'edri cluster replace' on another node to take it in as a new one")
+	"empty the data directory and run 'edri cluster replace' on another node to add it as a new node")
 
 var errNoImage = errors.New("this node has no state to give")
 

@@ -129,7 +129,7 @@ const maxUnflushedBytes = 128 << 20
 
 func (w *writes) admit() *event.Error {
 	if dirty := w.core.Load().DirtyBytes(); dirty > maxUnflushedBytes {
-		return event.Errorf(event.CodeOverloaded, "%d bytes wait to be written to the disk, at most %d may", dirty, maxUnflushedBytes)
+		return event.Errorf(event.CodeOverloaded, "%d bytes wait to be written to the disk, and the limit is %d; try again later", dirty, maxUnflushedBytes)
 	}
 	return nil
 }

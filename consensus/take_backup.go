@@ -47,7 +47,7 @@ func (rp *repair) Backup(ctx context.Context, r BackupRequest, w io.Writer) erro
 	}
 	defer rp.tasks.Done()
 	if !rp.backingUp.CompareAndSwap(false, true) {
-		return event.Errorf(event.CodeOverloaded, "another backup is being made by this node")
+		return event.Errorf(event.CodeOverloaded, "another backup is being made by this node; wait for it, or use another node")
 	}
 	defer rp.backingUp.Store(false)
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -94,7 +94,7 @@ func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) 
 }
 
 // errMoved says that files are not where they were a moment ago.
-var errMoved = event.Errorf(event.CodeUnavailable, "the journal changed under the backup; try again")
+var errMoved = event.Errorf(event.CodeUnavailable, "the journal's files were replaced during the backup; try again")
 
 // stagedBackup is a backup whose files nobody can take away any more.
 type stagedBackup struct {
@@ -157,7 +157,7 @@ func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 		need += uint64(info.Size())
 	}
 	if d := rp.room(rp.serverID); d.total > 0 && d.free < d.reserve+need {
-		e := event.Errorf(event.CodeQuotaExceeded, "a backup needs %d bytes on the node's disk for a while, which has %d free, %d of them in reserve", need, d.free, d.reserve)
+		e := event.Errorf(event.CodeQuotaExceeded, "a backup needs %d bytes of temporary space, but the node's disk has %d free, %d of them in reserve; free some space, or use another node", need, d.free, d.reserve)
 		e.Size, e.Max = int64(need), int64(d.free)
 		return e
 	}

@@ -273,6 +273,6 @@ func errOutcomeUnknown(repeatable bool) *event.Error {
 	if repeatable {
 		return event.Errorf(event.CodeOutcomeUnknown, "the commit was proposed, but its outcome is not known; ask again with the same session and sequence")
 	}
-	return event.Errorf(event.CodeOutcomeUnknown, "the commit was proposed, but its outcome is not known: it may have taken effect, or will yet; "+
+	return event.Errorf(event.CodeOutcomeUnknown, "the commit was proposed, but its outcome is not known: it may have taken effect, or may still do so; "+
 		"events that you send again with the same source and id are stored once")
 }

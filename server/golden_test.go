@@ -104,7 +104,7 @@ func TestWaitersOfAPausedCopyAreToldWhy(t *testing.T) {
 	waiter := c.RunWaiter()
 	defer waiter.Close()
 	for name, wait := range map[string]func(context.Context, client.RunID) (client.RunOutcome, error){"one": c.WaitRun, "many": waiter.Wait} {
-		if o, err := wait(t.Context(), client.RunID{ID: "p-2"}); err == nil || !strings.Contains(err.Error(), "paused since it was restored") {
+		if o, err := wait(t.Context(), client.RunID{ID: "p-2"}); err == nil || !strings.Contains(err.Error(), "paused after a restore") {
 			t.Errorf("wait for %s: %+v, %v", name, o, err)
 		}
 	}
