@@ -76,7 +76,7 @@ func (m *Manager) claim(typ string) bool {
 		taken = taken || slices.Contains(p.types, typ)
 	}
 	if taken {
-		m.note(event.Errorf(event.CodeInvalid, "type %q has two handlers", typ))
+		m.note(event.Errorf(event.CodeInvalid, "type %q has two handlers; register only one", typ))
 	}
 	return !taken
 }

@@ -84,7 +84,7 @@ func (cfg Config) normalised() (Config, error) {
 		return cfg, err
 	}
 	if cfg.Concurrency < 0 || cfg.Concurrency > maxConcurrency {
-		return cfg, event.Errorf(event.CodeInvalid, "concurrency %d is not within 0 and %d", cfg.Concurrency, maxConcurrency)
+		return cfg, event.Errorf(event.CodeInvalid, "concurrency %d must be between 0 and %d", cfg.Concurrency, maxConcurrency)
 	}
 	if cfg.Timeout == 0 {
 		cfg.Timeout = DefaultTimeout
@@ -93,10 +93,10 @@ func (cfg Config) normalised() (Config, error) {
 		cfg.Grace = DefaultGrace
 	}
 	if cfg.Timeout < 0 || cfg.Timeout > maxTimeout {
-		return cfg, event.Errorf(event.CodeInvalid, "timeout %v is not within 0 and %v", cfg.Timeout, maxTimeout)
+		return cfg, event.Errorf(event.CodeInvalid, "timeout %v must be between 0 and %v", cfg.Timeout, maxTimeout)
 	}
 	if cfg.Grace < 0 {
-		return cfg, event.Errorf(event.CodeInvalid, "grace %v is negative", cfg.Grace)
+		return cfg, event.Errorf(event.CodeInvalid, "grace %v is negative; use 0 for the default", cfg.Grace)
 	}
 	if cfg.Member == "" {
 		host, _ := os.Hostname() // only a name for people
@@ -125,7 +125,7 @@ func (m *Manager) subscription() (event.Subscription, error) {
 	switch {
 	case all:
 	case len(types) == 0:
-		return s, event.Errorf(event.CodeInvalid, "has no handler")
+		return s, event.Errorf(event.CodeInvalid, "has no handler; call Handle or HandleProcess before Run")
 	default:
 		s.Filter = narrowed(s.Filter, types)
 	}

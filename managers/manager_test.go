@@ -153,7 +153,7 @@ func TestHandlersThatAreWrongAreRefusedByRun(t *testing.T) {
 		},
 		`"c" has two handlers`: func(m *managers.Manager) { m.HandleProcess(process, "c", "c") },
 		"two processes":        func(m *managers.Manager) { m.HandleProcess(process); m.HandleProcess(process) },
-		"without a command":    func(m *managers.Manager) { m.HandleProcess(managers.Process{}) },
+		"has no command":       func(m *managers.Manager) { m.HandleProcess(managers.Process{}) },
 	} {
 		m := newManager(t, managers.Config{})
 		add(m)

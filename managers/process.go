@@ -56,13 +56,13 @@ func (m *Manager) HandleProcess(p Process, types ...string) {
 		return
 	}
 	if _, all := m.types(); all && len(types) == 0 {
-		m.note(event.Errorf(event.CodeInvalid, "two processes are to handle all other types"))
+		m.note(event.Errorf(event.CodeInvalid, "two processes have no event types; only one can handle all other types"))
 		return
 	}
 	route := processRoute{process: p}
 	for _, typ := range types {
 		if slices.Contains(route.types, typ) || !m.claim(typ) {
-			m.note(event.Errorf(event.CodeInvalid, "type %q has two handlers", typ))
+			m.note(event.Errorf(event.CodeInvalid, "type %q has two handlers; register only one", typ))
 			return
 		}
 		route.types = append(route.types, typ)
@@ -93,15 +93,15 @@ func (p Process) normalised() (Process, error) {
 	}
 	switch {
 	case len(p.Command) == 0 || p.Command[0] == "":
-		return p, event.Errorf(event.CodeInvalid, "process without a command")
+		return p, event.Errorf(event.CodeInvalid, "the process has no command; give the program to run")
 	case p.Instances < 0 || p.Instances > maxInstances:
-		return p, event.Errorf(event.CodeInvalid, "instances %d is not within 1 and %d", p.Instances, maxInstances)
+		return p, event.Errorf(event.CodeInvalid, "instances %d must be between 1 and %d", p.Instances, maxInstances)
 	case p.Concurrency < 0 || p.Concurrency > maxConcurrency:
-		return p, event.Errorf(event.CodeInvalid, "concurrency %d of a process is not within 0 and %d", p.Concurrency, maxConcurrency)
+		return p, event.Errorf(event.CodeInvalid, "concurrency %d of a process must be between 0 and %d", p.Concurrency, maxConcurrency)
 	case p.HelloTimeout < 0 || p.HelloTimeout > maxWait:
-		return p, event.Errorf(event.CodeInvalid, "hello timeout %v is not within 0 and %v", p.HelloTimeout, maxWait)
+		return p, event.Errorf(event.CodeInvalid, "hello timeout %v must be between 0 and %v", p.HelloTimeout, maxWait)
 	case p.StopGrace < 0 || p.StopGrace > maxWait:
-		return p, event.Errorf(event.CodeInvalid, "stop grace %v is not within 0 and %v", p.StopGrace, maxWait)
+		return p, event.Errorf(event.CodeInvalid, "stop grace %v must be between 0 and %v", p.StopGrace, maxWait)
 	}
 	for _, v := range slices.Concat(p.Command, p.Env, []string{p.Dir}) {
 		if strings.ContainsRune(v, 0) {

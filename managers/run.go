@@ -179,7 +179,7 @@ func (r *run) member(ctx context.Context, c Cluster, epoch event.Epoch, concurre
 		Refused:     r.refused,
 	})
 	if err == nil && ctx.Err() == nil {
-		return event.Errorf(event.CodeInternal, "the cluster stopped to deliver")
+		return event.Errorf(event.CodeInternal, "the cluster stopped delivering events")
 	}
 	return err
 }
