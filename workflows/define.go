@@ -56,9 +56,9 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 	case err != nil:
 		d.err = err
 	case version == 0:
-		d.err = event.Errorf(event.CodeInvalid, "workflow %s: versions count from 1", name)
+		d.err = event.Errorf(event.CodeInvalid, "workflow %s: version 0 is invalid; versions count from 1", name)
 	case code == nil:
-		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code", name)
+		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code; pass a function to Define", name)
 	}
 	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
 		var in In

@@ -89,7 +89,7 @@ func checkFile(path string, code []Defined) error {
 	}
 	var began Started
 	if len(history) == 0 || history[0].Type != HistoryPrefix+KindStarted || json.Unmarshal(history[0].Data, &began) != nil {
-		return errors.New("is no history of a run")
+		return errors.New("is not the history of a run; export one with 'edri workflow history ID -o jsonl'")
 	}
 	for _, e := range history {
 		var moved MoveRecord

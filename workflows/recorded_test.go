@@ -68,7 +68,7 @@ func TestCheckRecordedChecksAFolder(t *testing.T) {
 	write("wait/2.jsonl", "started", "step.completed")
 	write("wait/3.jsonl", "timer.set")
 	n, err := workflows.CheckRecorded(dir, code)
-	if n != 3 || err == nil || !strings.Contains(err.Error(), "2.jsonl: ") || !strings.Contains(err.Error(), "3.jsonl: is no history") || strings.Contains(err.Error(), "1.jsonl") {
+	if n != 3 || err == nil || !strings.Contains(err.Error(), "2.jsonl: ") || !strings.Contains(err.Error(), "3.jsonl: is not the history") || strings.Contains(err.Error(), "1.jsonl") {
 		t.Fatalf("%d files, %v", n, err)
 	}
 	if _, err := workflows.CheckRecorded(dir, workflows.Define("wait", 2, func(workflows.Context, struct{}) (struct{}, error) { return struct{}{}, nil })); err == nil || !strings.Contains(err.Error(), "no code for workflow wait, version 1") {

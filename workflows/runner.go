@@ -46,7 +46,9 @@ type Config struct {
 
 func (c Config) normalised() (Config, error) {
 	if c.CacheSize < 0 || c.Steps < 0 || c.StuckAfter < 0 || c.Grace < 0 {
-		return c, event.Errorf(event.CodeInvalid, "config of a runner: has something negative")
+		return c, event.Errorf(event.CodeInvalid,
+			"runner config: CacheSize (%d), Steps (%d), StuckAfter (%v) and Grace (%v) must not be negative",
+			c.CacheSize, c.Steps, c.StuckAfter, c.Grace)
 	}
 	if c.Name == "" {
 		host, _ := os.Hostname() // only a name for people
@@ -90,7 +92,7 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 	}
 	r := &Runner{cfg: cfg, slots: make(chan struct{}, cfg.Steps)}
 	if len(workflows) == 0 {
-		return nil, event.Errorf(event.CodeInvalid, "a runner needs a workflow")
+		return nil, event.Errorf(event.CodeInvalid, "a runner needs a workflow; pass at least one to NewRunner")
 	}
 	for _, w := range workflows {
 		d := w.definition()
@@ -99,7 +101,7 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 		}
 		for _, other := range r.defs {
 			if other.name == d.name && other.version == d.version {
-				return nil, event.Errorf(event.CodeInvalid, "workflow %s: version %d is there twice", d.name, d.version)
+				return nil, event.Errorf(event.CodeInvalid, "workflow %s: version %d is given twice; pass each version to NewRunner once", d.name, d.version)
 			}
 		}
 		r.defs = append(r.defs, d)

@@ -18,7 +18,7 @@ const longest = 366 * 24 * time.Hour
 
 var (
 	errTooLong = errors.New("a run has not ended within a year")
-	errWaits   = errors.New("a run waits for something that does not come, such as a signal")
+	errWaits   = errors.New("a run waits for something that does not come, such as a signal; use workflowstest.Test to send it")
 )
 
 // Execute runs a workflow in a cluster in memory and in virtual time, and returns its result. Pass
