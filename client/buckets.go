@@ -71,9 +71,9 @@ func (b BucketConfig) message() (*edriv1.BucketConfig, error) {
 	const most = 1<<32 - 1
 	switch {
 	case b.History < 0 || b.History > most:
-		return nil, event.Errorf(event.CodeInvalid, "config.history: %d is out of range", b.History)
+		return nil, event.Errorf(event.CodeInvalid, "config.history: %d is out of range; use 1 to 1000, or 0 for the default", b.History)
 	case b.MaxValueBytes < 0 || b.MaxValueBytes > most:
-		return nil, event.Errorf(event.CodeInvalid, "config.max_value_bytes: %d is out of range", b.MaxValueBytes)
+		return nil, event.Errorf(event.CodeInvalid, "config.max_value_bytes: %d is out of range; use at most 1 MiB, or 0 for the default", b.MaxValueBytes)
 	}
 	return &edriv1.BucketConfig{
 		History: uint32(b.History), Ttl: int64(b.TTL), MaxValueBytes: uint32(b.MaxValueBytes),

@@ -40,7 +40,7 @@ func (noCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	case waiting[procedure]:
 		failed = event.Errorf(event.CodeUnavailable, "the program only replays histories")
 	case path.Base(procedure) == "Get", procedure == edriv1connect.KeysGetStreamProcedure:
-		failed = event.Errorf(event.CodeNotFound, "nothing is there for a program that only replays histories")
+		failed = event.Errorf(event.CodeNotFound, "the program only replays histories, so it sees an empty cluster")
 	}
 	contentType := r.Header.Get("Content-Type")
 	response := &http.Response{StatusCode: http.StatusOK, Proto: "HTTP/2.0", ProtoMajor: 2, Request: r}

@@ -69,7 +69,7 @@ func (cfg Config) normalised() (Config, error) {
 		return cfg, cfg.err
 	}
 	if cfg.TLS != nil && cfg.HTTPClient != nil {
-		return cfg, errors.New("check TLS: HTTPClient is set too, and has its own certificates")
+		return cfg, errors.New("check TLS: HTTPClient is set too, and has its own certificates; set only one of the two")
 	}
 	if len(cfg.Servers) == 0 {
 		cfg.Servers = []string{"127.0.0.1"}
@@ -96,7 +96,7 @@ func (cfg Config) normalised() (Config, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.GiveUpAfter < 0 {
-		return cfg, fmt.Errorf("check GiveUpAfter: %v is negative", cfg.GiveUpAfter)
+		return cfg, fmt.Errorf("check GiveUpAfter: %v is negative; use 0 for no limit", cfg.GiveUpAfter)
 	}
 	if cfg.Source == "" {
 		cfg.Source = defaultSource
@@ -115,7 +115,7 @@ func (cfg Config) memberURL(named string) (string, error) {
 		return base, err
 	}
 	if strings.HasPrefix(base, socketScheme) || cfg.TLS == nil && cfg.Token == nil && slices.ContainsFunc(cfg.Servers, isSocket) {
-		return "", fmt.Errorf("%s is not called: this client has a socket, and no credentials for the network", base)
+		return "", fmt.Errorf("cannot call %s: this client has a socket, and no credentials for the network; give it a certificate or a token", base)
 	}
 	if rest, plain := strings.CutPrefix(base, "http://"); plain && (cfg.TLS != nil || cfg.Token != nil && !guarded(base)) {
 		return "https://" + rest, nil
@@ -133,7 +133,7 @@ func (cfg Config) normaliseServer(s string) (string, error) {
 	if path, ok := strings.CutPrefix(raw, socketScheme); ok {
 		path = strings.TrimPrefix(path, "//") // as in URLs: unix:///var/lib/edri/admin.sock
 		if path == "" {
-			return "", fmt.Errorf("check server %q: no path of a socket", s)
+			return "", fmt.Errorf("check server %q: the socket's path is missing; write unix:/PATH/admin.sock", s)
 		}
 		return socketScheme + path, nil
 	}
@@ -155,9 +155,9 @@ func (cfg Config) normaliseServer(s string) (string, error) {
 	case u.Scheme != "http" && u.Scheme != "https":
 		return "", fmt.Errorf("check server %q: scheme %q is neither http, https nor unix", s, u.Scheme)
 	case u.Host == "":
-		return "", fmt.Errorf("check server %q: no host", s)
+		return "", fmt.Errorf("check server %q: no host; write a URL such as http://127.0.0.1:7420", s)
 	case u.RawQuery != "" || u.Fragment != "" || u.User != nil:
-		return "", fmt.Errorf("check server %q: more than scheme, host and path", s)
+		return "", fmt.Errorf("check server %q: the URL has more than scheme, host and path; remove the rest", s)
 	}
 	return u.Scheme + "://" + u.Host + strings.TrimRight(u.Path, "/"), nil
 }

@@ -47,7 +47,7 @@ func (c *Client) Consume(ctx context.Context, subscription string, k managers.Co
 	}
 	for {
 		if c.ctx.Err() != nil {
-			return withCause(event.Errorf(event.CodeUnavailable, "not consumed"), ErrClosed)
+			return withCause(event.Errorf(event.CodeUnavailable, "consumer not started"), ErrClosed)
 		}
 		m, err := c.consume(ctx, subscription, k)
 		switch {
@@ -85,13 +85,13 @@ func (c *Client) consume(ctx context.Context, subscription string, k managers.Co
 
 func normaliseConsumer(k managers.Consumer) (managers.Consumer, error) {
 	if k.Handle == nil {
-		return k, event.Errorf(event.CodeInvalid, "consumer without a Handle")
+		return k, event.Errorf(event.CodeInvalid, "Consumer.Handle is nil; set it to the function that handles deliveries")
 	}
 	if k.Concurrency == 0 {
 		k.Concurrency = 1
 	}
 	if k.Concurrency < 0 || k.Concurrency > maxConcurrency {
-		return k, event.Errorf(event.CodeInvalid, "concurrency %d is not within 1 and %d", k.Concurrency, maxConcurrency)
+		return k, event.Errorf(event.CodeInvalid, "concurrency %d must be between 1 and %d", k.Concurrency, maxConcurrency)
 	}
 	if k.Timeout == 0 {
 		k.Timeout = defaultHandleTimeout
@@ -137,7 +137,7 @@ func (m *member) run() error {
 // was asked to end, since these deliveries come again or were settled.
 func (m *member) lateEnd() error {
 	if m.asked.Err() == nil || m.client.ctx.Err() != nil {
-		return withCause(event.Errorf(event.CodeUnavailable, "no longer consumed"), context.Cause(m.life))
+		return withCause(event.Errorf(event.CodeUnavailable, "consumer stopped"), context.Cause(m.life))
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func fromRPC(err error) *event.Error {
 		return event.Errorf(event.CodeUnavailable, "%s", rpc.Message()) // without connect's own code
 	}
 	if rpc.Code() == connect.CodeUnimplemented {
-		return event.Errorf(fromStatus(rpc.Code()), "the server does not know this call, it may be of an older version: %s", rpc.Message())
+		return event.Errorf(fromStatus(rpc.Code()), "the server does not know this call; upgrade it if it runs an older version: %s", rpc.Message())
 	}
 	return event.Errorf(fromStatus(rpc.Code()), "%s", rpc.Message())
 }

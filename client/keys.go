@@ -125,7 +125,7 @@ func (c *Client) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 		return KeyTxnResult{Succeeded: true, Steps: make([]KeyStepResult, len(t.Then))}, nil
 	}
 	if result.Results[0].Txn == nil {
-		return KeyTxnResult{}, event.Errorf(event.CodeInternal, "server answered a transaction with something else")
+		return KeyTxnResult{}, event.Errorf(event.CodeInternal, "the server's answer has no result of the transaction")
 	}
 	return *result.Results[0].Txn, nil
 }

@@ -62,7 +62,7 @@ func checkEpoch(want event.Epoch, got []byte) *event.Error {
 	if want.IsZero() || bytes.Equal(want[:], got) {
 		return nil
 	}
-	return event.Errorf(event.CodeEpochChanged, "the cluster's epoch is no longer %s: it was restored, or is another one", want)
+	return event.Errorf(event.CodeEpochChanged, "the cluster's epoch is no longer %s: it was restored or replaced", want)
 }
 
 // consult asks a server for its status and takes over its view of the cluster. After an

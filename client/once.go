@@ -95,7 +95,7 @@ func tookEffect(err error) error {
 	if err == nil {
 		return nil
 	}
-	return outcomeUnknown("it took effect, and how things are since is not known", err)
+	return outcomeUnknown("the change took effect, but its result could not be read; do not repeat it", err)
 }
 
 // neverSent reports whether the call had no bytes, or no connection on which it could have gone.

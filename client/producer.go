@@ -98,7 +98,7 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if first != p.next || last < first || last == 1<<64-1 {
-		return nil, event.Errorf(event.CodeInvalid, "sequences %d to %d: the next is %d", first, last, p.next)
+		return nil, event.Errorf(event.CodeInvalid, "sequences %d to %d: the range must begin at %d and must not be empty", first, last, p.next)
 	}
 	c := newCall(encoded, len(ops))
 	c.each, c.first, c.last, c.unsearched = each, first, last, unsearched
@@ -148,6 +148,6 @@ func (p *Pending) Wait(ctx context.Context) (Result, error) {
 	case <-p.call.done:
 		return p.call.result, p.call.err
 	case <-ctx.Done():
-		return Result{}, outcomeUnknown("commit is under way, and its result is not there yet", context.Cause(ctx))
+		return Result{}, outcomeUnknown("the commit has no result yet; call Wait again", context.Cause(ctx))
 	}
 }

@@ -78,7 +78,7 @@ func (w *RunWaiter) open(n *server) (*waitStream, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
-		return nil, withCause(event.Errorf(event.CodeUnavailable, "not waited for"), ErrClosed)
+		return nil, withCause(event.Errorf(event.CodeUnavailable, "cannot wait for the run"), ErrClosed)
 	}
 	if w.stream != nil && !w.stream.ended() {
 		return w.stream, nil

@@ -67,7 +67,7 @@ func indexOf(what string, names []string, s string) (int, error) {
 			return i, nil
 		}
 	}
-	return 0, event.Errorf(event.CodeInvalid, "%s %q: is none of %s", what, s, strings.Join(names[1:], ", "))
+	return 0, event.Errorf(event.CodeInvalid, "%s %q: must be one of %s", what, s, strings.Join(names[1:], ", "))
 }
 
 // ScheduleSpec has a schedule's times and its action. Exactly one of Cron, Every and At is

@@ -24,21 +24,21 @@ func specMessage(s ScheduleSpec) (*edriv1.ScheduleSpec, error) {
 	a := s.Action
 	if a.Keys != nil {
 		if a.Request || a.Stream != "" || a.Event.Type != "" {
-			return nil, event.Errorf(event.CodeInvalid, "action: changes keys, and has an event too")
+			return nil, event.Errorf(event.CodeInvalid, "action: changes keys, and has an event too; give only one action")
 		}
 		m.Action = &edriv1.ScheduleAction{Action: &edriv1.ScheduleAction_Keys{Keys: keyTxnMessage(*a.Keys)}}
 		return m, nil
 	}
 	if a.Start != nil {
 		if a.Request || a.Stream != "" || a.Event.Type != "" {
-			return nil, event.Errorf(event.CodeInvalid, "action: starts a run, and has an event too")
+			return nil, event.Errorf(event.CodeInvalid, "action: starts a run, and has an event too; give only one action")
 		}
 		start, err := runwire.StartMessage(*a.Start)
 		m.Action = &edriv1.ScheduleAction{Action: &edriv1.ScheduleAction_Start{Start: start}}
 		return m, err
 	}
 	if a.Event.ID != "" || !a.Event.Time.IsZero() {
-		return nil, event.Errorf(event.CodeInvalid, "action: its event has an id or a time; each fire gives it its own")
+		return nil, event.Errorf(event.CodeInvalid, "action: its event has an id or a time; leave both empty, since each fire sets them")
 	}
 	e, err := templateMessage(a.Event)
 	if err != nil {

@@ -254,7 +254,7 @@ func (s *servers) speaksForCluster(n *server, status *edriv1.StatusResponse) *ev
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Contains(s.cfg.Servers, n.url) && !bytes.Equal(s.epoch, status.Epoch) {
-		return event.Errorf(event.CodeUnavailable, "server %s belongs to another cluster by now", n.url)
+		return event.Errorf(event.CodeUnavailable, "server %s now belongs to another cluster", n.url)
 	}
 	s.epoch, n.heeded = status.Epoch, time.Now()
 	return nil

@@ -77,7 +77,7 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	case r.Open:
 		if c.mayBeExecuted() {
 			// Another node, with other limits, may have taken it.
-			c.settle(Result{}, outcomeUnknown("commit was sent before, and now refused: "+e.Error(), nil))
+			c.settle(Result{}, outcomeUnknown("the commit may have taken effect, but its retry was refused: "+e.Error(), nil))
 		} else {
 			c.settle(Result{}, e)
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // errExpectsTLS is why a connection without TLS ends.
-var errExpectsTLS = errors.New("it speaks TLS alone")
+var errExpectsTLS = errors.New("the server requires TLS")
 
 // tlsError has the cause for which a connection failed, and the remedy.
 type tlsError struct {
@@ -39,9 +39,9 @@ func (e *tlsError) Error() string {
 	)
 	switch {
 	case errors.Is(e.err, errExpectsTLS):
-		return fmt.Sprintf("%s speaks TLS alone: call it by https://, with the folder of your certificates in --tls, EDRI_TLS or client.TLSFolder", e.address)
+		return fmt.Sprintf("%s requires TLS: use https://, with the folder of your certificates in --tls, EDRI_TLS or client.TLSFolder", e.address)
 	case errors.As(e.err, &plain):
-		return fmt.Sprintf("%s speaks no TLS: call it by http://, or give the node certificates", e.address)
+		return fmt.Sprintf("%s does not use TLS: use http://, or give the node certificates", e.address)
 	case errors.As(e.err, &unknown):
 		return fmt.Sprintf("%s has a certificate of an authority that is not trusted here: "+
 			"the folder in --tls, EDRI_TLS or client.TLSFolder needs the ca.crt of its cluster", e.address)
@@ -49,12 +49,12 @@ func (e *tlsError) Error() string {
 		return fmt.Sprintf("%s has a certificate for other hosts, %s: call it by one of these, or renew the certificate with 'edri certs renew --hosts'",
 			e.address, strings.Join(pki.Hosts(name.Certificate), ", "))
 	case errors.As(e.err, &invalid) && invalid.Reason == x509.Expired:
-		return fmt.Sprintf("%s has a certificate for the time from %s to %s: renew it with 'edri certs renew', or set the clock of this machine",
+		return fmt.Sprintf("%s has a certificate that is valid only from %s to %s: renew it with 'edri certs renew', or set the clock of this machine",
 			e.address, invalid.Cert.NotBefore.Format(time.DateTime), invalid.Cert.NotAfter.Format(time.DateTime))
 	case isAlert(e.err), errors.Is(e.err, errNotServed):
 		return e.address + " " + wantsCertificate + e.err.Error()
 	}
-	return fmt.Sprintf("%s does not answer by TLS, and may not speak it: %v", e.address, e.err)
+	return fmt.Sprintf("%s did not complete the TLS handshake; check that it uses TLS: %v", e.address, e.err)
 }
 
 // errNotServed is why a connection by TLS ends that the server closes after the handshake.

@@ -47,8 +47,8 @@ func TestErrorsOfTLSSayWhatToDo(t *testing.T) {
 		server string
 		want   string
 	}{
-		{"plain text where TLS is spoken", Config{}, secured.url, "speaks TLS alone: call it by https://"},
-		{"TLS where plain text is spoken", folder(ours), https(plain.URL), "speaks no TLS: call it by http://"},
+		{"plain text where TLS is spoken", Config{}, secured.url, "requires TLS: use https://"},
+		{"TLS where plain text is spoken", folder(ours), https(plain.URL), "does not use TLS: use http://"},
 		{"the system's authorities", Config{}, https(secured.url), "needs the ca.crt of its cluster"},
 		{"another host", folder(ours), strings.Replace(https(secured.url), "127.0.0.1", "localhost", 1), "for other hosts, 127.0.0.1: call it by one of these"},
 		{"an expired server", folder(ours), https(expired.url), "renew it with 'edri certs renew', or set the clock"},

@@ -47,7 +47,7 @@ func (t *tokenTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func (t *tokenTransport) get(r *http.Request) (string, error) {
 	if !guarded(r.URL.String()) {
-		return "", event.Errorf(event.CodeUnauthenticated, "a token is not sent in plain text to %s", r.URL.Host)
+		return "", event.Errorf(event.CodeUnauthenticated, "a token is not sent in plain text to %s; use https://", r.URL.Host)
 	}
 	token, err := t.token(r.Context())
 	if err != nil {
@@ -68,7 +68,7 @@ func (t *tokenTransport) CloseIdleConnections() {
 func checkToken(token string) error {
 	odd := func(r rune) bool { return r <= ' ' || r > '~' }
 	if token == "" || strings.ContainsFunc(token, odd) {
-		return event.Errorf(event.CodeUnauthenticated, "the token is empty, or has a blank or another character that no token has")
+		return event.Errorf(event.CodeUnauthenticated, "the token is empty, or has a space or another invalid character; check that it was copied correctly")
 	}
 	return nil
 }

@@ -183,7 +183,7 @@ func (c *Client) replaceRun(ctx context.Context, run RunID, call func(context.Co
 // resetPoint returns the revision before the first event of a step.
 func (c *Client) resetPoint(ctx context.Context, r Run, to Reset) (event.Revision, error) {
 	if (to.Step == "") == (to.Seq == 0) {
-		return 0, event.Errorf(event.CodeInvalid, "reset: one of a revision, a step's name and its number is needed")
+		return 0, event.Errorf(event.CodeInvalid, "reset: give exactly one of a revision, a step's name or a step's number")
 	}
 	before := event.Revision(0)
 	for e, err := range c.History(ctx, r.ID, r.History) {
