@@ -29,7 +29,7 @@ func checkDialable(s string, lowestPort uint64) error {
 		return fmt.Errorf("%q is not HOST:PORT", s)
 	}
 	if isUnspecified(host) {
-		return fmt.Errorf("%q: others cannot dial every interface; name one address", s)
+		return fmt.Errorf("%q: others cannot dial a wildcard address; name one address", s)
 	}
 	if strings.ContainsAny(host, " =,/@") {
 		return fmt.Errorf("%q: %q is not a host", s, host)

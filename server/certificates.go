@@ -53,7 +53,7 @@ func openCertificates(cfg Config, revoked func(key [32]byte) bool, logger *slog.
 func readCertificates(cfg Config, logger *slog.Logger) (*certificates, error) {
 	if cfg.TLS != "" {
 		if isClients(cfg.TLS) {
-			return nil, fmt.Errorf("tls: folder %s is a client's: a node needs its own, with node.crt, as 'edri certs node' makes it", cfg.TLS)
+			return nil, fmt.Errorf("tls: folder %s has a client's certificate; make a folder with node.crt by running 'edri certs node'", cfg.TLS)
 		}
 		files := pki.FilesOf(cfg.TLS, pki.Node)
 		cfg.APICerts, cfg.PeerCerts = CertFiles(files), CertFiles(files)
@@ -77,15 +77,15 @@ func readCertificates(cfg Config, logger *slog.Logger) (*certificates, error) {
 func (c *certificates) check(cfg Config) error {
 	if !c.peers.AnyHolder {
 		if h, _ := pki.HolderOf(c.peers.Credentials.Certificate()); h != (pki.Holder{Kind: pki.Node, Name: cfg.NodeID}) {
-			return fmt.Errorf("the certificate is of %s, this node is %s", h, cfg.NodeID)
+			return fmt.Errorf("the certificate belongs to %s, but this node is %s; use this node's certificate", h, cfg.NodeID)
 		}
 		return nil
 	}
 	for _, client := range c.api.Authorities() {
 		for _, node := range c.peers.Credentials.Authorities() {
 			if client.Equal(node) {
-				return errors.New("certificates that do not name their node need an authority that signs nodes alone: " +
-					"tls-client-ca and peer-ca have the same")
+				return errors.New("certificates that do not name their node need an authority that signs only nodes: " +
+					"use different authorities in tls-client-ca and peer-ca")
 			}
 		}
 	}

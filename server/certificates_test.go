@@ -188,13 +188,13 @@ func TestCertificatesThatDoNotFitTheNodeAreRefused(t *testing.T) {
 		change func(*Config)
 		want   string
 	}{
-		"another node's":      {func(c *Config) { c.TLS = certs.node("n2") }, "edri://node/n2, this node is n1"},
-		"a client's":          {func(c *Config) { c.TLS = client }, "is a client's"},
+		"another node's":      {func(c *Config) { c.TLS = certs.node("n2") }, "edri://node/n2, but this node is n1"},
+		"a client's":          {func(c *Config) { c.TLS = client }, "has a client's certificate"},
 		"no folder":           {func(c *Config) { c.TLS = "nowhere" }, "nowhere"},
 		"a folder and files":  {func(c *Config) { c.TLS, c.APICerts = n1, files }, "tls-cert"},
 		"files for one port":  {func(c *Config) { c.APICerts = files }, "peer-cert"},
 		"a key is left out":   {func(c *Config) { c.APICerts, c.PeerCerts = files, CertFiles{Cert: files.Cert, CA: files.CA} }, "peer-key"},
-		"one for all unnamed": {func(c *Config) { f := unnamed(t, certs); c.APICerts, c.PeerCerts = f, f }, "signs nodes alone"},
+		"one for all unnamed": {func(c *Config) { f := unnamed(t, certs); c.APICerts, c.PeerCerts = f, f }, "signs only nodes"},
 	} {
 		cfg := single(t)
 		c.change(&cfg)

@@ -40,7 +40,7 @@ func (c *Config) missing() (list []*problem) {
 		list = append(list, wrong("node-id", "is needed: the name of this node, such as n1"))
 	}
 	if c.DataDir == "" {
-		list = append(list, wrong("data-dir", "is needed: the folder for what the node stores"))
+		list = append(list, wrong("data-dir", "is needed: the folder for the node's data"))
 	}
 	if len(c.Peers) == 0 && len(c.Join) == 0 && c.Replace == "" {
 		list = append(list, wrong("peers", "is needed: the raft address of each node, such as %s=%s for a cluster of one; or join, to join a cluster",
@@ -64,7 +64,7 @@ func (c *Config) checkAddresses() *problem {
 		return &problem{"raft-listen", err}
 	}
 	if c.Listen == c.RaftListen {
-		return wrong("raft-listen", "is the same as listen: %s", c.Listen)
+		return wrong("raft-listen", "is the same as listen: %s; use another port", c.Listen)
 	}
 	if c.Advertise != "" {
 		if err := checkAPIAddress(c.Advertise); err != nil {
@@ -88,14 +88,14 @@ func (c *Config) checkPeers() *problem {
 		return nil // peers, if any, are where members may be found
 	}
 	if c.Replace != "" {
-		return wrong("replace", "goes with join, the API of a member of the cluster")
+		return wrong("replace", "needs join; set join to the API URL of a member")
 	}
 	if n := len(c.Peers); n != 1 && n != 3 && n != 5 {
 		return wrong("peers", "has %d nodes: a cluster has 1, 3 or 5", n)
 	}
 	i := slices.IndexFunc(c.Peers, func(p Peer) bool { return p.ID == c.NodeID })
 	if i < 0 {
-		return wrong("peers", "has no node %s, which is this one (node-id)", c.NodeID)
+		return wrong("peers", "has no node %s; add this node, or correct node-id", c.NodeID)
 	}
 	if c.Peers[i].Address != c.raftAddress() && !consensus.HasIdentity(c.DataDir) {
 		return wrong("peers", "has %s at %s, but this node is reached at %s (raft-advertise, else raft-listen)",
@@ -115,10 +115,10 @@ func (c *Config) checkCertificates() *problem {
 	}
 	for _, g := range given {
 		if c.TLS != "" && g.value != "" {
-			return wrong(g.setting, "goes without tls, which names a folder with all certificates")
+			return wrong(g.setting, "cannot be combined with tls, which names a folder with all certificates; remove one of the two")
 		}
 		if c.TLS == "" && g.value == "" {
-			return wrong(g.setting, "is needed beside the other files of certificates")
+			return wrong(g.setting, "is needed if any other certificate file is set")
 		}
 	}
 	return nil
@@ -146,13 +146,13 @@ func (c *Config) checkExposure() *problem {
 func (c *Config) checkSizes() *problem {
 	switch {
 	case c.Limits.EventData >= c.Limits.Commit:
-		return wrong("max-event-bytes", "%s is not below max-commit-bytes, %s",
+		return wrong("max-event-bytes", "%s must be below max-commit-bytes, %s",
 			formatBytes(int64(c.Limits.EventData)), formatBytes(int64(c.Limits.Commit)))
 	case c.ElectionTimeout < c.HeartbeatTimeout:
-		return wrong("election-timeout", "%s is below heartbeat-timeout, %s",
+		return wrong("election-timeout", "%s must be at least heartbeat-timeout, %s",
 			event.FormatDuration(c.ElectionTimeout), event.FormatDuration(c.HeartbeatTimeout))
 	case c.LeaseTimeout > c.HeartbeatTimeout:
-		return wrong("lease-timeout", "%s is above heartbeat-timeout, %s",
+		return wrong("lease-timeout", "%s must be at most heartbeat-timeout, %s",
 			event.FormatDuration(c.LeaseTimeout), event.FormatDuration(c.HeartbeatTimeout))
 	}
 	return nil

@@ -35,7 +35,7 @@ func readFile(path string) (f file, err error) {
 		return f, nil
 	case 1:
 	default:
-		return f, fmt.Errorf("%s:%d: a second YAML document begins", path, documents[1].Line)
+		return f, fmt.Errorf("%s:%d: a second YAML document begins; put all settings in one", path, documents[1].Line)
 	}
 	root := &documents[0]
 	if root.Kind == yaml.DocumentNode && len(root.Content) == 1 {
@@ -55,7 +55,7 @@ func readFile(path string) (f file, err error) {
 			return f, fmt.Errorf("%s: unknown setting %q%s", place, key.Value, suggestion(key.Value))
 		}
 		if first, ok := found[key.Value]; ok {
-			return f, fmt.Errorf("%s: %s stands there twice, first at %s", place, key.Value, first.origin)
+			return f, fmt.Errorf("%s: %s appears twice, first at %s", place, key.Value, first.origin)
 		}
 		found[key.Value] = given{origin: place}
 		if key.Value == workersKey {
@@ -85,7 +85,7 @@ func scalarText(n *yaml.Node) (string, error) {
 		items := make([]string, len(n.Content))
 		for i, item := range n.Content {
 			if item.Kind != yaml.ScalarNode || isNull(item) {
-				return "", fmt.Errorf("is a list of something else than plain values")
+				return "", fmt.Errorf("must be a list of plain values")
 			}
 			items[i] = item.Value
 		}

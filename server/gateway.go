@@ -9,7 +9,7 @@ func (g *Gateway) check() *problem {
 	}
 	switch {
 	case (g.Cert == "") != (g.Key == ""):
-		return wrong("gateway-cert", "and gateway-key go together")
+		return wrong("gateway-cert", "and gateway-key must be set together")
 	case g.Cert == "" && !g.Insecure && !IsLoopback(g.Listen):
 		return wrong("gateway-listen", "%s is not on the loopback interface: without TLS anyone on the way can read and change pages; give gateway-cert and gateway-key, or gateway-insecure", g.Listen)
 	}

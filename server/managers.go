@@ -119,7 +119,7 @@ func (r *runningManagers) end(patience time.Duration) error {
 	select {
 	case <-done:
 	case <-time.After(patience):
-		err = errors.New("managers did not end in time; their unfinished events count as failed once")
+		err = errors.New("managers did not end in time; each unfinished delivery counts as a failed attempt")
 		for _, m := range r.list {
 			m.Kill()
 		}

@@ -49,7 +49,7 @@ func parseWord(s string, words ...string) (string, error) {
 	if slices.Contains(words, s) {
 		return s, nil
 	}
-	return "", fmt.Errorf("%q is none of %s", s, strings.Join(words, ", "))
+	return "", fmt.Errorf("%q must be one of %s", s, strings.Join(words, ", "))
 }
 
 func parseLevel(s string) (slog.Level, error) {
@@ -58,7 +58,7 @@ func parseLevel(s string) (slog.Level, error) {
 			return l, nil
 		}
 	}
-	return 0, fmt.Errorf("%q is none of debug, info, warn, error", s)
+	return 0, fmt.Errorf("%q must be one of debug, info, warn, error", s)
 }
 
 func formatLevel(l slog.Level) string { return strings.ToLower(l.String()) }
@@ -69,7 +69,7 @@ func parseCount(s string, lo, hi int64) (int64, error) {
 		return 0, fmt.Errorf("%q is not a number in decimal digits", s)
 	}
 	if n < lo || n > hi {
-		return 0, fmt.Errorf("%d is not from %d to %d", n, lo, hi)
+		return 0, fmt.Errorf("%d must be from %d to %d", n, lo, hi)
 	}
 	return n, nil
 }
@@ -81,7 +81,7 @@ func parseReserve(s string) (int64, error) {
 	}
 	n, err := parseBytes(s, mib, 1024*gib)
 	if err != nil {
-		return 0, fmt.Errorf("%w, nor auto", err)
+		return 0, fmt.Errorf("%w; auto is also allowed", err)
 	}
 	return n, nil
 }
@@ -100,7 +100,7 @@ func parseBytes(s string, lo, hi int64) (int64, error) {
 		return 0, fmt.Errorf("%q is not a size such as 4096, 64KiB, 256MiB or 1GiB", s)
 	}
 	if n < lo || n > hi {
-		return 0, fmt.Errorf("%s is not from %s to %s", s, formatBytes(lo), formatBytes(hi))
+		return 0, fmt.Errorf("%s must be from %s to %s", s, formatBytes(lo), formatBytes(hi))
 	}
 	return n, nil
 }
@@ -122,7 +122,7 @@ func parseDuration(s string, lo, hi time.Duration) (time.Duration, error) {
 		return 0, fmt.Errorf("%q is not a duration such as 250ms, 1h30m or 1d", s)
 	}
 	if d < lo || d > hi {
-		return 0, fmt.Errorf("%s is not from %s to %s", s, event.FormatDays(lo), event.FormatDays(hi))
+		return 0, fmt.Errorf("%s must be from %s to %s", s, event.FormatDays(lo), event.FormatDays(hi))
 	}
 	return d, nil
 }
@@ -143,7 +143,7 @@ func parsePeers(s string) ([]Peer, error) {
 		}
 		for _, p := range peers {
 			if p.ID == id {
-				return nil, fmt.Errorf("node %s is there twice", id)
+				return nil, fmt.Errorf("node %s appears twice", id)
 			}
 			if p.Address == address {
 				return nil, fmt.Errorf("nodes %s and %s have the same address %s", p.ID, id, address)
@@ -161,7 +161,7 @@ func parseHosts(s string) ([]string, error) {
 	for name := range strings.SplitSeq(s, ",") {
 		name = strings.TrimSpace(name)
 		if name == "" || strings.ContainsAny(name, " :/=@[]") || strings.Contains(name, "*") && name != "*" {
-			return nil, fmt.Errorf("%q is not the name of a host such as edri.example.org, nor *", name)
+			return nil, fmt.Errorf("%q must be a host name such as edri.example.org, or *", name)
 		}
 		names = append(names, name)
 	}

@@ -214,7 +214,7 @@ func (s *Server) Node() *consensus.Node { return s.node }
 // Run serves until ctx ends, then stops gracefully. It may be called once.
 func (s *Server) Run(ctx context.Context) error {
 	if s.started.Swap(true) {
-		return errors.New("server: Run was called before")
+		return errors.New("server: Run was called before; make another Server with New")
 	}
 	if s.cfg.Insecure && s.certs == nil {
 		s.logger.Warn("nothing is encrypted or authenticated (insecure)")

@@ -63,7 +63,7 @@ func parseWorkers(path string, list *yaml.Node) ([]Worker, error) {
 			return nil, err
 		}
 		if first, ok := lines[w.Name]; ok {
-			return nil, fmt.Errorf("%s:%d: worker %s stands there twice, first at line %d", path, n.Line, w.Name, first)
+			return nil, fmt.Errorf("%s:%d: worker %s appears twice, first at line %d", path, n.Line, w.Name, first)
 		}
 		lines[w.Name] = n.Line
 		workers = append(workers, w)
@@ -85,7 +85,7 @@ func parseWorker(path string, n *yaml.Node) (Worker, error) {
 				strings.Join(workerKeys(), ", "))
 		}
 		if seen[key.Value] {
-			return w, fmt.Errorf("%s:%d: %s stands there twice", path, key.Line, key.Value)
+			return w, fmt.Errorf("%s:%d: %s appears twice", path, key.Line, key.Value)
 		}
 		seen[key.Value] = true
 		if err := set(value); err != nil {
@@ -98,7 +98,7 @@ func parseWorker(path string, n *yaml.Node) (Worker, error) {
 	}
 	for _, f := range w.Subscription.Fields() {
 		if key := f.Flag(); w.Existing && seen[key] {
-			return w, fmt.Errorf("%s:%d: worker %s: without a filter its subscription stays as it is, so it has no %s", path, n.Line, w.Name, key)
+			return w, fmt.Errorf("%s:%d: worker %s: without a filter its subscription is not changed; add a filter or remove %s", path, n.Line, w.Name, key)
 		}
 	}
 	if w.Subscription.Name == "" {
@@ -180,7 +180,7 @@ func listOf(n *yaml.Node) ([]string, error) {
 	var list []string
 	for _, item := range n.Content {
 		if item.Kind != yaml.ScalarNode || isNull(item) {
-			return nil, fmt.Errorf("is a list of something else than plain values")
+			return nil, fmt.Errorf("must be a list of plain values")
 		}
 		list = append(list, item.Value)
 	}
