@@ -19,7 +19,7 @@ type (
 )
 
 func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.RequestSent, error) {
-	if _, err := f.Message(); err != nil {
+	if _, err := decodeRequest(f); err != nil {
 		return nil, invalid(err)
 	}
 	r, err := s.executeOp(ctx, ops.SendRequest, f.Bytes)
@@ -32,7 +32,7 @@ func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.Reques
 // call sends a request that asks for a responder, and waits. Where the answer to the
 // call is lost the caller attaches, or sends the same event again.
 func (s *service) call(ctx context.Context, f *sendFrame) (*edriv1.RequestOutcome, error) {
-	request, err := f.Message()
+	request, err := decodeRequest(f)
 	if err != nil {
 		return nil, invalid(err)
 	}
@@ -53,6 +53,23 @@ func (s *service) call(ctx context.Context, f *sendFrame) (*edriv1.RequestOutcom
 	}
 	outcome.Replayed = sent.GetReplayed()
 	return outcome, nil
+}
+
+// decodeRequest decodes a request. An event without a kind gets the kind request, in the frame too.
+func decodeRequest(f *sendFrame) (*edriv1.SendRequest, error) {
+	request, err := f.Message()
+	e := request.GetEvent()
+	if e == nil || e.Attributes[event.AttrKind] != nil {
+		return request, err
+	}
+	if e.Attributes == nil {
+		e.Attributes = map[string]*edriv1.CloudEvent_CloudEventAttributeValue{}
+	}
+	e.Attributes[event.AttrKind] = &edriv1.CloudEvent_CloudEventAttributeValue{
+		Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: event.KindRequest},
+	}
+	f.Bytes, err = wire.Binary{}.Marshal(request)
+	return request, err
 }
 
 // callField is SendRequest.call = true.
