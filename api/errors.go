@@ -17,6 +17,9 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
+// codeHeader has edri's own code in an error of any protocol, whose statuses each stand for several.
+const codeHeader = "Edri-Error-Code"
+
 // status is the wire status of an error code.
 type status struct {
 	rpc  connect.Code
@@ -120,6 +123,7 @@ func refusal() func(http.ResponseWriter, *http.Request, *event.Error) {
 
 func rpcError(e *event.Error) *connect.Error {
 	out := connect.NewError(statusOf(e.Code).rpc, e)
+	out.Meta().Set(codeHeader, string(e.Code))
 	message := &edriv1.Error{}
 	if err := proto.Unmarshal(event.AppendError(nil, e), message); err == nil {
 		if detail, err := connect.NewErrorDetail(message); err == nil {
