@@ -84,6 +84,26 @@ func generated(message any) (proto.Message, error) {
 	return message.(proto.Message), nil // all that connect decodes here
 }
 
+// whileAllowed returns a context that ends, with the reason as its cause, when the caller loses its
+// credential or one of the rights. It is for long calls that are not streams of connect.
+func whileAllowed(ctx context.Context, rights ...core.Right) (_ context.Context, stop func()) {
+	c := callerOf(ctx)
+	if c.rights == nil {
+		return ctx, func() {}
+	}
+	ctx, end := context.WithCancelCause(ctx)
+	var again func()
+	again = func() {
+		if err := c.stillNeeds(rights...); err != nil {
+			end(err)
+		} else if ctx.Err() == nil {
+			time.AfterFunc(recheckInterval, again)
+		}
+	}
+	first := time.AfterFunc(recheckInterval, again)
+	return ctx, func() { first.Stop(); end(nil) }
+}
+
 // checkedConn checks the first message of a stream, and from then on the rights that it needs.
 type checkedConn struct {
 	connect.StreamingHandlerConn

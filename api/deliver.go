@@ -75,13 +75,16 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 func joinOf(r *wire.DeliverRequest) router.Join {
 	return router.Join{
 		Subscription: r.Subscription, Name: r.Member, Version: r.Version, Held: heldOf(r.Held), Answers: r.Answers,
-		Encode: func(dst []byte, d *router.Delivery) []byte {
-			says := wire.Delivery{Attempt: uint32(d.Attempt), Token: d.Token, Lease: d.Lease,
-				Generation: d.Generation, Deadline: d.RequestDeadline, Last: d.Last}
-			return wire.AppendDelivery(dst, &says, uint64(d.Record.Position), uint64(d.Record.Revision), d.Record.Stream, d.Record.Stamp, d.Record.Event,
-				wire.Traces(d.Record.Actor, uint64(d.Record.Cause)))
-		},
+		Encode: appendDelivery,
 	}
+}
+
+// appendDelivery appends a delivery to a DeliverResponse or a FetchResponse: the field has one number in both.
+func appendDelivery(dst []byte, d *router.Delivery) []byte {
+	says := wire.Delivery{Attempt: uint32(d.Attempt), Token: d.Token, Lease: d.Lease,
+		Generation: d.Generation, Deadline: d.RequestDeadline, Last: d.Last}
+	return wire.AppendDelivery(dst, &says, uint64(d.Record.Position), uint64(d.Record.Revision), d.Record.Stream, d.Record.Stamp, d.Record.Event,
+		wire.Traces(d.Record.Actor, uint64(d.Record.Cause)))
 }
 
 func heldOf(list []wire.Held) []router.Held {

@@ -86,6 +86,8 @@ var needs = map[string]need{
 	edriv1connect.SubscriptionsListDeadProcedure: on(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription),
 	edriv1connect.SubscriptionsWaitProcedure:     on(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName),
 	edriv1connect.SubscriptionsDeliverProcedure:  on(core.Consume, core.Subscriptions, (*edriv1.DeliverRequest).GetSubscription),
+	edriv1connect.SubscriptionsFetchProcedure:    on(core.Consume, core.Subscriptions, (*edriv1.FetchRequest).GetSubscription),
+	edriv1connect.SubscriptionsExtendProcedure:   on(core.Consume, core.Subscriptions, (*edriv1.ExtendRequest).GetSubscription),
 
 	edriv1connect.RequestsSendProcedure:       {why: byCommit},
 	edriv1connect.RequestsCallProcedure:       {why: byCommit},

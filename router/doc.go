@@ -67,6 +67,9 @@
 // Requests of types that are not recorded have no rows. The leader keeps them in memory (lead_ask.go,
 // lead_asked.go); if it is lost, who asked asks the next one.
 //
+// A fetch is a member that stays for one answer (lead_fetch.go). Its leases outlast it, and whoever
+// shows their tokens renews them.
+//
 // # Crashes
 //
 //	crash                                       then

@@ -116,6 +116,7 @@ type dispatcher struct {
 	unwritten []*queue
 	answering answering
 	questions questions
+	fetches   fetches
 	// questionsFirst belongs to the dispatcher's goroutine.
 	questionsFirst bool
 	// retries are run at the next tick.
@@ -186,8 +187,9 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	}
 	d.askMembers()
 	d.wakeWatches()
+	closing := d.answerFetches()
 	more, err := d.answerSome()
-	return fed || served || more, err
+	return fed || served || closing || more, err
 }
 
 // wait returns when there may be something to do.

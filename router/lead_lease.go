@@ -12,6 +12,9 @@ func (d *dispatcher) tickQueue(q *queue, now int64) {
 		q.adoptUntil = 0
 		d.enqueue(q)
 	}
+	if now >= q.fetchedUntil {
+		q.fetchedUntil = 0
+	}
 	var late, orphaned []event.Position
 	for _, it := range q.ended(now) {
 		switch {
@@ -24,6 +27,7 @@ func (d *dispatcher) tickQueue(q *queue, now int64) {
 			continue
 		case it.lease.member != nil:
 			late = append(late, it.position)
+			it.crashed = it.crashed || it.lease.member.fetch != nil // no connection tells whether it lives
 		default:
 			orphaned = append(orphaned, it.position)
 			it.crashed = true

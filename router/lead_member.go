@@ -53,6 +53,7 @@ type Member struct {
 	encode     func(dst []byte, d *Delivery) []byte
 	ready      chan struct{}
 	answers    map[string]bool // types of requests that are not recorded
+	fetch      *fetch          // nil: it has a stream
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
 	queue   *queue
@@ -72,6 +73,10 @@ func (r *Router) Join(j Join) (*Member, error) {
 		return nil, err
 	}
 	defer d.mu.Unlock()
+	return d.join(j)
+}
+
+func (d *dispatcher) join(j Join) (*Member, error) {
 	m := &Member{dispatcher: d, name: j.Name, version: j.Version, encode: j.Encode, ready: make(chan struct{}, 1)}
 	q := d.queues[j.Subscription]
 	if q == nil {
@@ -141,10 +146,14 @@ func (m *Member) AddCredits(n int) error {
 	if !m.here() {
 		return nil
 	}
-	m.credits += n
-	m.queue.credits += n
+	m.setCredits(m.credits + n)
 	d.enqueue(m.queue)
 	return nil
+}
+
+func (m *Member) setCredits(n int) {
+	m.queue.credits += n - m.credits
+	m.credits = n
 }
 
 // here reports whether the member has not left.
@@ -174,15 +183,20 @@ func (m *Member) GiveBack(held []Held) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, h := range held {
-		if a := d.questions.heldBy(m, h); a != nil {
-			d.askAgain(a, "")
-		} else if it := m.queue.leasedBy(m, h); it != nil {
-			d.ready(m.queue, it)
-		} else if l, ok := m.queue.claims[h.Position]; ok && l.member == m {
-			delete(m.queue.claims, h.Position)
-		}
+		m.giveBack(h)
 	}
 	d.enqueue(m.queue)
+}
+
+func (m *Member) giveBack(h Held) {
+	d := m.dispatcher
+	if a := d.questions.heldBy(m, h); a != nil {
+		d.askAgain(a, "")
+	} else if it := m.queue.leasedBy(m, h); it != nil {
+		d.ready(m.queue, it)
+	} else if l, ok := m.queue.claims[h.Position]; ok && l.member == m {
+		delete(m.queue.claims, h.Position)
+	}
 }
 
 // Leave ends the membership. If it is graceful, the member's events go to others, uncounted;
@@ -199,9 +213,7 @@ func (m *Member) leave(graceful bool) {
 	if !m.here() {
 		return
 	}
-	q.members = slices.DeleteFunc(q.members, func(other *Member) bool { return other == m })
-	q.credits -= m.credits
-	m.credits = 0
+	m.unlist()
 	for p, l := range q.claims {
 		if l.member == m {
 			delete(q.claims, p)
@@ -212,6 +224,12 @@ func (m *Member) leave(graceful bool) {
 	} else {
 		d.orphan(q, m)
 	}
+}
+
+// unlist takes the member out of its queue. Its leases stay.
+func (m *Member) unlist() {
+	m.queue.members = slices.DeleteFunc(m.queue.members, func(other *Member) bool { return other == m })
+	m.setCredits(0)
 }
 
 // Ready has a token when there is something to take.
@@ -230,7 +248,12 @@ func (m *Member) Take(spare []byte) (deliveries []byte, lost []Held, err error) 
 func (m *Member) deliver(d *Delivery) {
 	m.mu.Lock()
 	m.out = m.encode(m.out, d)
+	size := len(m.out)
 	m.mu.Unlock()
+	if m.fetch != nil {
+		m.dispatcher.fetched(m, size)
+		return
+	}
 	signal(m.ready)
 }
 
@@ -248,6 +271,12 @@ func (m *Member) loseAll(q *queue) {
 			m.lose(Held{p, q.tokenOf(it).appendTo(nil)})
 		}
 	}
+}
+
+func (m *Member) ended() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.err != nil
 }
 
 func (m *Member) end(err error) {

@@ -63,6 +63,8 @@ type queue struct {
 	ends     leaseEnds
 	claims   map[event.Position]lease // shown by members for events that are not matched yet
 	claimsTo event.Position
+	// fetchedUntil: before this time another fetch is expected; 0: it has passed.
+	fetchedUntil int64
 
 	// adoptUntil: before this time nothing is handed out; 0: it has passed.
 	adoptUntil int64

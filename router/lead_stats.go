@@ -81,7 +81,7 @@ func (d *dispatcher) stats(s *Stats) error {
 	d.mu.Lock()
 	s.Subscriptions = len(d.queues)
 	for _, q := range d.queues {
-		s.Members += len(q.members)
+		s.Members += q.memberCount()
 		s.InFlight += q.in[stateLeased]
 		s.Pending += len(q.open)
 		if q.full() {

@@ -106,8 +106,8 @@ func (d *dispatcher) judge(now int64) error {
 func (q *queue) tellStuck(v *core.View) (string, error) {
 	what := fmt.Sprintf("subscription %q has finished nothing since %s, and events wait", q.Config.Name,
 		time.Unix(0, q.pace.since).UTC().Format(time.RFC3339))
-	members := fmt.Sprintf("%s %d of %d pending", event.FormatCount(len(q.members), "member has", "members have"), q.in[stateLeased], len(q.open))
-	if len(q.members) == 0 {
+	members := fmt.Sprintf("%s %d of %d pending", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
+	if q.memberCount() == 0 {
 		members = "it has no members"
 	}
 	if q.full() {

@@ -77,6 +77,8 @@ var samples = map[protoreflect.Name]string{
 	"ListDeadRequest":         `{"subscription":"s"}`,
 	"WaitSubscriptionRequest": `{"name":"none"}`,
 	"DeliverRequest":          `{"subscription":"s","member":"m","credits":1}`,
+	"FetchRequest":            `{"subscription":"s"}`,
+	"ExtendRequest":           `{"subscription":"s"}`,
 	"AttachRequest":           `{"position":1,"wait":1}`,
 	"GetBucketRequest":        `{"name":"b"}`,
 	"GetKeyRequest":           `{"bucket":"b","key":"k"}`,

@@ -55,7 +55,7 @@ var allowed = []struct{ role, follows, may string }{
 		Op: once append_later cancel_later start_run signal_run update_run
 		Paths: POST/v1/events`},
 	{role: access.Worker, follows: access.Writer, may: `
-		Subscriptions: Create Update Delete Pause Seek Redrive Dismiss Deliver
+		Subscriptions: Create Update Delete Pause Seek Redrive Dismiss Deliver Fetch Extend
 		Keys: CreateBucket UpdateBucket DeleteBucket
 		Types: Apply
 		Schedules: Create Update Delete Pause Trigger Backfill StopBackfill

@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -3508,6 +3508,8 @@ func (x *CommitResultFrame) GetResults() []*CommitResult {
 	return nil
 }
 
+// Error is the detail of a call's error. Its code is also in the header Edri-Error-Code: a
+// trailer in gRPC, and metadata at the end of a Connect stream.
 type Error struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the codes of package event, such as "revision_conflict".
@@ -7513,6 +7515,242 @@ func (x *SettlementResult) GetError() *Error {
 	return nil
 }
 
+type FetchRequest struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Subscription string                 `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	// Default 1, at most 1,000. The answer has the deliveries that are ready, and ends with the
+	// one that takes it over 4 MiB. It has at most one event of each ordering key.
+	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	// How long to wait for the first delivery, in nanoseconds; at most 5 min. 0: only for events
+	// that are there already. To find those may take up to 3 s, as after a change of the leader.
+	Wait int64 `protobuf:"varint,3,opt,name=wait,proto3" json:"wait,omitempty"`
+	// The version of the definition that the caller runs; 0: of none. If the subscription's is
+	// newer, the call fails with exists.
+	Version       uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FetchRequest) Reset() {
+	*x = FetchRequest{}
+	mi := &file_edriv1_edri_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FetchRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FetchRequest) ProtoMessage() {}
+
+func (x *FetchRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
+func (*FetchRequest) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *FetchRequest) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
+	}
+	return ""
+}
+
+func (x *FetchRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *FetchRequest) GetWait() int64 {
+	if x != nil {
+		return x.Wait
+	}
+	return 0
+}
+
+func (x *FetchRequest) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+type FetchResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty: no event was ready in time.
+	Deliveries    []*Delivery `protobuf:"bytes,1,rep,name=deliveries,proto3" json:"deliveries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FetchResponse) Reset() {
+	*x = FetchResponse{}
+	mi := &file_edriv1_edri_proto_msgTypes[89]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FetchResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FetchResponse) ProtoMessage() {}
+
+func (x *FetchResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[89]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
+func (*FetchResponse) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+}
+
+func (x *FetchResponse) GetDeliveries() []*Delivery {
+	if x != nil {
+		return x.Deliveries
+	}
+	return nil
+}
+
+// ExtendRequest names at most 1,000 deliveries.
+type ExtendRequest struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Subscription string                 `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	// These leases are to last for the whole ack_wait from now.
+	Held []*Held `protobuf:"bytes,2,rep,name=held,proto3" json:"held,omitempty"`
+	// These go to others at once. No attempt is counted.
+	GiveBack      []*Held `protobuf:"bytes,3,rep,name=give_back,json=giveBack,proto3" json:"give_back,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExtendRequest) Reset() {
+	*x = ExtendRequest{}
+	mi := &file_edriv1_edri_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExtendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExtendRequest) ProtoMessage() {}
+
+func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
+func (*ExtendRequest) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *ExtendRequest) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
+	}
+	return ""
+}
+
+func (x *ExtendRequest) GetHeld() []*Held {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+func (x *ExtendRequest) GetGiveBack() []*Held {
+	if x != nil {
+		return x.GiveBack
+	}
+	return nil
+}
+
+type ExtendResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of held: these are not the caller's any more. Stop the work on them.
+	Lost []*Held `protobuf:"bytes,1,rep,name=lost,proto3" json:"lost,omitempty"`
+	// When the other leases end, in nanoseconds from when this was sent.
+	Lease         int64 `protobuf:"varint,2,opt,name=lease,proto3" json:"lease,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExtendResponse) Reset() {
+	*x = ExtendResponse{}
+	mi := &file_edriv1_edri_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExtendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExtendResponse) ProtoMessage() {}
+
+func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
+func (*ExtendResponse) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *ExtendResponse) GetLost() []*Held {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+func (x *ExtendResponse) GetLease() int64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
 type AttachRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The request's id.
@@ -7525,7 +7763,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7537,7 +7775,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7550,7 +7788,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -7579,7 +7817,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7591,7 +7829,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7604,7 +7842,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -7632,7 +7870,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7644,7 +7882,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7657,7 +7895,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -7683,7 +7921,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7695,7 +7933,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7708,7 +7946,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -7730,7 +7968,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7742,7 +7980,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7755,7 +7993,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -7794,7 +8032,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7806,7 +8044,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7819,7 +8057,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -8412,7 +8650,23 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x10SettlementResult\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12-\n" +
 	"\x06result\x18\x02 \x01(\v2\x15.edri.v1.CommitResultR\x06result\x12$\n" +
-	"\x05error\x18\x03 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"?\n" +
+	"\x05error\x18\x03 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"v\n" +
+	"\fFetchRequest\x12\"\n" +
+	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x12\n" +
+	"\x04wait\x18\x03 \x01(\x03R\x04wait\x12\x18\n" +
+	"\aversion\x18\x04 \x01(\rR\aversion\"B\n" +
+	"\rFetchResponse\x121\n" +
+	"\n" +
+	"deliveries\x18\x01 \x03(\v2\x11.edri.v1.DeliveryR\n" +
+	"deliveries\"\x82\x01\n" +
+	"\rExtendRequest\x12\"\n" +
+	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12!\n" +
+	"\x04held\x18\x02 \x03(\v2\r.edri.v1.HeldR\x04held\x12*\n" +
+	"\tgive_back\x18\x03 \x03(\v2\r.edri.v1.HeldR\bgiveBack\"I\n" +
+	"\x0eExtendResponse\x12!\n" +
+	"\x04lost\x18\x01 \x03(\v2\r.edri.v1.HeldR\x04lost\x12\x14\n" +
+	"\x05lease\x18\x02 \x01(\x03R\x05lease\"?\n" +
 	"\rAttachRequest\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x12\n" +
 	"\x04wait\x18\x02 \x01(\x03R\x04wait\"V\n" +
@@ -8461,7 +8715,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\fSetRetention\x12\x1c.edri.v1.SetRetentionRequest\x1a\x1a.edri.v1.RetentionResponse\x12P\n" +
 	"\x10SetRetentionRule\x12 .edri.v1.SetRetentionRuleRequest\x1a\x1a.edri.v1.RetentionResponse\x12H\n" +
 	"\vPurgeStream\x12\x1b.edri.v1.PurgeStreamRequest\x1a\x1c.edri.v1.PurgeStreamResponse\x126\n" +
-	"\x05Erase\x12\x15.edri.v1.EraseRequest\x1a\x16.edri.v1.EraseResponse2\x87\x06\n" +
+	"\x05Erase\x12\x15.edri.v1.EraseRequest\x1a\x16.edri.v1.EraseResponse2\xfa\x06\n" +
 	"\rSubscriptions\x12<\n" +
 	"\x06Create\x12\x1b.edri.v1.CreateSubscription\x1a\x15.edri.v1.Subscription\x12<\n" +
 	"\x06Update\x12\x1b.edri.v1.UpdateSubscription\x1a\x15.edri.v1.Subscription\x12J\n" +
@@ -8474,7 +8728,9 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\aRedrive\x12\x10.edri.v1.Redrive\x1a\x11.edri.v1.Redriven\x12/\n" +
 	"\aDismiss\x12\x10.edri.v1.Dismiss\x1a\x12.edri.v1.Dismissed\x12F\n" +
 	"\x04Wait\x12 .edri.v1.WaitSubscriptionRequest\x1a\x1c.edri.v1.SubscriptionHandled\x12@\n" +
-	"\aDeliver\x12\x17.edri.v1.DeliverRequest\x1a\x18.edri.v1.DeliverResponse(\x010\x012\xf0\x01\n" +
+	"\aDeliver\x12\x17.edri.v1.DeliverRequest\x1a\x18.edri.v1.DeliverResponse(\x010\x01\x126\n" +
+	"\x05Fetch\x12\x15.edri.v1.FetchRequest\x1a\x16.edri.v1.FetchResponse\x129\n" +
+	"\x06Extend\x12\x16.edri.v1.ExtendRequest\x1a\x17.edri.v1.ExtendResponse2\xf0\x01\n" +
 	"\bRequests\x122\n" +
 	"\x04Send\x12\x14.edri.v1.SendRequest\x1a\x14.edri.v1.RequestSent\x125\n" +
 	"\x04Call\x12\x14.edri.v1.SendRequest\x1a\x17.edri.v1.RequestOutcome\x12>\n" +
@@ -8497,7 +8753,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 98)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -8590,53 +8846,57 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*DeliverResponse)(nil),            // 88: edri.v1.DeliverResponse
 	(*Delivery)(nil),                   // 89: edri.v1.Delivery
 	(*SettlementResult)(nil),           // 90: edri.v1.SettlementResult
-	(*AttachRequest)(nil),              // 91: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 92: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 93: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 94: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 95: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 96: edri.v1.RequestOutcome
-	(*CreateBucket)(nil),               // 97: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 98: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 99: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 100: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 101: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 102: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 103: edri.v1.KeyTransaction
-	(*CreateSchedule)(nil),             // 104: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 105: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 106: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 107: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 108: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 109: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 110: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 111: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 112: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 113: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 114: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 115: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 116: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 117: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 118: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 119: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 120: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 121: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 122: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 123: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 124: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 125: edri.v1.CompleteStep
-	(*CloudEvent)(nil),                 // 126: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 127: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 128: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 129: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 130: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 131: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 132: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 133: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 134: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 135: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 136: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 137: edri.v1.RunAdvanced
+	(*FetchRequest)(nil),               // 91: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 92: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 93: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 94: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 95: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 96: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 97: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 98: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 99: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 100: edri.v1.RequestOutcome
+	(*CreateBucket)(nil),               // 101: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 102: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 103: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 104: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 105: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 106: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 107: edri.v1.KeyTransaction
+	(*CreateSchedule)(nil),             // 108: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 109: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 110: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 111: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 112: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 113: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 114: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 115: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 116: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 117: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 118: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 119: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 120: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 121: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 122: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 123: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 124: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 125: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 126: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 127: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 128: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 129: edri.v1.CompleteStep
+	(*CloudEvent)(nil),                 // 130: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 131: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 132: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 133: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 134: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 135: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 136: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 137: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 138: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 139: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 140: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 141: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -8656,44 +8916,44 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	21,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
 	23,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
 	22,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	97,  // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	98,  // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	99,  // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	100, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	101, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	102, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	103, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	104, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	105, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	106, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	107, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	108, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	109, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	110, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	111, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	112, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	113, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	114, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	115, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	116, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	117, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	118, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	119, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	120, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	121, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	122, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	123, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	124, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	125, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	126, // 46: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	101, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	102, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	103, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	104, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	105, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	106, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	107, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	108, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	109, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	110, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	111, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	112, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	113, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	114, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	115, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	116, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	117, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	118, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	119, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	120, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	121, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	122, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	123, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	124, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	125, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	126, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	127, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	128, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	129, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	130, // 46: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
 	10,  // 47: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
 	12,  // 48: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
 	10,  // 49: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
 	12,  // 50: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
 	1,   // 51: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	126, // 52: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	130, // 52: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
 	22,  // 53: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	126, // 54: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	130, // 54: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
 	31,  // 55: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
 	37,  // 56: edri.v1.CommitResult.error:type_name -> edri.v1.Error
 	32,  // 57: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
@@ -8705,25 +8965,25 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	26,  // 63: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
 	28,  // 64: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
 	29,  // 65: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	127, // 66: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	128, // 67: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	129, // 68: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	131, // 66: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	132, // 67: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	133, // 68: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
 	37,  // 69: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	130, // 70: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	131, // 71: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	132, // 72: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	133, // 73: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	134, // 74: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	135, // 75: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	136, // 76: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	137, // 77: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	134, // 70: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	135, // 71: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	136, // 72: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	137, // 73: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	138, // 74: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	139, // 75: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	140, // 76: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	141, // 77: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
 	3,   // 78: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
 	30,  // 79: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
 	38,  // 80: edri.v1.Error.violations:type_name -> edri.v1.Violation
 	37,  // 81: edri.v1.Violation.error:type_name -> edri.v1.Error
 	0,   // 82: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
 	41,  // 83: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	126, // 84: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	130, // 84: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
 	0,   // 85: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
 	0,   // 86: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
 	45,  // 87: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
@@ -8759,86 +9019,94 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	41,  // 117: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
 	30,  // 118: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
 	37,  // 119: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	93,  // 120: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	21,  // 121: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	95,  // 122: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	96,  // 123: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	37,  // 124: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 125: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	41,  // 126: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 127: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	35,  // 128: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	39,  // 129: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	39,  // 130: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	42,  // 131: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	43,  // 132: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	46,  // 133: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	9,   // 134: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	59,  // 135: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	64,  // 136: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	65,  // 137: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	66,  // 138: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	50,  // 139: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	51,  // 140: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	52,  // 141: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	55,  // 142: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	57,  // 143: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	11,  // 144: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	13,  // 145: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	14,  // 146: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	16,  // 147: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	17,  // 148: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	73,  // 149: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	74,  // 150: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	81,  // 151: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	19,  // 152: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	18,  // 153: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	79,  // 154: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	85,  // 155: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	21,  // 156: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	21,  // 157: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	92,  // 158: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	91,  // 159: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	70,  // 160: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	30,  // 161: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	36,  // 162: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	40,  // 163: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	40,  // 164: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	41,  // 165: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	44,  // 166: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	47,  // 167: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	49,  // 168: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	60,  // 169: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	68,  // 170: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	68,  // 171: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	67,  // 172: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	54,  // 173: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	54,  // 174: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	54,  // 175: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	56,  // 176: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	58,  // 177: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	76,  // 178: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	76,  // 179: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	15,  // 180: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	76,  // 181: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	76,  // 182: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	76,  // 183: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	75,  // 184: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	82,  // 185: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	25,  // 186: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	26,  // 187: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	80,  // 188: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	88,  // 189: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	28,  // 190: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	96,  // 191: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	94,  // 192: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	96,  // 193: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	72,  // 194: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	161, // [161:195] is the sub-list for method output_type
-	127, // [127:161] is the sub-list for method input_type
-	127, // [127:127] is the sub-list for extension type_name
-	127, // [127:127] is the sub-list for extension extendee
-	0,   // [0:127] is the sub-list for field type_name
+	89,  // 120: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	86,  // 121: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	86,  // 122: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	86,  // 123: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	97,  // 124: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	21,  // 125: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	99,  // 126: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	100, // 127: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	37,  // 128: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 129: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	41,  // 130: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 131: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	35,  // 132: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	39,  // 133: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	39,  // 134: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	42,  // 135: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	43,  // 136: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	46,  // 137: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	9,   // 138: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	59,  // 139: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	64,  // 140: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	65,  // 141: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	66,  // 142: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	50,  // 143: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	51,  // 144: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	52,  // 145: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	55,  // 146: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	57,  // 147: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	11,  // 148: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	13,  // 149: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	14,  // 150: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	16,  // 151: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	17,  // 152: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	73,  // 153: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	74,  // 154: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	81,  // 155: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	19,  // 156: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	18,  // 157: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	79,  // 158: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	85,  // 159: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	91,  // 160: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	93,  // 161: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	21,  // 162: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	21,  // 163: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	96,  // 164: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	95,  // 165: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	70,  // 166: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	30,  // 167: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	36,  // 168: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	40,  // 169: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	40,  // 170: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	41,  // 171: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	44,  // 172: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	47,  // 173: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	49,  // 174: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	60,  // 175: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	68,  // 176: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	68,  // 177: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	67,  // 178: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	54,  // 179: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	54,  // 180: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	54,  // 181: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	56,  // 182: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	58,  // 183: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	76,  // 184: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	76,  // 185: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	15,  // 186: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	76,  // 187: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	76,  // 188: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	76,  // 189: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	75,  // 190: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	82,  // 191: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	25,  // 192: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	26,  // 193: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	80,  // 194: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	88,  // 195: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	92,  // 196: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	94,  // 197: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	28,  // 198: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	100, // 199: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	98,  // 200: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	100, // 201: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	72,  // 202: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	167, // [167:203] is the sub-list for method output_type
+	131, // [131:167] is the sub-list for method input_type
+	131, // [131:131] is the sub-list for extension type_name
+	131, // [131:131] is the sub-list for extension extendee
+	0,   // [0:131] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -8938,7 +9206,7 @@ func file_edriv1_edri_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   94,
+			NumMessages:   98,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

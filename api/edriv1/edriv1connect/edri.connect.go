@@ -104,6 +104,10 @@ const (
 	SubscriptionsWaitProcedure = "/edri.v1.Subscriptions/Wait"
 	// SubscriptionsDeliverProcedure is the fully-qualified name of the Subscriptions's Deliver RPC.
 	SubscriptionsDeliverProcedure = "/edri.v1.Subscriptions/Deliver"
+	// SubscriptionsFetchProcedure is the fully-qualified name of the Subscriptions's Fetch RPC.
+	SubscriptionsFetchProcedure = "/edri.v1.Subscriptions/Fetch"
+	// SubscriptionsExtendProcedure is the fully-qualified name of the Subscriptions's Extend RPC.
+	SubscriptionsExtendProcedure = "/edri.v1.Subscriptions/Extend"
 	// RequestsSendProcedure is the fully-qualified name of the Requests's Send RPC.
 	RequestsSendProcedure = "/edri.v1.Requests/Send"
 	// RequestsCallProcedure is the fully-qualified name of the Requests's Call RPC.
@@ -752,6 +756,15 @@ type SubscriptionsClient interface {
 	// each of its deliveries, unless the member is back within the lease and shows
 	// their tokens.
 	Deliver(context.Context) *connect.BidiStreamForClient[edriv1.DeliverRequest, edriv1.DeliverResponse]
+	// Fetch returns up to limit deliveries, and waits for the first. It needs no stream: the
+	// deliveries end with their leases, not with the connection. Settle each by Events.Commit,
+	// with a Settle before the effects. If the answer is lost, its events come again after their
+	// leases, as the next attempt. Requests that are not recorded need Deliver.
+	Fetch(context.Context, *connect.Request[edriv1.FetchRequest]) (*connect.Response[edriv1.FetchResponse], error)
+	// Extend renews the leases of fetched deliveries, or gives deliveries back. To repeat it is
+	// safe. A new leader waits two seconds for Extend or a settlement. Then it may deliver the
+	// events again, and only one settlement of each takes effect.
+	Extend(context.Context, *connect.Request[edriv1.ExtendRequest]) (*connect.Response[edriv1.ExtendResponse], error)
 }
 
 // NewSubscriptionsClient constructs a client for the edri.v1.Subscriptions service. By default, it
@@ -837,6 +850,18 @@ func NewSubscriptionsClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(subscriptionsMethods.ByName("Deliver")),
 			connect.WithClientOptions(opts...),
 		),
+		fetch: connect.NewClient[edriv1.FetchRequest, edriv1.FetchResponse](
+			httpClient,
+			baseURL+SubscriptionsFetchProcedure,
+			connect.WithSchema(subscriptionsMethods.ByName("Fetch")),
+			connect.WithClientOptions(opts...),
+		),
+		extend: connect.NewClient[edriv1.ExtendRequest, edriv1.ExtendResponse](
+			httpClient,
+			baseURL+SubscriptionsExtendProcedure,
+			connect.WithSchema(subscriptionsMethods.ByName("Extend")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -854,6 +879,8 @@ type subscriptionsClient struct {
 	dismiss  *connect.Client[edriv1.Dismiss, edriv1.Dismissed]
 	wait     *connect.Client[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled]
 	deliver  *connect.Client[edriv1.DeliverRequest, edriv1.DeliverResponse]
+	fetch    *connect.Client[edriv1.FetchRequest, edriv1.FetchResponse]
+	extend   *connect.Client[edriv1.ExtendRequest, edriv1.ExtendResponse]
 }
 
 // Create calls edri.v1.Subscriptions.Create.
@@ -916,6 +943,16 @@ func (c *subscriptionsClient) Deliver(ctx context.Context) *connect.BidiStreamFo
 	return c.deliver.CallBidiStream(ctx)
 }
 
+// Fetch calls edri.v1.Subscriptions.Fetch.
+func (c *subscriptionsClient) Fetch(ctx context.Context, req *connect.Request[edriv1.FetchRequest]) (*connect.Response[edriv1.FetchResponse], error) {
+	return c.fetch.CallUnary(ctx, req)
+}
+
+// Extend calls edri.v1.Subscriptions.Extend.
+func (c *subscriptionsClient) Extend(ctx context.Context, req *connect.Request[edriv1.ExtendRequest]) (*connect.Response[edriv1.ExtendResponse], error) {
+	return c.extend.CallUnary(ctx, req)
+}
+
 // SubscriptionsHandler is an implementation of the edri.v1.Subscriptions service.
 type SubscriptionsHandler interface {
 	Create(context.Context, *connect.Request[edriv1.CreateSubscription]) (*connect.Response[edriv1.Subscription], error)
@@ -942,6 +979,15 @@ type SubscriptionsHandler interface {
 	// each of its deliveries, unless the member is back within the lease and shows
 	// their tokens.
 	Deliver(context.Context, *connect.BidiStream[edriv1.DeliverRequest, edriv1.DeliverResponse]) error
+	// Fetch returns up to limit deliveries, and waits for the first. It needs no stream: the
+	// deliveries end with their leases, not with the connection. Settle each by Events.Commit,
+	// with a Settle before the effects. If the answer is lost, its events come again after their
+	// leases, as the next attempt. Requests that are not recorded need Deliver.
+	Fetch(context.Context, *connect.Request[edriv1.FetchRequest]) (*connect.Response[edriv1.FetchResponse], error)
+	// Extend renews the leases of fetched deliveries, or gives deliveries back. To repeat it is
+	// safe. A new leader waits two seconds for Extend or a settlement. Then it may deliver the
+	// events again, and only one settlement of each takes effect.
+	Extend(context.Context, *connect.Request[edriv1.ExtendRequest]) (*connect.Response[edriv1.ExtendResponse], error)
 }
 
 // NewSubscriptionsHandler builds an HTTP handler from the service implementation. It returns the
@@ -1023,6 +1069,18 @@ func NewSubscriptionsHandler(svc SubscriptionsHandler, opts ...connect.HandlerOp
 		connect.WithSchema(subscriptionsMethods.ByName("Deliver")),
 		connect.WithHandlerOptions(opts...),
 	)
+	subscriptionsFetchHandler := connect.NewUnaryHandler(
+		SubscriptionsFetchProcedure,
+		svc.Fetch,
+		connect.WithSchema(subscriptionsMethods.ByName("Fetch")),
+		connect.WithHandlerOptions(opts...),
+	)
+	subscriptionsExtendHandler := connect.NewUnaryHandler(
+		SubscriptionsExtendProcedure,
+		svc.Extend,
+		connect.WithSchema(subscriptionsMethods.ByName("Extend")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/edri.v1.Subscriptions/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case SubscriptionsCreateProcedure:
@@ -1049,6 +1107,10 @@ func NewSubscriptionsHandler(svc SubscriptionsHandler, opts ...connect.HandlerOp
 			subscriptionsWaitHandler.ServeHTTP(w, r)
 		case SubscriptionsDeliverProcedure:
 			subscriptionsDeliverHandler.ServeHTTP(w, r)
+		case SubscriptionsFetchProcedure:
+			subscriptionsFetchHandler.ServeHTTP(w, r)
+		case SubscriptionsExtendProcedure:
+			subscriptionsExtendHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -1104,6 +1166,14 @@ func (UnimplementedSubscriptionsHandler) Wait(context.Context, *connect.Request[
 
 func (UnimplementedSubscriptionsHandler) Deliver(context.Context, *connect.BidiStream[edriv1.DeliverRequest, edriv1.DeliverResponse]) error {
 	return connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.Subscriptions.Deliver is not implemented"))
+}
+
+func (UnimplementedSubscriptionsHandler) Fetch(context.Context, *connect.Request[edriv1.FetchRequest]) (*connect.Response[edriv1.FetchResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.Subscriptions.Fetch is not implemented"))
+}
+
+func (UnimplementedSubscriptionsHandler) Extend(context.Context, *connect.Request[edriv1.ExtendRequest]) (*connect.Response[edriv1.ExtendResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.Subscriptions.Extend is not implemented"))
 }
 
 // RequestsClient is a client for the edri.v1.Requests service.

@@ -1,0 +1,96 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router"
+)
+
+type (
+	fetchFrame   = wire.Frame[edriv1.FetchRequest]
+	fetchedFrame = wire.Frame[edriv1.FetchResponse]
+	extendFrame  = wire.Frame[edriv1.ExtendRequest]
+)
+
+const (
+	// maxFetched is how many deliveries one call fetches or extends.
+	maxFetched = 1000
+	// maxFetchWait bounds how long a caller that has vanished may still be given events.
+	maxFetchWait = 5 * time.Minute
+)
+
+// fetch has the leader answer. This node watches the caller's rights meanwhile: only it knows the token.
+func (s *service) fetch(ctx context.Context, f *fetchFrame) (*fetchedFrame, error) {
+	const procedure = edriv1connect.SubscriptionsFetchProcedure
+	request, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	ctx, stop := whileAllowed(ctx, needs[procedure].rights(request)...)
+	defer stop()
+	return atLeader(s, procedure, func(ctx context.Context, _ *fetchFrame) (*fetchedFrame, error) {
+		return s.fetchHere(ctx, request)
+	})(ctx, f)
+}
+
+func (s *service) fetchHere(ctx context.Context, r *edriv1.FetchRequest) (*fetchedFrame, error) {
+	limit, err := listed("deliveries", r.Limit, 1, maxFetched)
+	if err != nil {
+		return nil, err
+	}
+	wait := time.Duration(r.Wait)
+	if wait < 0 || wait > maxFetchWait {
+		return nil, event.Errorf(event.CodeInvalid, "wait %v: must be between 0 and %v", wait, maxFetchWait)
+	}
+	if err := s.cfg.Node.Paused(); err != nil {
+		return nil, err
+	}
+	// A follower may acknowledge a commit before the leader has applied it.
+	if err := s.await(ctx, freshness{linearizable: wait == 0}); err != nil {
+		return nil, err
+	}
+	ctx, cancel := s.untilStop(ctx)
+	defer cancel()
+	deliveries, err := s.cfg.Router.Fetch(ctx, router.Fetch{
+		Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait, Encode: appendDelivery,
+	})
+	if err != nil {
+		return nil, s.whyEnded(err)
+	}
+	return &fetchedFrame{Bytes: deliveries}, nil
+}
+
+func (s *service) extend(_ context.Context, f *extendFrame) (*edriv1.ExtendResponse, error) {
+	r, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	if n := len(r.Held) + len(r.GiveBack); n > maxFetched {
+		return nil, event.TooLarge("deliveries to extend or give back", int64(n), maxFetched)
+	}
+	if err := s.cfg.Node.Paused(); err != nil {
+		return nil, err
+	}
+	lost, lease, err := s.cfg.Router.Extend(r.Subscription, heldOfMessages(r.Held), heldOfMessages(r.GiveBack))
+	if err != nil {
+		return nil, err
+	}
+	response := &edriv1.ExtendResponse{Lease: int64(lease)}
+	for _, h := range lost {
+		response.Lost = append(response.Lost, &edriv1.Held{Position: uint64(h.Position), Token: h.Token})
+	}
+	return response, nil
+}
+
+func heldOfMessages(list []*edriv1.Held) []router.Held {
+	held := make([]router.Held, len(list))
+	for i, h := range list {
+		held[i] = router.Held{Position: event.Position(h.Position), Token: h.Token}
+	}
+	return held
+}
