@@ -27,7 +27,7 @@ const (
 
 var readParameters = []string{
 	"stream", "stream_prefix", "type", "type_prefix", "subject", "source", "correlation", "actor", "from", "to", "since", "until",
-	"reverse", "limit", "cursor", "consistency", "min_position", "follow",
+	"reverse", "limit", "cursor", "consistency", "min_position", "follow", "cursors", "last",
 }
 
 // parameters returns the query of a request that has no others than the named,
@@ -79,20 +79,26 @@ func (s *service) getEvent(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// getEvents answers with the events that match: one a line, or as a batch where
-// that is accepted. With `follow` it does not end.
+// getEvents answers with the events that match: one a line, or as a batch or server-sent events
+// if the caller accepts those. With `follow` it does not end.
 func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
 	query, err := parameters(r, readParameters...)
 	if err != nil {
 		return err
 	}
 	p := parser{query: query, now: time.Unix(0, s.cfg.Node.Now())}
-	request, follow := p.request(), p.boolean("follow")
+	request, follow, cursors := p.request(), p.boolean("follow"), p.boolean("cursors")
 	if p.err != nil {
 		return p.err
 	}
 	batch := strings.Contains(r.Header.Get("Accept"), mediaBatch)
 	switch {
+	case cursors && (batch || wantsEventStream(r)):
+		return event.Errorf(event.CodeInvalid, "cursors: only lines of JSON have them; a batch has the header %s, and server-sent events have ids", cursorHeader)
+	case wantsEventStream(r):
+		return s.writeEventStream(w, r, request)
+	case query.Has("last"):
+		return event.Errorf(event.CodeInvalid, "last: needs follow=true and the header Accept: text/event-stream")
 	case batch && follow:
 		return event.Errorf(event.CodeInvalid, "follow: not as a batch, which has an end")
 	case batch && request.Limit == 0:
@@ -107,7 +113,7 @@ func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if batch {
 		return s.writeBatch(r.Context(), w, scan)
 	}
-	return s.writeLines(w, r, scan)
+	return s.writeLines(w, r, scan, cursors)
 }
 
 func (s *service) writeBatch(ctx context.Context, w http.ResponseWriter, scan *scan) error {
@@ -140,62 +146,26 @@ func (s *service) writeBatch(ctx context.Context, w http.ResponseWriter, scan *s
 	return nil
 }
 
-// writeLines writes until the scan is over. An error after the first line can
-// only be told by breaking off, so that nobody takes a part for the whole.
-func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan) error {
-	ctx, cancel := s.untilStop(r.Context())
-	defer cancel()
-	w.Header().Set("Content-Type", mediaNDJSON)
-	w.Header().Set("Trailer", cursorHeader)
-	flush := http.NewResponseController(w).Flush
-	var lines []byte
-	for begun := false; ; begun = true {
-		lines = lines[:0]
-		events, caughtUp, err := scan.batch(func(r *log.Record) (n int, err error) {
-			before := len(lines)
-			lines, err = appendJSON(lines, r)
-			lines = append(lines, '\n')
-			return len(lines) - before, err
-		})
-		if err == nil {
-			s.metrics.eventsRead.Add(float64(events))
-			if _, err = w.Write(lines); err == nil {
-				err = flush()
-			}
-		} else if !begun {
-			w.Header().Del("Trailer")
-			return err
-		}
-		if err == nil && scan.over() {
-			w.Header().Set(cursorHeader, scan.cursor())
-			return nil
-		}
-		if err == nil && caughtUp {
-			err = s.follow(ctx, scan, func([]byte) error { return nil })
-		}
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
-			s.failures.public(r.Context(), err) // logged there if it is internal
-			panic(http.ErrAbortHandler)
-		}
-	}
-}
-
 // appendJSON appends a record as a CloudEvent in structured mode, with its place
 // in edri's attributes.
 func appendJSON(dst []byte, r *log.Record) ([]byte, error) {
+	recorded, err := decodeRecord(r)
+	if err != nil {
+		return dst, err
+	}
+	return recorded.AppendJSON(dst), nil
+}
+
+func decodeRecord(r *log.Record) (event.Recorded, error) {
 	e, err := event.DecodeEvent(r.Event)
 	if err != nil {
 		// Not the caller's fault, so not with the code that it carries.
-		return dst, fmt.Errorf("decode event at position %d: %v", r.Position, err)
+		return event.Recorded{}, fmt.Errorf("decode event at position %d: %v", r.Position, err)
 	}
-	recorded := event.Recorded{
+	return event.Recorded{
 		Event: e, Position: r.Position, Revision: r.Revision,
 		Stream: r.Stream, Stamp: time.Unix(0, r.Stamp).UTC(), Actor: r.Actor, Cause: r.Cause,
-	}
-	return recorded.AppendJSON(dst), nil
+	}, nil
 }
 
 // parser reads parameters and keeps the first error.

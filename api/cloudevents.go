@@ -35,7 +35,7 @@ func (s *service) mountCloudEvents(mux *http.ServeMux) {
 					p.Status = http.StatusUnsupportedMediaType
 					w.Header().Set("Accept-Encoding", "gzip")
 				}
-				writeProblem(w, p)
+				refuseRoute(w, r, p)
 				code = statusOf(e.Code).rpc.String()
 			}
 			s.metrics.requests.WithLabelValues(pattern, code).Inc()

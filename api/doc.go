@@ -5,10 +5,11 @@
 //	POST /edri.v1.Events/Commit …          the schema's procedures
 //	POST /edri.v1.Cluster/Status
 //	POST /v1/events                        CloudEvents: structured, batch or binary
-//	GET  /v1/events, /v1/events/POSITION   CloudEvents, as newline-delimited JSON
+//	GET  /v1/events, /v1/events/POSITION   CloudEvents, as lines of JSON or server-sent events
+//	POST /grpc.reflection.v1…              the schema, for tools such as grpcurl
 //	GET  /livez, /readyz, /metrics
 //
-// It decodes, calls the [Node] and encodes; it decides nothing.
+// It decodes, calls the [Node] and encodes; it decides nothing. docs/http.md is the callers' manual.
 //
 // # Bytes are carried
 //
@@ -21,7 +22,8 @@
 //
 // Handlers return *event.Error, and one table (errors.go) maps it to a status. An
 // edri.v1.Error goes with it as a detail, in the CloudEvents binding the members of an
-// RFC 9457 problem. An error that is not one of edri's own is internal: the caller gets
+// RFC 9457 problem. The header Edri-Error-Code has the code in each protocol.
+// An error that is not one of edri's own is internal: the caller gets
 // a reference, the operator's log the rest. gRPC puts errors into trailers, which have
 // bounds: there a long one tells how much is left out.
 //

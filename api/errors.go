@@ -110,8 +110,9 @@ func (f *failures) rpc(ctx context.Context, protocol string, err error) error {
 func refusal() func(http.ResponseWriter, *http.Request, *event.Error) {
 	writer := connect.NewErrorWriter()
 	return func(w http.ResponseWriter, r *http.Request, e *event.Error) {
-		if !strings.HasPrefix(r.URL.Path, "/edri.v1.") || !writer.IsSupported(r) {
-			writeProblem(w, newProblem(e))
+		procedure := strings.HasPrefix(r.URL.Path, "/edri.v1.") || strings.HasPrefix(r.URL.Path, reflectionPrefix)
+		if !procedure || !writer.IsSupported(r) {
+			refuseRoute(w, r, newProblem(e))
 			return
 		}
 		if e.RetryAfter > 0 {

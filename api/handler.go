@@ -76,6 +76,7 @@ func (s *service) handler() http.Handler {
 	mux := http.NewServeMux()
 	s.mountProcedures(mux)
 	s.mountCloudEvents(mux)
+	s.mountReflection(mux)
 	s.mountHealth(mux)
 	if s.cfg.Metrics != nil {
 		mux.Handle("GET /metrics", ForReadersOf(core.PartMetrics, s.cfg.Metrics))

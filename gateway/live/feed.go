@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/sse"
 )
 
 const (
@@ -163,7 +164,7 @@ func (f *feed) missed(ctx context.Context, v *viewer) ([]byte, error) {
 		b, at, err := f.hub.journal.read(ctx, f.channels, v.at, now)
 		if event.CodeOf(err) == event.CodeCompacted {
 			v.at = now
-			return appendReset(nil, now, event.CodeCompacted), nil
+			return sse.AppendReset(nil, sse.ID(now), event.CodeCompacted), nil
 		}
 		v.at.Position = at
 		return b, err
@@ -205,7 +206,7 @@ func (f *feed) beat() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	at, ok := f.reached()
-	moves := appendID([]byte(":\n"), at)
+	moves := sse.AppendID([]byte(":\n"), sse.ID(at))
 	f.each(func(v *viewer) bool {
 		if !ok || v.at.covers(at) {
 			return f.check(v, []byte(beat))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/sse"
 )
 
 // maxRead is how many events are read of a channel at a time.
@@ -41,7 +42,7 @@ func (j *journal) read(ctx context.Context, channels []Channel, after, to ID) ([
 	last := after.Position
 	for _, e := range all {
 		if e.Position > last && e.Position <= upTo { // once, if it is of two channels
-			b = appendEvent(b, ID{to.Epoch, e.Position}, &e)
+			b = sse.AppendEvent(b, sse.ID{Epoch: to.Epoch, Position: e.Position}, &e)
 			last = e.Position
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/sse"
 )
 
 // entry is an event in memory, or a reset, which says that events before it may be missing.
@@ -29,9 +30,9 @@ func (e *entry) bytes() int { return entryBytes + 2*len(e.recorded.Data) }
 func (e *entry) message() []byte {
 	e.encode.Do(func() {
 		if e.reset != "" {
-			e.encoded = appendReset(nil, e.id, e.reset)
+			e.encoded = sse.AppendReset(nil, sse.ID(e.id), e.reset)
 		} else {
-			e.encoded = appendEvent(nil, e.id, &e.recorded)
+			e.encoded = sse.AppendEvent(nil, sse.ID(e.id), &e.recorded)
 		}
 	})
 	return e.encoded

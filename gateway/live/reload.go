@@ -1,5 +1,7 @@
 package live
 
+import "github.com/edri-io/edri/internal/sse"
+
 // Reload has browsers load their pages again, since these have changed. Only connections of HTTP/1.1
 // without TLS hear of it.
 func (h *Hub) Reload() {
@@ -10,7 +12,7 @@ func (h *Hub) Reload() {
 			if v.socket == nil {
 				return true
 			}
-			_, _ = writeNow(v.socket, appendReset(nil, v.at, "changed")) // who misses it shows an old page
+			_, _ = writeNow(v.socket, sse.AppendReset(nil, sse.ID(v.at), "changed")) // who misses it shows an old page
 			h.dismiss(v)
 			return false
 		})

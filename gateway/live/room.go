@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/edri-io/edri/internal/sse"
 )
 
 // host is a room with its way to bring viewers up to date: a feed or a page.
@@ -159,7 +161,7 @@ func (h *Hub) attend(ctx context.Context, v *viewer) {
 		case <-ctx.Done():
 		}
 		v.room.leave(v)
-		if ctx.Err() != nil || v.over() || v.out.write(appendID([]byte(":\n"), v.at)) != nil {
+		if ctx.Err() != nil || v.over() || v.out.write(sse.AppendID([]byte(":\n"), sse.ID(v.at))) != nil {
 			break
 		}
 	}

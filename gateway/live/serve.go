@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/sse"
 )
 
 // startPatience is how long a client waits for a hub that does not know the cluster yet.
@@ -44,7 +45,7 @@ func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, enter fun
 	}
 	defer h.tasks.Done()
 	if r.Method == http.MethodHead {
-		setHeader(w.Header())
+		sse.SetHeader(w.Header())
 		return
 	}
 	ctx, cancel := context.WithCancel(r.Context())
@@ -58,7 +59,7 @@ func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, enter fun
 	v := open(w, r)
 	// Without a place the cluster cannot be reached. A browser would not come back after a status such
 	// as 503, so the stream just ends.
-	if greeted := v.out.write(appendGreeting(nil, at)); err != nil || greeted != nil {
+	if greeted := v.out.write(sse.AppendGreeting(nil, sse.ID(at))); err != nil || greeted != nil {
 		v.out.close()
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/sse"
 )
 
 const (
@@ -56,7 +57,7 @@ func (v *viewer) reset(now ID) []byte {
 		why = event.CodeInvalid
 	}
 	v.at = now
-	return appendReset(nil, now, why)
+	return sse.AppendReset(nil, sse.ID(now), why)
 }
 
 // output writes whole messages and waits for the client, with patience.
@@ -65,17 +66,10 @@ type output interface {
 	close()
 }
 
-func setHeader(h http.Header) {
-	h.Set("Content-Type", "text/event-stream")
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // nginx would hold events back
-	h.Del("Content-Length")
-}
-
 // open begins the answer. It takes a connection of HTTP/1.1 over from the server, whose
 // goroutine and buffers would cost more than all else.
 func open(w http.ResponseWriter, r *http.Request) *viewer {
-	setHeader(w.Header())
+	sse.SetHeader(w.Header())
 	control := http.NewResponseController(w)
 	if r.ProtoMajor == 1 && r.TLS == nil {
 		if conn, _, err := control.Hijack(); err == nil {

@@ -1,0 +1,57 @@
+package sse
+
+import (
+	"math/rand/v2"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// A browser that lost its connection waits for a random time in this range, so that not all of them
+// come back at once.
+const (
+	minRetry = time.Second
+	maxRetry = 4 * time.Second
+)
+
+// MediaType is the content type of an event stream.
+const MediaType = "text/event-stream"
+
+// SetHeader makes a header that of an event stream.
+func SetHeader(h http.Header) {
+	h.Set("Content-Type", MediaType)
+	h.Set("Cache-Control", "no-store")
+	h.Set("X-Accel-Buffering", "no") // nginx would hold events back
+	h.Del("Content-Length")
+}
+
+// AppendGreeting appends the first message, after which the browser knows where to go on even if
+// no event comes.
+func AppendGreeting(b []byte, at ID) []byte {
+	b = append(b, "retry: "...)
+	b = strconv.AppendInt(b, (minRetry + rand.N(maxRetry-minRetry)).Milliseconds(), 10)
+	if at.Epoch.IsZero() {
+		return append(b, "\n\n"...)
+	}
+	return AppendID(append(b, '\n'), at)
+}
+
+// AppendID appends a message that moves the browser's last id, and is no event.
+func AppendID(b []byte, at ID) []byte {
+	return append(at.append(append(b, "id: "...)), "\n\n"...)
+}
+
+// AppendEvent appends an event in the JSON of CloudEvents.
+func AppendEvent(b []byte, at ID, e *event.Recorded) []byte {
+	b = at.append(append(b, "id: "...))
+	b = e.AppendJSON(append(b, "\ndata: "...)) // has no line breaks
+	return append(b, "\n\n"...)
+}
+
+// AppendReset says that events before this place may be missing, and why.
+func AppendReset(b []byte, at ID, why event.Code) []byte {
+	b = at.append(append(b, "event: reset\nid: "...))
+	return append(append(append(b, "\ndata: "...), why...), "\n\n"...)
+}
