@@ -37,8 +37,8 @@ var book = workflows.NewStep("book", bookRoom, workflows.StepOptions{
 	Retry: workflows.Retry{
 		Initial: time.Second, Factor: 2, Max: time.Minute, // 1 s, 2 s, 4 s … 1 min, each a little more or less
 		Attempts:     10,
-		NonRetryable: []string{"sold out"}, // told to the code at once
-		Exhausted:    workflows.Pause,      // the run waits for a person; Fail: told to the code
+		NonRetryable: []string{"sold out"}, // returned to the code at once
+		Exhausted:    workflows.Pause,      // the run waits for a person; Fail returns the error
 	},
 })
 
@@ -52,7 +52,7 @@ var ShipAll = workflows.Define("ship-all", 1, func(ctx workflows.Context, items 
 		children = append(children, Ship.StartChild(ctx, item, workflows.ChildOptions{
 			ID:      workflows.Info(ctx).ID + "/" + item,
 			Timeout: 24 * time.Hour,
-			OnClose: workflows.CloseCancel, // where this run ends first; default: it is terminated
+			OnClose: workflows.CloseCancel, // if this run ends first; by default the child is terminated
 		}))
 	}
 	var parcels []string

@@ -25,7 +25,7 @@ func countRows(string) int                         { return 0 }
 func importRow(context.Context, string, int) error { return nil }
 
 var ImportFile = workflows.NewStep("import", func(ctx context.Context, file string) (int, error) {
-	row, _ := workflows.HeartbeatDetails[int](ctx) // 0, where nothing is known
+	row, _ := workflows.HeartbeatDetails[int](ctx) // 0 if there are no details
 	for ; row < countRows(file); row++ {
 		if err := importRow(ctx, file, row); err != nil {
 			return 0, err
@@ -97,7 +97,7 @@ var Count = workflows.Define("count", 1, func(ctx workflows.Context, _ struct{})
 var Approve = workflows.Define("approve", 1, func(ctx workflows.Context, _ Order) (string, error) {
 	by, err := Approved.Receive(ctx)
 	for errors.Is(err, &workflows.Error{Type: workflows.ErrorInvalid}) {
-		by, err = Approved.Receive(ctx) // what is no text is passed over
+		by, err = Approved.Receive(ctx) // skip a signal that is not a string
 	}
 	return by, err
 })

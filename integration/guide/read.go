@@ -97,7 +97,8 @@ func Find(chapters []Chapter, words string) (Chapter, error) {
 }
 
 // Commands returns the lines of the chapter's shell blocks, each with its
-// continuation lines, without comments.
+// continuation lines, without comments. A line continues a command if it is indented
+// or follows a backslash.
 func (c *Chapter) Commands() []string {
 	var commands []string
 	for _, b := range c.Blocks {
@@ -106,7 +107,7 @@ func (c *Chapter) Commands() []string {
 			switch {
 			case b.Language != "sh":
 				continue
-			case goesOn:
+			case goesOn, len(commands) > 0 && strings.HasPrefix(line, " "):
 				commands[len(commands)-1] += "\n" + line
 			case line == "" || strings.HasPrefix(line, "#"):
 				continue

@@ -8,7 +8,7 @@ import (
 
 const sample = "before\n" +
 	"## One\n" +
-	"```sh\n# a comment\nfirst\nsecond \\\n  goes on\n\n```\n" +
+	"```sh\n# a comment\nfirst |\n  indented\nsecond \\\n  goes on\n\n```\n" +
 	"| code | meaning |\n|---|---|\n| `1` | `a` and `b` |\n" +
 	"## Two\n" +
 	"```yaml\n# n1.yaml\nnode-id: n1\n```\n" +
@@ -24,7 +24,7 @@ func TestChaptersAreRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := one.Commands(), []string{"first", "second \\\n  goes on"}; !slices.Equal(got, want) {
+	if got, want := one.Commands(), []string{"first |\n  indented", "second \\\n  goes on"}; !slices.Equal(got, want) {
 		t.Errorf("commands %q, want %q", got, want)
 	}
 	if len(one.Tables) != 1 || len(one.Tables[0].Rows) != 1 {
