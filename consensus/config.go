@@ -180,6 +180,7 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	// An idle follower learns of a commit only with the next message; with the
 	// default its readers would wait for 50 ms.
 	r.CommitTimeout = 2 * time.Millisecond
+	// Raft bounds a message by entries, not bytes, and ours have up to 4 MiB (ADR 3).
 	r.MaxAppendEntries = 8
 	// With a buffered channel, entries in it when Raft shuts down are never
 	// answered, and their futures wait for ever.
