@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,15 +71,18 @@ func isHelpFor(help string, words []string) bool {
 func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 	t.Parallel()
 	var found [][]string
-	for _, page := range []string{operationsGuide, referencePage, securityPage} {
+	pages, err := filepath.Glob("../docs/*.md")
+	must(t, err)
+	for _, page := range pages {
 		text, err := os.ReadFile(page)
 		must(t, err)
-		named := inlineCommand.FindAllStringSubmatch(string(text), -1)
-		if len(named) == 0 {
-			t.Errorf("%s names no command in the text: are they found?", page)
-		}
-		found = append(found, named...)
+		found = append(found, inlineCommand.FindAllStringSubmatch(string(text), -1)...)
 	}
+	if len(found) < 100 {
+		t.Errorf("the pages name only %d commands in the text: are they found?", len(found))
+	}
+	slices.SortFunc(found, slices.Compare)
+	found = slices.CompactFunc(found, slices.Equal)
 	for _, match := range found {
 		words := strings.Fields(match[1])
 		path := words[:1]

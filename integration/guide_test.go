@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -77,7 +78,7 @@ func runChapter(t *testing.T, deploy, chapter guide.Chapter) {
 // build binaries that the shell has already.
 func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 	t.Parallel()
-	for _, page := range []string{"delivery", "event-sourcing", "gateway", "keys", "schedules", "types", "workflows"} {
+	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "schedules", "types", "workflows"} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
 			chapters, err := guide.Read("../docs/" + page + ".md")
@@ -98,6 +99,10 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 				t.Fatalf("found only %d commands", len(commands)-before)
 			}
 			commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "go build ") })
+			if _, err := exec.LookPath("python3"); err != nil {
+				t.Logf("commands in Python are left out: %v", err)
+				commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "python3 ") })
+			}
 			const api, raft = "127.0.0.1:7420", "127.0.0.1:7421"
 			free := freeAddressesFor(t, append(commands, api, raft)...)
 			for i := range commands {

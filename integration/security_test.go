@@ -71,6 +71,18 @@ func TestCommandsForRealMachinesAreValid(t *testing.T) {
 	}
 }
 
+// The settings name a real issuer, so a node only reads them.
+func TestOpenIDSettingsOfTheSecurityPageAreValid(t *testing.T) {
+	t.Parallel()
+	chapters, err := guide.Read(securityPage)
+	must(t, err)
+	chapter, err := guide.Find(chapters, "OpenID")
+	must(t, err)
+	s := newShell(t)
+	s.write(t, "openid.yaml", chapter.Files()["openid.yaml"])
+	s.run(t, []string{"edri-server run --config openid.yaml --node-id n1 --data-dir n1 --peers n1=127.0.0.1:7421 --print-config | grep 'oidc-claim.*email'"})
+}
+
 // The page tells all ready-made roles, and all kinds of objects to which they allow something.
 func TestSecurityPageHasEveryRoleAndObject(t *testing.T) {
 	t.Parallel()

@@ -323,6 +323,30 @@ func TestGuidePassesOverSignals(t *testing.T) {
 }
 
 // The code that stands in guide_test.go runs too.
+func TestGuideCountsSignals(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.stop()
+		w.start("count", "clicks", struct{}{})
+		for range 3 {
+			_ = w.Signal("clicks", "click", "left")
+		}
+		w.work()
+		if got := completed[int](w, "clicks"); got != 3 {
+			t.Errorf("it counted %d signals, want 3", got)
+		}
+	}, Count)
+}
+
+func TestGuideResumesALongStep(t *testing.T) {
+	imported = nil
+	rows, err := workflowstest.Execute(t, workflows.Define("import", 1, func(ctx workflows.Context, file string) (int, error) {
+		return ImportFile.Do(ctx, file)
+	}), "rows.csv")
+	if want := []int{0, 1, 1, 2}; rows != 3 || err != nil || !slices.Equal(imported, want) {
+		t.Errorf("got %d, %v after the rows %v, want 3 after %v", rows, err, imported, want)
+	}
+}
+
 func TestGuideRuns(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start("compare", "prices", []string{"a", "b"})

@@ -21,8 +21,17 @@ var (
 	check = workflows.NewStep("check", func(context.Context, Order) (struct{}, error) { return struct{}{}, nil })
 )
 
-func countRows(string) int                         { return 0 }
-func importRow(context.Context, string, int) error { return nil }
+func countRows(string) int { return 3 }
+
+var imported []int
+
+// importRow fails at its second call.
+func importRow(_ context.Context, _ string, row int) error {
+	if imported = append(imported, row); len(imported) == 2 {
+		return errors.New("the database is down")
+	}
+	return nil
+}
 
 var ImportFile = workflows.NewStep("import", func(ctx context.Context, file string) (int, error) {
 	row, _ := workflows.HeartbeatDetails[int](ctx) // 0 if there are no details

@@ -1,0 +1,89 @@
+package integration
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/workflows"
+)
+
+// The page's commands for retry and complete need a run in trouble, so each gets one here.
+func TestCommandsThatRepairARunWork(t *testing.T) {
+	t.Parallel()
+	chapters, err := guide.Read("../docs/workflows.md")
+	must(t, err)
+	operate, err := guide.Find(chapters, "Operate")
+	must(t, err)
+	var commands []string
+	for _, b := range operate.Blocks {
+		if b.Language == "" && strings.HasPrefix(b.Lines[0], "edri ") {
+			commands = append(commands, b.Lines...)
+		}
+	}
+	outcomes := []string{"paid", "paid", "receipt 4711", "the card was stolen"}
+	if len(commands) != len(outcomes) {
+		t.Fatalf("the page has the commands %q, want %d", commands, len(outcomes))
+	}
+
+	var bankIsDown atomic.Bool
+	hanging := make(chan struct{}, len(commands))
+	charge := workflows.NewStep("charge", func(ctx context.Context, hang bool) (string, error) {
+		if hang {
+			hanging <- struct{}{}
+			<-ctx.Done()
+			return "", ctx.Err()
+		}
+		if bankIsDown.Load() {
+			return "", workflows.Final(errors.New("the bank is down"))
+		}
+		return "paid", nil
+	})
+	code := func(ctx workflows.Context, hang bool) (string, error) { return charge.Do(ctx, hang) }
+	orders, imports := workflows.Define("fulfil", 1, code), workflows.Define("import", 1, code)
+	runner, err := workflows.NewRunner(workflows.Config{}, orders, imports)
+	must(t, err)
+	s, url := newShell(t), start(t, 1).URLs()[0]
+	s.setenv("EDRI_URL", url)
+	c := connect(t, url)
+	ctx, stop := context.WithCancel(within(t, time.Minute))
+	ended := make(chan error, 1)
+	go func() { ended <- runner.Run(ctx, c) }()
+	defer func() {
+		stop()
+		must(t, <-ended)
+	}()
+
+	for i, command := range commands {
+		hang := strings.HasPrefix(command, "edri workflow complete ")
+		flow, id := orders, "order-7"
+		if !strings.Contains(command, id) {
+			flow, id = imports, "nightly"
+		}
+		bankIsDown.Store(true)
+		run, err := flow.Start(ctx, c, hang, workflows.StartOptions{ID: id})
+		must(t, err)
+		if hang {
+			select {
+			case <-hanging:
+			case <-ctx.Done():
+				t.Fatal(context.Cause(ctx))
+			}
+		} else if _, err := run.Result(ctx); err == nil {
+			t.Fatal("the run did not fail")
+		}
+		bankIsDown.Store(false)
+		s.run(t, []string{command})
+		got, err := flow.Attach(c, id).Result(ctx)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, outcomes[i]) {
+			t.Errorf("%s: the run ends with %q, want %q", command, got, outcomes[i])
+		}
+	}
+}
