@@ -215,8 +215,11 @@ func (r *jsonReader) number() {
 }
 
 // text returns the decoded text of a string. Half of a surrogate pair, and each byte that is not
-// UTF-8, is U+FFFD.
+// UTF-8, is U+FFFD. A missing value has the empty text: a worker's record may lack any member.
 func (v jsonValue) text() string {
+	if len(v.raw) < len(`""`) {
+		return ""
+	}
 	b := v.raw[1 : len(v.raw)-1]
 	if bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b) {
 		return string(b)

@@ -144,3 +144,14 @@ func TestThereAreNotTooManyAlarms(t *testing.T) {
 	o.expectAlarm("5 more workflows have runs")
 	equal(t, "alarms", len(o.alarms), maxTroublesTold+1)
 }
+
+func TestAFailedStepMayLackItsNameAndError(t *testing.T) {
+	t.Parallel()
+	o := setupOffice(t)
+	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	for i, data := range []string{`{}`, `{"name":"charge","error":{"type":"refused"}}`, `{"name":7}`} {
+		r := ownRecord(workflows.KindStepFailed, data)
+		r.Do = failRecordOf(uint64(i+1), 1).Do
+		o.mustStep("o-1", r)
+	}
+}
