@@ -30,7 +30,7 @@ func (d diskSpace) shortage() string {
 	if d.free < d.reserve {
 		return fmt.Sprintf("below its reserve of %d MiB", d.reserve>>20)
 	}
-	return fmt.Sprintf("its reserve of %d MiB was gone and counts again from %d MiB on", d.reserve>>20, d.enoughAgain()>>20)
+	return fmt.Sprintf("but fell below its reserve of %d MiB and needs %d MiB to recover", d.reserve>>20, d.enoughAgain()>>20)
 }
 
 // enoughAgain is how much must be free for a reserve that was gone to count again.

@@ -57,7 +57,7 @@ func (h *health) judgeReplication(r *raft.Raft, servers []raft.Server) {
 		}
 		subject := replicationAlarm + string(s.ID)
 		stuck = append(stuck, subject)
-		h.alarms.raise(subject, fmt.Sprintf("%s answers heartbeats, but its log has stood at entry %d of %d for %v",
+		h.alarms.raise(subject, fmt.Sprintf("%s answers heartbeats, but its log has been stuck at entry %d of %d for %v",
 			s.ID, match, commit, now.Sub(m.since).Round(time.Second)))
 	}
 	h.judged.followers.byMember = members

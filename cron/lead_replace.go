@@ -63,8 +63,8 @@ func (l *leader) judge() error {
 		return nil
 	}
 	l.node.Alarm(replaceAlarm, fmt.Sprintf(
-		"%d schedules have canceled a run that has not ended for %v, and the next run waits for it; the first schedule is %s, its run is %s: edri workflow terminate ends it at once",
-		late, replaceLong, first.Name, first.spec.runs(first.Name)))
+		"%s waited %v for a canceled run to end; the first schedule is %s, its run is %s: edri workflow terminate ends it at once",
+		event.FormatCount(late, "schedule has", "schedules have"), replaceLong, first.Name, first.spec.runs(first.Name)))
 	return nil
 }
 

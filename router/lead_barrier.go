@@ -118,7 +118,7 @@ func (d *dispatcher) judgeHeld(now int64) error {
 		}
 		told = append(told, heldAlarm+q.Config.Name)
 		d.node.Alarm(told[len(told)-1], fmt.Sprintf(
-			"subscription %q holds back %s behind %s, the first at position %d: redrive or dismiss them before it stops at %d, or retention ends them",
+			"subscription %q holds back %s behind %s, the first at position %d: redrive or dismiss the dead letters before it reaches max_pending (%d) or retention removes the events",
 			q.Config.Name, event.FormatCount(count, "event"), event.FormatCount(len(q.barriers), "dead letter"), first, q.Config.MaxPending))
 	}
 	d.node.ClearAlarms(heldAlarm, told)

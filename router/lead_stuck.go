@@ -96,7 +96,7 @@ func (d *dispatcher) judge(now int64) error {
 	}
 	if others := len(stuck) - len(told); others > 0 {
 		told = append(told, stuckAlarm) // no subscription has an empty name
-		d.node.Alarm(stuckAlarm, event.FormatCount(others, "more subscription finishes", "more subscriptions finish")+" nothing")
+		d.node.Alarm(stuckAlarm, event.FormatCount(others, "more subscription is", "more subscriptions are")+" stuck")
 	}
 	d.node.ClearAlarms(stuckAlarm, told)
 	return nil
@@ -104,14 +104,14 @@ func (d *dispatcher) judge(now int64) error {
 
 // tellStuck says how a queue is stuck.
 func (q *queue) tellStuck(v *core.View) (string, error) {
-	what := fmt.Sprintf("subscription %q has finished nothing since %s, and events wait", q.Config.Name,
+	what := fmt.Sprintf("subscription %q has been stuck since %s: events wait", q.Config.Name,
 		time.Unix(0, q.pace.since).UTC().Format(time.RFC3339))
-	members := fmt.Sprintf("%s %d of %d pending", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
+	members := fmt.Sprintf("%s %d of %d pending events", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
 	if q.memberCount() == 0 {
 		members = "it has no members"
 	}
 	if q.full() {
-		members += ", and no more are handed out"
+		members += ", and max_pending blocks new deliveries"
 	}
 	oldest := q.oldestOpen()
 	if oldest == 0 {
@@ -132,7 +132,7 @@ func (q *queue) tellStuck(v *core.View) (string, error) {
 	if p := q.heldBy(q.open[oldest]); p != 0 {
 		what = fmt.Sprintf("%s, held back behind the dead letter at position %d", what, p)
 	} else if key := q.order.of(&rec, &h); len(key) > 0 {
-		what = fmt.Sprintf("%s, whose key %q waits for it", what, key)
+		what = fmt.Sprintf("%s, which blocks its ordering key %q", what, key)
 	}
 	return fmt.Sprintf("%s; %s", what, members), nil
 }

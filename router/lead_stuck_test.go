@@ -79,7 +79,7 @@ func TestAStuckKeyIsNamedAndAnAlarmEndsWithSteadyProgress(t *testing.T) {
 		t.Fatal(got)
 	}
 	s.wait(checkpointTick)
-	s.expectAlarm("s", "the oldest at position 1", `whose key "tests" waits`, "1 member has 0 of 2 pending")
+	s.expectAlarm("s", "the oldest at position 1", `blocks its ordering key "tests"`, "1 member has 0 of 2 pending")
 
 	// One now and then is no end of it.
 	last := event.Position(2)

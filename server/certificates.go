@@ -179,9 +179,9 @@ func (c *certificates) judge(node alarmer, now time.Time) {
 	const advice = "renew it, as with 'edri certs renew'"
 	switch {
 	case now.After(end):
-		node.Alarm(certificateAlarm, fmt.Sprintf("the certificate of node %s has ended at %s, and nobody can connect: %s", c.node, end.Format(time.DateTime), advice))
+		node.Alarm(certificateAlarm, fmt.Sprintf("the certificate of node %s has expired at %s, and nobody can connect: %s", c.node, end.Format(time.DateTime), advice))
 	case now.After(end.Add(-min(renewBefore, end.Sub(cert.NotBefore)/6))):
-		node.Alarm(certificateAlarm, fmt.Sprintf("the certificate of node %s ends at %s: %s", c.node, end.Format(time.DateTime), advice))
+		node.Alarm(certificateAlarm, fmt.Sprintf("the certificate of node %s expires at %s: %s", c.node, end.Format(time.DateTime), advice))
 	default:
 		node.ClearAlarm(certificateAlarm)
 	}

@@ -260,8 +260,8 @@ func TestPeopleAreToldBeforeACertificateEnds(t *testing.T) {
 			before time.Duration
 			text   string
 		}{
-			{test.told + time.Hour, ""}, {test.told - time.Hour, "the certificate of node n1 ends at"},
-			{-time.Hour, "the certificate of node n1 has ended"}, {test.told + time.Hour, ""},
+			{test.told + time.Hour, ""}, {test.told - time.Hour, "the certificate of node n1 expires at"},
+			{-time.Hour, "the certificate of node n1 has expired"}, {test.told + time.Hour, ""},
 		} {
 			c.judge(alarms, c.first().NotAfter.Add(-want.before))
 			if got := alarms[certificateAlarm]; !strings.Contains(got, want.text) || want.text == "" && got != "" {

@@ -96,7 +96,7 @@ func (s *Server) runAgain(ctx context.Context, subject string, run func() error)
 			s.logger.Warn("a newer version of the manager runs elsewhere; this one ends", "error", err)
 			return
 		}
-		s.node.Alarm(subject, fmt.Sprintf("%v; it is tried again every %v", err, managersWait))
+		s.node.Alarm(subject, fmt.Sprintf("%v; retrying every %v", err, managersWait))
 		s.logger.Debug("service ended", "service", subject, "error", err, "again_in", managersWait)
 		select {
 		case <-ctx.Done():

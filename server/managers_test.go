@@ -225,7 +225,7 @@ func TestAManagerThatIsWrongDoesNotEndTheNode(t *testing.T) {
 		t.Errorf("%d alarms are logged, want one for each manager", alarms)
 	}
 	status, err := s.node.Status()
-	if err != nil || len(status.Alarms) != 2 || !strings.Contains(status.Alarms[0], `manager absent: not_found: subscription "absent" does not exist; it is tried again every 5s`) {
+	if err != nil || len(status.Alarms) != 2 || !strings.Contains(status.Alarms[0], `manager absent: not_found: subscription "absent" does not exist; retrying every 5s`) {
 		t.Errorf("alarms %q, %v", status.Alarms, err)
 	}
 	if err := clientOf(t, s).Subscribe(t.Context(), event.Subscription{Name: "absent"}, managers.Start{}); err != nil {

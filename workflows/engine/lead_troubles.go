@@ -203,7 +203,7 @@ func (d *dispatcher) failingTroubles(now int64, add adder) {
 				continue
 			}
 			add(troubleAlarm+f.of.Type+": step "+f.name, number, func(t *trouble, run string) string {
-				return fmt.Sprintf("workflow %s: step %s has failed %s in run %s and is tried again, as in %s in all; the last error: %s",
+				return fmt.Sprintf("workflow %s: step %s has failed %s in run %s and is being retried (%s affected); last error: %s",
 					f.of.Type, f.name, event.FormatCount(f.attempts, "time"), run, event.FormatCount(t.count, "step"), f.error)
 			})
 		}
@@ -228,10 +228,10 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 		add(subject, q.tasks[0].number, func(_ *trouble, run string) string {
 			why := "no worker has this version: start one, or see edri workflow versions " + of.Type
 			if of.rules >= 2 {
-				why = "a newer worker has begun them, and none is there: start one"
+				why = "they need a worker built with a newer edri release: start one"
 			}
 			if workers > 0 {
-				why = "its " + event.FormatCount(workers, "worker has", "workers have") + " no room"
+				why = "its " + event.FormatCount(workers, "worker is", "workers are") + " full: start another"
 			}
 			return fmt.Sprintf("workflow %s, version %d: %s for a worker, the first is %s; %s",
 				of.Type, of.Version, event.FormatCount(waiting, "run waits", "runs wait"), run, why)

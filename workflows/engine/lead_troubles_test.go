@@ -125,7 +125,7 @@ func TestRunsWithoutAWorkerAreAnAlarm(t *testing.T) {
 	o.pass(unattendedLong)
 	o.expectAlarm("workflow order, version 1: 2 runs wait for a worker, the first is o-1/", "no worker has this version")
 	full := o.join("full", 1)
-	o.expectAlarm("1 run waits", "its 1 worker has no room")
+	o.expectAlarm("1 run waits", "its 1 worker is full")
 	full.Heard(1)
 	o.settle()
 	o.expectAlarm()
