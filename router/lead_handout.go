@@ -52,8 +52,9 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 	m := q.nextMember()
 	d.leases++
 	d.counts.delivered(it.attempts)
-	wait := int64(q.Config.AckWait)
-	d.hold(q, it, lease{member: m, term: d.term, number: d.leases, attempt: it.attempts + 1, until: d.node.Now() + wait})
+	now, wait := d.node.Now(), int64(q.Config.AckWait)
+	d.counts.began(it, rec.Stamp, now)
+	d.hold(q, it, lease{member: m, term: d.term, number: d.leases, attempt: it.attempts + 1, until: now + wait})
 	m.credits--
 	q.credits--
 	m.deliver(&Delivery{

@@ -26,6 +26,8 @@ type item struct {
 	settling bool  // a settlement of its lease was let pass
 	crashed  bool  // its last attempt ended with its member's connection
 	lease    lease
+	// delivered is when this leader began the current attempt, in cluster time; 0: it did not.
+	delivered int64
 }
 
 // lease is a member's hold on an event. Term, number and attempt are in its token.
@@ -52,6 +54,9 @@ func (q *queue) put(it *item, s state) {
 	it.state = s
 	if s != stateLeased {
 		it.lease, it.settling = lease{}, false
+	}
+	if s == stateReady || s == stateWaiting {
+		it.delivered = 0
 	}
 }
 

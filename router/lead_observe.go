@@ -9,12 +9,15 @@ func (d *dispatcher) note(notes []any) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	now := d.node.Now()
 	for _, n := range notes {
 		switch n := n.(type) {
 		case noteDone:
 			d.counts.settled(n.verb, n.dead)
 			d.answering.settled(n.position)
 			if q := d.byGeneration[n.generation]; q != nil {
+				d.counts.took(q.open[n.position], n.verb, now)
+				q.attempts.finish(n.dead)
 				if n.barrier != 0 {
 					q.bar(n.position, n.barrier)
 				}
@@ -24,6 +27,8 @@ func (d *dispatcher) note(notes []any) error {
 		case noteWaiting:
 			d.counts.settled(n.verb, false)
 			if q := d.byGeneration[n.generation]; q != nil {
+				d.counts.took(q.open[n.position], n.verb, now)
+				q.attempts.Failed++
 				d.failed(q, n)
 			}
 		case noteReady:

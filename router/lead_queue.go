@@ -70,6 +70,7 @@ type queue struct {
 	adoptUntil int64
 	queued     bool // stands in the dispatcher's work
 	pace       pace
+	attempts   AttemptCounts
 	pinned     event.Position
 	// letGo is the position before which it was last told to release its events, and
 	// nextLetGo, in cluster time, when it may be told of another.

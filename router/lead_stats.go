@@ -43,6 +43,34 @@ type counts struct {
 	deliveries, redeliveries atomic.Uint64
 	verbs                    [len(Verbs)]atomic.Uint64
 	dead, ended, forgotten   atomic.Uint64
+	timers                   Timers
+}
+
+// Timers take the durations of deliveries on the leader. Each may be nil; none may block.
+type Timers struct {
+	// Waited takes the time from an event's commit to its first attempt.
+	Waited func(time.Duration)
+	// Attempt takes the time from a delivery to its applied end; verb is an index of Verbs.
+	// Deliveries of an earlier leader are not timed.
+	Attempt func(verb int, took time.Duration)
+}
+
+// Time sets the timers. Call it before Lead.
+func (r *Router) Time(t Timers) { r.counts.timers = t }
+
+// began notes the start of an attempt at an event that was committed at stamp.
+func (c *counts) began(it *item, stamp, now int64) {
+	it.delivered = now
+	if it.attempts == 0 && c.timers.Waited != nil {
+		c.timers.Waited(time.Duration(max(now-stamp, 0)))
+	}
+}
+
+// took notes the end of an attempt. The item may be nil.
+func (c *counts) took(it *item, verb int, now int64) {
+	if it != nil && it.delivered != 0 && c.timers.Attempt != nil {
+		c.timers.Attempt(verb, time.Duration(max(now-it.delivered, 0)))
+	}
 }
 
 func (c *counts) delivered(failedBefore int) {

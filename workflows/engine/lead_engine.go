@@ -28,6 +28,9 @@ type Node interface {
 // Engine is the state machine of runs, and on the leader gives them to workers.
 type Engine struct {
 	*Machine
+	// TimeStep, if set before the node leads, gets the durations of steps while it does.
+	TimeStep StepTimer
+
 	logger  *slog.Logger
 	leading atomic.Pointer[dispatcher] // nil while this node does not lead
 	waiting waiting
@@ -93,6 +96,7 @@ func (e *Engine) Begin(node Node) (*Leader, error) {
 // End ends all sessions.
 func (l *Leader) End() {
 	l.engine.leading.Store(nil)
+	l.engine.stepTimer.Store(nil)
 	l.close()
 	l.node.ClearAlarms(troubleAlarm, nil) // the next leader looks for itself
 }
@@ -104,6 +108,9 @@ func (e *Engine) lead(node Node) *dispatcher {
 		troubles: newTroubles(), versions: versions{of: map[string]*served{}},
 		tasks: map[uint64]*task{}, queues: map[pool]*queue{},
 		sessions: map[*Session]bool{}, queries: map[uint64]*query{},
+	}
+	if e.TimeStep != nil {
+		e.stepTimer.Store(&e.TimeStep)
 	}
 	e.leading.Store(d)
 	return d

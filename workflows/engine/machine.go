@@ -33,6 +33,8 @@ type Machine struct {
 	// For people; nothing depends on them: advances that were executed, and attempts at steps
 	// that these say have failed.
 	advances, failures atomic.Uint64
+	// stepTimer is set only while the node leads, so that one node times each step.
+	stepTimer atomic.Pointer[StepTimer]
 }
 
 var (

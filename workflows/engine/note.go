@@ -61,6 +61,7 @@ func (w *work) noteStep(r *run, o *record) {
 	case workflows.KindTimerCanceled: // of a step that waited for its next attempt, maybe
 		n.seq = o.seq
 	case workflows.KindStepCompleted, workflows.KindStepFailed:
+		w.m.timeStep(o)
 		attempt := numberOf(o.data, "attempt")
 		if string(o.kind) == workflows.KindStepFailed {
 			w.m.failures.Add(1)

@@ -1,0 +1,134 @@
+package router
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+// Lag says how far one subscription is behind.
+type Lag struct {
+	Name          string
+	Members       int
+	Paused, Stuck bool
+	// Blocked: max_pending events are pending.
+	Blocked bool
+
+	// Oldest is the first unfinished event, delivered or not; 0: none. While the leader
+	// searches the journal for the next match, it is the position of that search.
+	Oldest event.Position
+	// Positions counts from Oldest to the journal's end, whether the events match or not.
+	Positions uint64
+	// Age is the time since Oldest was committed.
+	Age time.Duration
+	// OldestAttempts is the number of failed attempts at Oldest.
+	OldestAttempts int
+
+	Attempts AttemptCounts
+}
+
+// AttemptCounts counts the ended attempts of a subscription. A new leader or a seek resets it.
+type AttemptCounts struct {
+	Succeeded, Failed uint64
+	// Dead counts the failed attempts that made a dead letter.
+	Dead uint64
+}
+
+// finish counts the last attempt at an event.
+func (c *AttemptCounts) finish(dead bool) {
+	if dead {
+		c.Failed++
+		c.Dead++
+	} else {
+		c.Succeeded++
+	}
+}
+
+// Lags returns at most limit subscriptions, in the order of byUrgency; none on a follower.
+// It leaves out the names that hides reports; nil hides none. It walks all subscriptions
+// once, but its memory and its reads of the journal grow only with limit.
+func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
+	d := r.leading.Load()
+	if d == nil || limit <= 0 {
+		return nil, nil
+	}
+	v := d.node.View()
+	defer v.Close()
+	list := d.mostUrgent(limit, hides, v.Mark.Last)
+	now := d.node.Now()
+	for i := range list {
+		if err := list[i].measure(v, now); err != nil {
+			return nil, err
+		}
+	}
+	return list, nil
+}
+
+func (d *dispatcher) mostUrgent(limit int, hides func(string) bool, last event.Position) []Lag {
+	var list []Lag
+	cut := false // list[:limit] is sorted, and a newcomer must beat the last of these
+	d.mu.Lock()
+	for name, q := range d.queues {
+		l := q.lag(last)
+		if cut && byUrgency(l, list[limit-1]) > 0 || hides != nil && hides(name) {
+			continue
+		}
+		if list = append(list, l); len(list) == 2*limit {
+			slices.SortFunc(list, byUrgency)
+			list, cut = list[:limit], true
+		}
+	}
+	d.mu.Unlock()
+	slices.SortFunc(list, byUrgency)
+	return list[:min(len(list), limit)]
+}
+
+// lag must not use ahead or more: the dispatcher's read changes them without mu.
+func (q *queue) lag(last event.Position) Lag {
+	l := Lag{
+		Name: q.Config.Name, Members: len(q.members), Paused: q.Paused, Stuck: q.pace.since != 0, Blocked: q.full(),
+		Oldest: q.oldestOpen(), Attempts: q.attempts,
+	}
+	if l.Oldest != 0 {
+		l.OldestAttempts = q.open[l.Oldest].attempts
+	} else if !q.live && q.matched < last {
+		l.Oldest = q.matched + 1
+	}
+	return l
+}
+
+// byUrgency puts subscriptions with unfinished events first: active before paused ones, each
+// by their oldest event. Names decide the rest, so that the choice is stable.
+func byUrgency(a, b Lag) int {
+	return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Oldest, b.Oldest), cmp.Compare(a.Name, b.Name))
+}
+
+func (l *Lag) rank() int {
+	switch {
+	case l.Oldest == 0:
+		return 2
+	case l.Paused:
+		return 1
+	}
+	return 0
+}
+
+// measure sets Positions and Age. If retention or a purge has ended the oldest event, the
+// next event of the journal gives the age.
+func (l *Lag) measure(v *core.View, now int64) error {
+	from := max(l.Oldest, v.Journal().First())
+	if l.Oldest == 0 || from > v.Mark.Last {
+		return nil
+	}
+	l.Positions = uint64(v.Mark.Last - from + 1)
+	r := v.Journal().Read(log.Query{From: from, To: from + batchEvents})
+	defer r.Close()
+	if r.Next() {
+		l.Age = max(time.Duration(now-r.Record().Stamp), 0)
+	}
+	return passing(r.Err())
+}

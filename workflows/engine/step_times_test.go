@@ -1,0 +1,39 @@
+package engine
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/workflows"
+)
+
+func TestTheLeaderTimesStepsByTheirRecords(t *testing.T) {
+	o := setupOffice(t)
+	var failed bool
+	var took time.Duration
+	o.engine.TimeStep = func(f bool, d time.Duration) { failed, took = f, d }
+	leader, err := o.engine.Begin(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const timed = `{"name":"\"started\":\"","started":"1970-01-01T00:00:08.5Z","result":{"started":"1970-01-01T00:00:01Z"}}`
+	var r *record
+	for _, c := range []struct{ kind, data, want string }{
+		{workflows.KindStepCompleted, `{"seq":1}`, "false -1ns"},
+		{workflows.KindStepCompleted, `{"started":"soon"}`, "false -1ns"},
+		{workflows.KindStepCompleted, `{"started":"0001-01-01T00:00:00Z"}`, "false -1ns"},
+		{workflows.KindStepCompleted, `{"started":"1970-01-01T00:00:11Z"}`, "false 0s"},
+		{workflows.KindStepCompleted, timed, "false 1.5s"},
+		{workflows.KindStepFailed, timed, "true 1.5s"},
+	} {
+		r, took = &record{kind: []byte(c.kind), data: []byte(c.data), time: int64(10 * time.Second)}, -1
+		o.engine.timeStep(r)
+		equal(t, c.data, fmt.Sprint(failed, took), c.want)
+	}
+	equal(t, "allocations", testing.AllocsPerRun(100, func() { o.engine.timeStep(r) }), 0)
+	leader.End()
+	took = -1
+	o.engine.timeStep(r)
+	equal(t, "duration on a follower", took, -1)
+}
