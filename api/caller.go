@@ -242,6 +242,12 @@ func ForReadersOf(part string, next http.Handler) http.Handler {
 	})
 }
 
+// HiddenFrom returns a function that reports the names which a request's caller may not read.
+// It is nil if the caller may do everything.
+func HiddenFrom(r *http.Request, object core.Object) func(name string) bool {
+	return callerOf(r.Context()).hides(core.Read, object)
+}
+
 // IsAnonymous reports whether a request has come over the network without any credential.
 func IsAnonymous(r *http.Request) bool {
 	c := callerOf(r.Context())

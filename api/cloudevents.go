@@ -26,7 +26,7 @@ func (s *service) mountCloudEvents(mux *http.ServeMux) {
 		"GET /v1/events":            s.getEvents,
 		"GET /v1/events/{position}": s.getEvent,
 	} {
-		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+		mux.HandleFunc(pattern, s.metrics.timed(pattern, func(w http.ResponseWriter, r *http.Request) {
 			code := "ok"
 			if err := handle(w, r); err != nil {
 				e := s.failures.public(r.Context(), err)
@@ -39,7 +39,7 @@ func (s *service) mountCloudEvents(mux *http.ServeMux) {
 				code = statusOf(e.Code).rpc.String()
 			}
 			s.metrics.requests.WithLabelValues(pattern, code).Inc()
-		})
+		}))
 	}
 }
 

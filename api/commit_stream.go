@@ -6,6 +6,7 @@ import (
 	"io"
 	"runtime"
 	"sync"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -32,11 +33,13 @@ type commitStream struct {
 	flow    *flow
 	// ready has a token when there are results to send, room when some were sent.
 	ready, room chan struct{}
+	// taken has the arrivals of the frame that take returned last. It belongs to send.
+	taken []time.Time
 
 	mu sync.Mutex
-	// out is the CommitResultFrame to send next, of outCommits results.
-	out        []byte
-	outCommits int
+	// out is the CommitResultFrame to send next. arrivals says when each of its commits came.
+	out      []byte
+	arrivals []time.Time
 	// Without a result that was sent: commits, and their bytes. The bytes are
 	// given back with the result, the commits when it is sent.
 	commits, bytes int
@@ -99,6 +102,7 @@ type identity struct {
 }
 
 func (c *commitStream) submit(commits [][]byte) error {
+	arrived := time.Now()
 	identities := make([]identity, len(commits))
 	size := 0
 	for i, b := range commits {
@@ -121,13 +125,13 @@ func (c *commitStream) submit(commits [][]byte) error {
 	c.service.metrics.commits.Add(float64(len(commits)))
 	c.service.cfg.Node.SubmitAs(c.caller, commits, func(i int, result []byte, err *event.Error) {
 		c.refused(err)
-		c.done(identities[i], result, err)
+		c.done(identities[i], arrived, result, err)
 	})
 	return nil
 }
 
 // done takes one result in. It may be called by the goroutine that applies.
-func (c *commitStream) done(id identity, result []byte, err *event.Error) {
+func (c *commitStream) done(id identity, arrived time.Time, result []byte, err *event.Error) {
 	c.mu.Lock()
 	if err != nil {
 		open := wire.AppendOpenResult(nil, id.session, id.sequence, event.AppendError(nil, err))
@@ -135,7 +139,7 @@ func (c *commitStream) done(id identity, result []byte, err *event.Error) {
 	} else {
 		c.out = wire.AppendFrameResult(c.out, result)
 	}
-	c.outCommits++
+	c.arrivals = append(c.arrivals, arrived)
 	c.bytes -= id.size
 	c.mu.Unlock()
 	signal(c.ready)
@@ -153,6 +157,7 @@ func (c *commitStream) send(ctx context.Context, stream *connect.BidiStream[comm
 			if err := stream.Send(&resultsFrame{Bytes: frame}); err != nil {
 				return err, ended
 			}
+			c.observe()
 			if spare = frame; cap(spare) > maxSpare {
 				spare = nil
 			}
@@ -181,13 +186,25 @@ func (c *commitStream) send(ctx context.Context, stream *connect.BidiStream[comm
 func (c *commitStream) take(spare []byte) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.outCommits == 0 {
+	if len(c.arrivals) == 0 {
 		return nil
 	}
 	frame := c.out
-	c.commits -= c.outCommits
-	c.out, c.outCommits = spare, 0
+	c.commits -= len(c.arrivals)
+	c.out, c.arrivals, c.taken = spare, c.taken[:0], c.arrivals
 	return frame
+}
+
+// observe measures the commits whose results were just sent. Doing it here costs one reading
+// of the clock for a frame, and none in the goroutine that applies.
+func (c *commitStream) observe() {
+	now := time.Now()
+	for _, arrived := range c.taken {
+		c.service.metrics.streamed.Observe(now.Sub(arrived).Seconds())
+	}
+	if cap(c.taken) > 2*maxStreamCommits {
+		c.taken = nil
+	}
 }
 
 // idle reports whether every commit's result was taken.

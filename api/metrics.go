@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -14,6 +16,7 @@ import (
 type metrics struct {
 	requests   *prometheus.CounterVec
 	seconds    *prometheus.HistogramVec
+	streamed   prometheus.Histogram
 	open       *prometheus.GaugeVec
 	commits    prometheus.Counter
 	eventsRead prometheus.Counter
@@ -21,42 +24,66 @@ type metrics struct {
 }
 
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
+	buckets := prometheus.ExponentialBuckets(0.0005, 2, 14)
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_api_requests_total",
-			Help: "Requests that have ended, by procedure and error code; a stream counts once.",
+			Help: "Finished requests, by procedure and gRPC code; a stream counts once.",
 		}, []string{"procedure", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "edri_api_request_seconds",
-			Help:    "Duration of requests with one answer, by procedure.",
-			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14),
+			Help:    "Duration of unary calls and of requests to /v1/events, by procedure.",
+			Buckets: buckets,
 		}, []string{"procedure"}),
+		streamed: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name:    "edri_api_stream_commit_seconds",
+			Help:    "Time from a commit's arrival on a CommitStream until its result is sent.",
+			Buckets: buckets,
+		}),
 		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "edri_api_streams_open",
-			Help: "Streams that are open, by procedure.",
+			Help: "Open streams, by procedure.",
 		}, []string{"procedure"}),
 		commits: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "edri_api_commits_total",
-			Help: "Commits that callers sent to this node.",
+			Help: "Commits sent to this node.",
 		}),
 		eventsRead: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "edri_api_events_read_total",
-			Help: "Recorded events sent to readers.",
+			Help: "Events sent to readers.",
 		}),
 		limited: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_api_role_limited_total",
-			Help: "Requests that were refused since a limit of the role was reached.",
+			Help: "Requests refused by a role's limit, by role.",
 		}, []string{"role"}),
 	}
 	if r == nil {
 		return m, nil
 	}
-	for _, c := range []prometheus.Collector{m.requests, m.seconds, m.open, m.commits, m.eventsRead, m.limited} {
+	for _, c := range []prometheus.Collector{m.requests, m.seconds, m.streamed, m.open, m.commits, m.eventsRead, m.limited} {
 		if err := r.Register(c); err != nil {
 			return nil, fmt.Errorf("register metrics: %w", err)
 		}
 	}
 	return m, nil
+}
+
+// timed measures the requests of a plain HTTP route. It leaves out reads that follow the
+// journal: they last as long as their caller likes.
+func (m *metrics) timed(pattern string, next http.HandlerFunc) http.HandlerFunc {
+	seconds := m.seconds.WithLabelValues(pattern)
+	return func(w http.ResponseWriter, r *http.Request) {
+		began := time.Now()
+		next(w, r)
+		if !isFollowing(r) {
+			seconds.Observe(time.Since(began).Seconds())
+		}
+	}
+}
+
+// isFollowing parses the query, which allocates, only if it may have the parameter.
+func isFollowing(r *http.Request) bool {
+	return strings.Contains(r.URL.RawQuery, "follow=") && (&parser{query: r.URL.Query()}).boolean("follow")
 }
 
 // interceptor counts requests and turns handlers' errors into connect's.

@@ -35,11 +35,11 @@ type Refusals struct {
 func NewRefusals(r prometheus.Registerer, logger *slog.Logger) (*Refusals, error) {
 	total := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "edri_api_refused_total",
-		Help: "Requests and commits that were refused for want of a credential or a right, by error code.",
+		Help: "Requests and commits that lacked a credential or a right, by code.",
 	}, []string{"code"})
 	limited := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "edri_api_logins_limited_total",
-		Help: "Wrong tokens that were answered late or with overloaded, since too many came from their address.",
+		Help: "Wrong tokens that got a late answer or overloaded, because their address sent too many.",
 	})
 	for _, c := range []prometheus.Collector{total, limited} {
 		if err := r.Register(c); err != nil {

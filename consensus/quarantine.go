@@ -119,13 +119,25 @@ func (g generations) quarantineMarked(keep string) error {
 
 // refuseMore fails when the quarantine is full.
 func (g generations) refuseMore() error {
-	entries, err := os.ReadDir(filepath.Join(g.dir, quarantineDir))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read quarantine: %w", err)
+	count, err := g.quarantined()
+	if err != nil {
+		return err
 	}
-	if len(entries) >= maxQuarantined {
+	if count >= maxQuarantined {
 		return fmt.Errorf("%s holds %d damaged items already; check this machine's disk and memory, then empty that folder",
-			filepath.Join(g.dir, quarantineDir), len(entries))
+			filepath.Join(g.dir, quarantineDir), count)
 	}
 	return nil
+}
+
+// Quarantined returns the number of items in the node's quarantine. Damage restarts a node and
+// resets its counters, but these items stay until a person deletes them.
+func (n *Node) Quarantined() (int, error) { return n.gens.quarantined() }
+
+func (g generations) quarantined() (int, error) {
+	entries, err := os.ReadDir(filepath.Join(g.dir, quarantineDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return 0, fmt.Errorf("read quarantine: %w", err)
+	}
+	return len(entries), nil
 }

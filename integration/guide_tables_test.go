@@ -18,8 +18,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
 )
 
@@ -66,10 +68,12 @@ func TestGuideHasEveryMetric(t *testing.T) {
 func printedMetrics(t *testing.T) map[string]bool {
 	t.Helper()
 	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB")
+	_, err := connect(t, leader(t, c).URL()).CreateSubscription(within(t, 20*time.Second), event.Subscription{Name: "s"}, managers.Start{})
+	must(t, err)
 	w, _ := load(t, c, 8)
 	waitLast(t, c, 2_000)
 	leads := leader(t, c)
-	_, err := leads.Terminate(within(t, 20*time.Second))
+	_, err = leads.Terminate(within(t, 20*time.Second))
 	must(t, err)
 	leader(t, c)
 	must(t, leads.Start())

@@ -44,12 +44,16 @@ func TestCommandsOfTheOperationsGuideRun(t *testing.T) {
 	}
 }
 
+// isBuild reports whether a command builds a binary, which the shell has already.
+func isBuild(command string) bool { return strings.HasPrefix(command, "go build ") }
+
 func runChapter(t *testing.T, deploy, chapter guide.Chapter) {
 	t.Helper()
 	commands := deploy.Commands()
 	if chapter.Title != deploy.Title {
 		commands = append(commands, chapter.Commands()...)
 	}
+	commands = slices.DeleteFunc(commands, isBuild)
 	texts := slices.Clone(commands)
 	files := map[string]string{}
 	for _, c := range []guide.Chapter{deploy, chapter} {
@@ -98,7 +102,7 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 			if len(commands) < before+5 {
 				t.Fatalf("found only %d commands", len(commands)-before)
 			}
-			commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "go build ") })
+			commands = slices.DeleteFunc(commands, isBuild)
 			if _, err := exec.LookPath("python3"); err != nil {
 				t.Logf("commands in Python are left out: %v", err)
 				commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "python3 ") })

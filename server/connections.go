@@ -50,7 +50,7 @@ func newConnections(cfg Config, members func() []consensus.MemberStatus, start f
 		most: cfg.MaxConnections, mostOfOne: cfg.MaxConnectionsPerAddress, members: members, start: start, logger: logger,
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_api_connections_refused_total",
-			Help: "Connections to the API that were closed at once, by the setting that limits them.",
+			Help: "API connections closed at once, by the limit that they exceeded.",
 		}, []string{"limit"}),
 		from: map[netip.Addr]int{},
 	}
@@ -171,7 +171,7 @@ func (c *countedConn) Close() error {
 	return err
 }
 
-var descConnections = gaugeDesc("api_connections", "Connections to the API that count for its limits.")
+var descConnections = gaugeDesc("api_connections", "API connections that count towards the limits.")
 
 // Describe implements prometheus.Collector.
 func (c *connections) Describe(ch chan<- *prometheus.Desc) {

@@ -7,6 +7,7 @@ import (
 	"net/http/pprof"
 	"net/netip"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/edri-io/edri/api"
@@ -16,7 +17,8 @@ import (
 // openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the
 // names by which browsers may reach it over loopback.
 func (s *Server) openHTTP(hosts []string) error {
-	registry, err := newRegistry(s.node.Status, s.router.Stats, &timesCollector{s.node, s.cron}, &keysCollector{s.node}, &workflowsCollector{s.node, s.workflows}, s.certs, s.clients)
+	registry, err := newRegistry(s.node.Status, s.router.Stats, append(s.latencies, quarantineCollector{s.node},
+		&timesCollector{s.node, s.cron}, &keysCollector{s.node}, &workflowsCollector{s.node, s.workflows}, s.certs, s.clients)...)
 	if err != nil {
 		return err
 	}
@@ -37,13 +39,10 @@ func (s *Server) openHTTP(hosts []string) error {
 		Limits:     s.cfg.Limits,
 		Version:    ReadBuild().Version,
 		Registerer: registry,
-		Metrics: promhttp.HandlerFor(registry, promhttp.HandlerOpts{
-			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at
-			ErrorLog:      metricsLog{s.logger},
-		}),
-		Lifetime: streams,
-		Corrupt:  s.node.Damaged,
-		Logger:   s.logger,
+		Metrics:    s.metricsHandler(registry),
+		Lifetime:   streams,
+		Corrupt:    s.node.Damaged,
+		Logger:     s.logger,
 	})
 	if err != nil {
 		endStreams()
@@ -88,6 +87,19 @@ func fromThisMachine(h http.Handler) http.Handler {
 			return
 		}
 		h.ServeHTTP(w, r)
+	})
+}
+
+// metricsHandler serves the common series, and those of the subscriptions that the caller may
+// read: the right to read metrics alone reveals no subscription's name.
+func (s *Server) metricsHandler(common prometheus.Gatherer) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		named := prometheus.NewRegistry()
+		named.MustRegister(&subscriptionsCollector{s.router, api.HiddenFrom(r, core.Subscriptions)})
+		promhttp.HandlerFor(prometheus.Gatherers{common, named}, promhttp.HandlerOpts{
+			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at
+			ErrorLog:      metricsLog{s.logger},
+		}).ServeHTTP(w, r)
 	})
 }
 

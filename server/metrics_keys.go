@@ -16,7 +16,7 @@ var _ prometheus.Collector = (*keysCollector)(nil)
 var (
 	descBuckets    = gaugeDesc("kv_buckets", "Buckets of keys.")
 	descKeys       = gaugeDesc("kv_keys", "Keys in all buckets.")
-	descValueBytes = gaugeDesc("kv_value_bytes", "Bytes of the values of all keys, without their history.")
+	descValueBytes = gaugeDesc("kv_value_bytes", "Size of all values, without their history.")
 )
 
 // Describe implements prometheus.Collector.

@@ -57,5 +57,6 @@ func TestMetricsTellWhatIsDelivered(t *testing.T) {
 		"deliveries_total 7", "redeliveries_total 1", `settlements_total{verb="ack"} 2`, `settlements_total{verb="nak"} 2`,
 		`settlements_total{verb="park"} 1`, `settlements_total{verb="skip"} 1`, `settlements_total{verb="lost"} 0`)
 	close(release)
-	shows("in_flight 0", "pending 0", `settlements_total{verb="ack"} 3`)
+	shows("in_flight 0", "pending 0", `settlements_total{verb="ack"} 3`,
+		"wait_seconds_count 6", `delivery_seconds_count{verb="ack"} 3`, `delivery_seconds_count{verb="nak"} 2`)
 }

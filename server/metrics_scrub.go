@@ -7,10 +7,10 @@ import (
 )
 
 var (
-	descScrubBytes    = gaugeDesc("scrub_bytes_total", "Bytes that the background scrub has read.")
-	descScrubRounds   = gaugeDesc("scrub_rounds_total", "Times that the scrub has read everything since the node runs.")
-	descScrubDamaged  = gaugeDesc("scrub_damaged_total", "Files that the scrub found damaged since the node runs.")
-	descScrubComplete = gaugeDesc("scrub_complete_timestamp_seconds", "When the scrub had last read everything; absent before.")
+	descScrubBytes    = gaugeDesc("scrub_bytes_total", "Bytes that the scrub has read.")
+	descScrubRounds   = gaugeDesc("scrub_rounds_total", "Complete scrub rounds.")
+	descScrubDamaged  = gaugeDesc("scrub_damaged_total", "Damaged files that the scrub has found.")
+	descScrubComplete = gaugeDesc("scrub_complete_timestamp_seconds", "Unix time of the last complete scrub round.")
 )
 
 // collectScrub tells how far the background scrub is.
@@ -25,4 +25,22 @@ func collectScrub(ch chan<- prometheus.Metric, s consensus.Scrub) {
 		at := float64(s.Complete.UnixMilli()) / 1000
 		ch <- prometheus.MustNewConstMetric(descScrubComplete, prometheus.GaugeValue, at)
 	}
+}
+
+var descQuarantined = gaugeDesc("quarantined_items", "Damaged files and directories in the quarantine.")
+
+// quarantineCollector counts the node's quarantine at each scrape.
+type quarantineCollector struct{ node *consensus.Node }
+
+// Describe implements prometheus.Collector.
+func (c quarantineCollector) Describe(ch chan<- *prometheus.Desc) { ch <- descQuarantined }
+
+// Collect implements prometheus.Collector.
+func (c quarantineCollector) Collect(ch chan<- prometheus.Metric) {
+	count, err := c.node.Quarantined()
+	if err != nil {
+		ch <- prometheus.NewInvalidMetric(descQuarantined, err)
+		return
+	}
+	ch <- prometheus.MustNewConstMetric(descQuarantined, prometheus.GaugeValue, float64(count))
 }

@@ -17,13 +17,13 @@ type timesCollector struct {
 var _ prometheus.Collector = (*timesCollector)(nil)
 
 var (
-	descSchedules     = gaugeDesc("schedule_schedules", "Schedules, those that are paused or have ended included.")
-	descFired         = gaugeDesc("schedule_fired_total", "Fires that this node has made, leading, by action.", "action")
-	descLate          = gaugeDesc("schedule_late_total", "Fires that were more than 1 s late, by action.", "action")
-	descSkipped       = gaugeDesc("schedule_skipped_total", "Fires that overlap left out, by action.", "action")
-	descMissed        = gaugeDesc("schedule_missed_total", "Times that were not made up for, by action.", "action")
-	descFailed        = gaugeDesc("schedule_failed_total", "Fires that could not be made, by action.", "action")
-	descTimersPending = gaugeDesc("timers_pending", "Timers that wait: of delayed events, keys, requests and settlements; counted up to 100,000.")
+	descSchedules     = gaugeDesc("schedule_schedules", "Schedules, including paused and ended ones.")
+	descFired         = gaugeDesc("schedule_fired_total", "Fires that this node made as leader, by action: append, request, keys or start.", "action")
+	descLate          = gaugeDesc("schedule_late_total", "Fires more than 1 s late, by action.", "action")
+	descSkipped       = gaugeDesc("schedule_skipped_total", "Fires skipped because an earlier one was still running, by action.", "action")
+	descMissed        = gaugeDesc("schedule_missed_total", "Due times that passed without a leader and were not made up, by action.", "action")
+	descFailed        = gaugeDesc("schedule_failed_total", "Failed fires, by action.", "action")
+	descTimersPending = gaugeDesc("timers_pending", "Timers of delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
 	descTimersOverdue = gaugeDesc("timers_overdue", "Timers that are due and have not fired.")
 )
 

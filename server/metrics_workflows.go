@@ -16,13 +16,13 @@ type workflowsCollector struct {
 var _ prometheus.Collector = (*workflowsCollector)(nil)
 
 var (
-	descRuns            = gaugeDesc("workflow_runs", "Runs of workflows: those under way, counted up to 100,000, and those that have ended and are known.", "status")
-	descWorkflowWorkers = gaugeDesc("workflow_workers", "Sessions of workers of workflows; 0 where the node does not lead.")
-	descWorkflowReady   = gaugeDesc("workflow_ready", "Runs that wait for a worker; 0 where the node does not lead.")
-	descPausedRuns      = gaugeDesc("workflow_paused", "Runs that are paused, by a failure of their code or a step, or by request; 0 where the node does not lead.", "by")
-	descFailingSteps    = gaugeDesc("workflow_failing_steps", "Steps whose last attempt has failed and that are tried again; 0 where the node does not lead.")
-	descStepFailures    = gaugeDesc("workflow_step_failures_total", "Attempts at steps that have failed, in the advances that the node has executed.")
-	descAdvances        = gaugeDesc("workflow_advances_total", "Advances of runs that the node has executed, repeats included.")
+	descRuns            = gaugeDesc("workflow_runs", "Known runs, by status: ended, or running (includes paused runs, counted up to 100,000).", "status")
+	descWorkflowWorkers = gaugeDesc("workflow_workers", "Worker sessions, on the leader.")
+	descWorkflowReady   = gaugeDesc("workflow_ready", "Runs that wait for a worker, on the leader.")
+	descPausedRuns      = gaugeDesc("workflow_paused", "Runs paused by failure or request, on the leader.", "by")
+	descFailingSteps    = gaugeDesc("workflow_failing_steps", "Steps that are being retried, on the leader.")
+	descStepFailures    = gaugeDesc("workflow_step_failures_total", "Failed step attempts that this node has applied.")
+	descAdvances        = gaugeDesc("workflow_advances_total", "Advances of runs that this node has applied, including repeats.")
 )
 
 // Describe implements prometheus.Collector.

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
@@ -73,6 +75,7 @@ type Server struct {
 	router     *router.Router
 	cron       *cron.Scheduler
 	workflows  *engine.Engine
+	latencies  []prometheus.Collector
 	managers   []*managers.Manager
 	services   []Service
 	port       net.Listener
@@ -159,6 +162,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 	s.router.Tell(s.workflows)
 	s.cron.Runs = s.workflows
 	s.workflows.Tell(s.cron)
+	s.latencies = timeWork(s.router, s.workflows)
 	mux, err := core.NewMux(table, s.router, keys, s.cron, s.workflows, s.access, s.types)
 	if err != nil {
 		return fmt.Errorf("set up state machines: %w", err)

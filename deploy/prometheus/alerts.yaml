@@ -1,0 +1,202 @@
+# Alert rules for edri. docs/operations.md, chapter "Alerts", says what to do for each.
+# Scrape each cluster as one job whose name begins with "edri".
+groups:
+  - name: edri-cluster
+    rules:
+      - alert: EdriNoLeader
+        expr: |
+          max by (job) (edri_leader) == 0
+          or max by (job) (up{job=~"edri.*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No reachable node of {{ $labels.job }} leads."
+
+      - alert: EdriNodeDown
+        expr: up{job=~"edri.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+
+      - alert: EdriNodeNotReady
+        expr: edri_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready."
+
+      - alert: EdriNodeBehind
+        expr: |
+          edri_applied_index < on (job) group_left () max by (job) (edri_commit_index offset 2m)
+          and edri_applied_index < on (job) group_left () max by (job) (edri_commit_index)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is over two minutes behind the leader."
+
+      - alert: EdriFrequentElections
+        expr: max by (job) (changes(edri_term[1h])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} had more than five elections in an hour."
+
+      - alert: EdriAlarm
+        expr: edri_alarms > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has an alarm. Run edri cluster status."
+
+      - alert: EdriClockSkew
+        expr: max by (job, member) (abs(edri_clock_skew_seconds)) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.member }} is off by more than 500 ms."
+
+      - alert: EdriCertificateExpiring
+        expr: edri_certificate_end_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within 30 days."
+
+  - name: edri-storage
+    rules:
+      - alert: EdriDiskLow
+        expr: min by (job, member) (edri_disk_free_bytes / edri_disk_reserve_bytes) < 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} has less than four times its disk reserve free."
+
+      - alert: EdriDiskFull
+        expr: min by (job, member) (edri_disk_free_bytes / edri_disk_reserve_bytes) < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.member }} is below its disk reserve."
+
+      - alert: EdriDiskStalled
+        expr: max by (job, member) (edri_stalled) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A write to the Raft log of {{ $labels.member }} hangs."
+
+      - alert: EdriDataDamaged
+        expr: edri_quarantined_items > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data in its quarantine."
+
+      - alert: EdriStateDiverged
+        expr: max by (job) (edri_state_diverged) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The nodes of {{ $labels.job }} have different states."
+
+  - name: edri-api
+    rules:
+      - alert: EdriSlowCommits
+        expr: |
+          histogram_quantile(0.99, sum by (job, le) (rate(edri_api_stream_commit_seconds_bucket[5m]))) > 0.5
+          or histogram_quantile(0.99, sum by (job, le) (rate(edri_api_request_seconds_bucket{procedure="POST /v1/events"}[5m]))) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1% of the commits to {{ $labels.job }} take more than 500 ms."
+
+      - alert: EdriRequestErrors
+        expr: |
+          sum by (job) (rate(edri_api_requests_total{code=~"internal|unavailable"}[5m]))
+          / sum by (job) (rate(edri_api_requests_total[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 5% of the requests to {{ $labels.job }} fail."
+
+      - alert: EdriConnectionsRefused
+        expr: rate(edri_api_connections_refused_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses connections because of {{ $labels.limit }}."
+
+      - alert: EdriFileLimit
+        expr: process_open_fds{job=~"edri.*"} / process_max_fds > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 80% of its file descriptors."
+
+  # The part after "or" fires without a name if the scrape does not include the subscription.
+  - name: edri-subscriptions
+    rules:
+      - alert: EdriSubscriptionStuck
+        expr: |
+          max by (job, subscription) (edri_subscription_stuck) > 0
+          or on (job) max by (job) (edri_router_stuck) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has finished no event for 5 minutes."
+
+      - alert: EdriSubscriptionBlocked
+        expr: |
+          max by (job, subscription) (edri_subscription_blocked) > 0
+          or on (job) max by (job) (edri_router_blocked) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has reached max_pending."
+
+      - alert: EdriSubscriptionLagging
+        expr: max by (job, subscription) (edri_subscription_oldest_event_seconds unless edri_subscription_paused == 1) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Subscription {{ $labels.subscription }} is {{ $value | humanizeDuration }} behind."
+
+      - alert: EdriSubscriptionRetrying
+        expr: max by (job, subscription) (edri_subscription_oldest_event_attempts unless edri_subscription_paused == 1) >= 5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Subscription {{ $labels.subscription }} has failed {{ $value }} times at its oldest event."
+
+      - alert: EdriDeadLetters
+        expr: |
+          sum by (job, subscription) (increase(edri_subscription_dead_letters_total[15m])) > 0
+          or on (job) sum by (job) (increase(edri_router_dead_letters_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has new dead letters."
+
+  - name: edri-workflows
+    rules:
+      - alert: EdriRunsWithoutWorker
+        expr: max by (job) (edri_workflow_ready) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Workflow runs wait for a worker."
+
+      - alert: EdriStepsFailing
+        expr: max by (job) (edri_workflow_failing_steps) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Workflow steps keep failing."
+
+      - alert: EdriRunsPaused
+        expr: max by (job) (edri_workflow_paused{by="failure"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failure has paused workflow runs."
+
+      - alert: EdriSchedulesNotFiring
+        expr: sum by (job) (increase(edri_schedule_failed_total[15m]) + increase(edri_schedule_missed_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A schedule failed to fire or missed a due time."

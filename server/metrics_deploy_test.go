@@ -1,0 +1,221 @@
+package server
+
+import (
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+)
+
+// One node, with a certificate and two subscriptions that are behind, prints every series
+// that the files of deploy/ use.
+func TestMonitoring(t *testing.T) {
+	t.Parallel()
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	cfg := single(t)
+	cfg.TLS, cfg.Insecure = newCertified(t).node("n1"), true
+	s := start(t, cfg)
+	s.awaitReady(t)
+	c, err := client.New(client.Config{Servers: []string{s.URL()}})
+	check(nil, err)
+	defer c.Close()
+	for _, name := range []string{"billing", "secret"} {
+		check(c.CreateSubscription(t.Context(), event.Subscription{Name: name}, managers.Start{}))
+	}
+	check(c.Append(t.Context(), "s", event.ExpectAny, event.Event{ID: "1", Source: "/s", Type: "t"}))
+	s.get(t, "/v1/events?follow=true&from=1&limit=1", isOK) // is not timed
+	s.get(t, "/v1/events?follow=false", isOK)
+	check(nil, os.MkdirAll(cfg.DataDir+"/quarantine/data-0", 0o700))
+	lines := []string{
+		`edri_quarantined_items 1`,
+		`edri_api_requests_total{code="ok",procedure="GET /v1/events"} 2`,
+		`edri_api_request_seconds_count{procedure="GET /v1/events"} 1`,
+		`edri_api_stream_commit_seconds_count 1`,
+		`edri_subscription_lag_positions{subscription="billing"} 1`,
+		`edri_subscription_lag_positions{subscription="secret"} 1`,
+		`edri_disk_free_bytes{`, `edri_clock_skew_seconds{`,
+	}
+	printed := parseSeries(s.get(t, "/metrics", func(_ int, body string) bool {
+		return !slices.ContainsFunc(lines, func(line string) bool { return !strings.Contains(body, "\n"+line) })
+	}))
+
+	t.Run("alerts use existing series and have advice", func(t *testing.T) { checkAlerts(t, printed) })
+	t.Run("the dashboard uses existing series", func(t *testing.T) { checkDashboard(t, printed) })
+	t.Run("wrong queries are found", func(t *testing.T) {
+		for query, text := range map[string]string{
+			`edri_redy == 0`:                          "",
+			`edri_ready{member="n1"}`:                 "",
+			`edri_workflow_paused{by="accident"}`:     "",
+			`edri_api_requests_total{code=~"ok|bad"}`: "",
+			`sum by (verb) (edri_ready)`:              "",
+			`edri_ready`:                              "{{ $labels.member }}",
+			`max by (job) (edri_stalled)`:             "{{member}}",
+		} {
+			if len(printed.lacks(query, text)) == 0 {
+				t.Errorf("%s %s: no fault was found", query, text)
+			}
+		}
+	})
+
+	// From here on the caller may read only the metrics and one subscription.
+	cluster := client.Grant{May: []string{"read"}, Names: map[string][]string{"cluster": {"metrics"}}}
+	billing := client.Grant{May: []string{"read"}, Names: map[string][]string{"subscriptions": {"bill*"}}}
+	check(nil, c.SetRole(t.Context(), client.Role{Name: "monitor", Grants: []client.Grant{cluster, billing}}))
+	check(nil, c.BindRole(t.Context(), access.Anonymous, "monitor"))
+	check(nil, c.UnbindRole(t.Context(), access.Anonymous, access.Admin))
+	t.Run("a caller sees only the names that it may read", func(t *testing.T) {
+		s.get(t, "/metrics", func(status int, body string) bool {
+			return status == http.StatusOK && strings.Contains(body, `"billing"`) && !strings.Contains(body, "secret")
+		})
+	})
+}
+
+func readDeployed(t *testing.T, name string, into any) {
+	t.Helper()
+	text, err := os.ReadFile("../deploy/" + name)
+	if err == nil {
+		err = yaml.Unmarshal(text, into) // JSON is YAML too
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func checkAlerts(t *testing.T, printed series) {
+	var file struct {
+		Groups []struct {
+			Rules []struct {
+				Alert, Expr string
+				Annotations struct{ Summary string }
+			}
+		}
+	}
+	readDeployed(t, "prometheus/alerts.yaml", &file)
+	var alerts, advised []string
+	for _, group := range file.Groups {
+		for _, rule := range group.Rules {
+			alerts = append(alerts, rule.Alert)
+			if missing := printed.lacks(rule.Expr, rule.Annotations.Summary); len(missing) > 0 {
+				t.Errorf("%s uses %q, which no node prints", rule.Alert, missing)
+			}
+		}
+	}
+	guide, err := os.ReadFile("../docs/operations.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, row := range regexp.MustCompile("(?m)^\\| `(Edri\\w+)`").FindAllSubmatch(guide, -1) {
+		advised = append(advised, string(row[1]))
+	}
+	if len(alerts) == 0 || !slices.Equal(advised, alerts) {
+		t.Errorf("the guide has the alerts %v, want %v", advised, alerts)
+	}
+}
+
+func checkDashboard(t *testing.T, printed series) {
+	var file struct {
+		Panels []struct {
+			Title, Type string
+			Targets     []struct {
+				Expr   string
+				Legend string `yaml:"legendFormat"`
+			}
+		}
+	}
+	readDeployed(t, "grafana/edri.json", &file)
+	if len(file.Panels) == 0 {
+		t.Error("found no panel")
+	}
+	for _, panel := range file.Panels {
+		if panel.Type != "row" && len(panel.Targets) == 0 {
+			t.Errorf("%s has no query", panel.Title)
+		}
+		for _, target := range panel.Targets {
+			if missing := printed.lacks(target.Expr, target.Legend); len(missing) > 0 {
+				t.Errorf("%s uses %q, which no node prints", panel.Title, missing)
+			}
+		}
+	}
+}
+
+// series is a set of "metric", "metric label" and "metric label value".
+type series map[string]bool
+
+var (
+	seriesLine    = regexp.MustCompile(`(?m)^(\w+)(.*)$`)
+	labelMatcher  = regexp.MustCompile(`(\w+)\s*[=!][=~]?\s*"([^"]*)"`)
+	queryGrouping = regexp.MustCompile(`\b(by|on|without|ignoring) ?\(([^)]*)\)`)
+	// queryWords are ranges, functions and operators: all words but metrics and labels.
+	queryWords    = regexp.MustCompile(`\[[^]]*\]|\w+ *\(|\b(and|or|unless|offset)\b`)
+	querySelector = regexp.MustCompile(`\b([a-zA-Z_]\w*)(\{[^}]*\})?`)
+	labelInText   = regexp.MustCompile(`(?:\$labels\.|\{\{)(\w+)`)
+)
+
+func parseSeries(body string) series {
+	s := series{}
+	// Prometheus adds the metric up, and the labels job and instance.
+	for _, line := range seriesLine.FindAllStringSubmatch(body+"\nup 1", -1) {
+		s[line[1]] = true
+		for _, label := range labelMatcher.FindAllStringSubmatch(line[2]+` job="" instance=""`, -1) {
+			s[line[1]+" "+label[1]], s[line[1]+" "+label[1]+" "+label[2]] = true, true
+		}
+	}
+	// A code is printed only after a request has ended with it.
+	for code := connect.CodeCanceled; code <= connect.CodeUnauthenticated; code++ {
+		s["edri_api_requests_total code "+code.String()] = true
+	}
+	return s
+}
+
+// lacks returns the missing metrics, labels and values of a query and of the text that shows
+// its result. The labels of the result must belong to the query's first metric.
+func (s series) lacks(query, text string) (missing []string) {
+	need := func(parts ...string) {
+		if key := strings.Join(parts, " "); !s[key] {
+			missing = append(missing, key)
+		}
+	}
+	selectors := querySelector.FindAllStringSubmatch(queryWords.ReplaceAllString(queryGrouping.ReplaceAllString(query, ""), " "), -1)
+	if len(selectors) == 0 {
+		return []string{query}
+	}
+	for _, selector := range selectors {
+		need(selector[1])
+		for _, label := range labelMatcher.FindAllStringSubmatch(selector[2], -1) {
+			need(selector[1], label[1])
+			for value := range strings.SplitSeq(label[2], "|") {
+				if label[1] != "job" && !strings.HasPrefix(value, "$") {
+					need(selector[1], label[1], value)
+				}
+			}
+		}
+	}
+	first, groupings := selectors[0][1], queryGrouping.FindAllStringSubmatch(query, -1)
+	for _, grouping := range groupings {
+		for label := range strings.SplitSeq(grouping[2], ", ") {
+			need(first, label)
+		}
+	}
+	for _, label := range labelInText.FindAllStringSubmatch(text, -1) {
+		need(first, label[1])
+		if len(groupings) > 0 && groupings[0][1] == "by" && !slices.Contains(strings.Split(groupings[0][2], ", "), label[1]) {
+			missing = append(missing, label[1]+" after "+groupings[0][0])
+		}
+	}
+	return missing
+}

@@ -1,0 +1,66 @@
+package server
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/edri-io/edri/router"
+)
+
+// maxNamedSubscriptions bounds the series and the journal reads of one scrape.
+const maxNamedSubscriptions = 500
+
+// subscriptionsCollector reports the most urgent subscriptions that one caller may read.
+type subscriptionsCollector struct {
+	router *router.Router
+	hides  func(name string) bool // nil: none
+}
+
+var _ prometheus.Collector = (*subscriptionsCollector)(nil)
+
+var (
+	descLag            = gaugeDesc("subscription_lag_positions", "Positions from the oldest unfinished event to the journal's end, matching or not; 0 if none waits.", "subscription")
+	descOldestEvent    = gaugeDesc("subscription_oldest_event_seconds", "Age of the oldest unfinished event, or 0.", "subscription")
+	descOldestAttempts = gaugeDesc("subscription_oldest_event_attempts", "Failed attempts at the oldest unfinished event.", "subscription")
+	descAttempts       = gaugeDesc("subscription_attempts_total", "Finished attempts, by outcome: succeeded (ack, skip) or failed (nak, park, lost).", "subscription", "outcome")
+	descItsDeadLetters = gaugeDesc("subscription_dead_letters_total", "Events of the subscription that became dead letters.", "subscription")
+	descItsMembers     = gaugeDesc("subscription_members", "Members of the subscription.", "subscription")
+	descIsPaused       = gaugeDesc("subscription_paused", "1 if the subscription is paused.", "subscription")
+	descIsStuck        = gaugeDesc("subscription_stuck", "1 if events wait and none has finished for 5 minutes.", "subscription")
+	descIsBlocked      = gaugeDesc("subscription_blocked", "1 if the subscription has reached max_pending.", "subscription")
+)
+
+// Describe implements prometheus.Collector.
+func (c *subscriptionsCollector) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{descLag, descOldestEvent, descOldestAttempts, descAttempts,
+		descItsDeadLetters, descItsMembers, descIsPaused, descIsStuck, descIsBlocked} {
+		ch <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c *subscriptionsCollector) Collect(ch chan<- prometheus.Metric) {
+	lags, err := c.router.Lags(maxNamedSubscriptions, c.hides)
+	if err != nil {
+		ch <- prometheus.NewInvalidMetric(descLag, err)
+		return
+	}
+	put := func(d *prometheus.Desc, t prometheus.ValueType, v float64, labels ...string) {
+		m, err := prometheus.NewConstMetric(d, t, v, labels...)
+		if err != nil { // a user's name must never cause a panic
+			m = prometheus.NewInvalidMetric(d, err)
+		}
+		ch <- m
+	}
+	for _, l := range lags {
+		put(descLag, prometheus.GaugeValue, float64(l.Positions), l.Name)
+		put(descOldestEvent, prometheus.GaugeValue, l.Age.Seconds(), l.Name)
+		put(descOldestAttempts, prometheus.GaugeValue, float64(l.OldestAttempts), l.Name)
+		put(descAttempts, prometheus.CounterValue, float64(l.Attempts.Succeeded), l.Name, "succeeded")
+		put(descAttempts, prometheus.CounterValue, float64(l.Attempts.Failed), l.Name, "failed")
+		put(descItsDeadLetters, prometheus.CounterValue, float64(l.Attempts.Dead), l.Name)
+		put(descItsMembers, prometheus.GaugeValue, float64(l.Members), l.Name)
+		put(descIsPaused, prometheus.GaugeValue, oneIf(l.Paused), l.Name)
+		put(descIsStuck, prometheus.GaugeValue, oneIf(l.Stuck), l.Name)
+		put(descIsBlocked, prometheus.GaugeValue, oneIf(l.Blocked), l.Name)
+	}
+}
