@@ -54,7 +54,7 @@ func (d *deliverStream) answer(s wire.Settling) {
 	response, only := wire.OnlyResponse(s.Effects)
 	err := d.service.checkResponse(response)
 	if !only {
-		err = event.Errorf(event.CodeInvalid, "a request that is not recorded has a response and no other effects")
+		err = event.Errorf(event.CodeInvalid, "an unrecorded request may have a response and no other effects")
 	}
 	if err == nil {
 		err = d.member.Answer(s.Settle, response)

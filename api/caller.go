@@ -163,7 +163,7 @@ func (c caller) stillNeeds(rights ...core.Right) error {
 }
 
 func errToken() *event.Error {
-	return event.Errorf(event.CodeUnauthenticated, "the token is not known, or has ended")
+	return event.Errorf(event.CodeUnauthenticated, "the token is unknown or has expired")
 }
 
 // Identify finds out who sends each request, for the handlers behind it. The first credential
@@ -195,7 +195,7 @@ func isHealth(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Pat
 func (c caller) mayCall() *event.Error {
 	switch g := c.grants(); {
 	case c.principal != Local && c.rights.Outdated():
-		return event.Errorf(event.CodeUnavailable, "this node has not heard of the cluster's leader for long, and does not know the present rights of its callers")
+		return event.Errorf(event.CodeUnavailable, "this node has lost contact with the leader and cannot check rights; try another node")
 	case g == nil || !nothing(g):
 		return nil
 	case c.principal == Anonymous:

@@ -28,7 +28,7 @@ func decodeBinary(header http.Header, body []byte) (event.Event, error) {
 		}
 		name = strings.ToLower(name)
 		if len(values) != 1 {
-			return e, event.Errorf(event.CodeInvalid, "header ce-%s: is there %d times", name, len(values))
+			return e, event.Errorf(event.CodeInvalid, "header ce-%s: given %d times; give it once", name, len(values))
 		}
 		value, err := decodeHeader(name, values[0])
 		if err != nil {
@@ -54,7 +54,7 @@ func setAttribute(e *event.Event, name, value string) error {
 	switch name {
 	case "specversion":
 		if value != "1.0" {
-			return event.Errorf(event.CodeInvalid, "specversion %q: only 1.0 is understood", value)
+			return event.Errorf(event.CodeInvalid, "specversion %q: must be 1.0", value)
 		}
 	case "id":
 		e.ID = value
@@ -69,11 +69,11 @@ func setAttribute(e *event.Event, name, value string) error {
 	case "time":
 		t, err := time.Parse(time.RFC3339Nano, strings.ToUpper(value)) // t and z are as good as T and Z
 		if err != nil {
-			return event.Errorf(event.CodeInvalid, "time %q: is not in the form of RFC 3339", value)
+			return event.Errorf(event.CodeInvalid, "time %q: must be in the form of RFC 3339, such as 2026-12-18T10:00:00Z", value)
 		}
 		e.Time = t
 	case "datacontenttype":
-		return event.Errorf(event.CodeInvalid, "header ce-datacontenttype %q: it is the Content-Type in binary mode", value)
+		return event.Errorf(event.CodeInvalid, "header ce-datacontenttype %q: use the header Content-Type in binary mode", value)
 	default:
 		if e.Extensions == nil {
 			e.Extensions = map[string]event.Value{}

@@ -30,7 +30,7 @@ func (s *service) readBody(w http.ResponseWriter, r *http.Request) ([]byte, erro
 		}
 		body = http.MaxBytesReader(w, unzipped, limit)
 	default:
-		return nil, &encodingError{event.Errorf(event.CodeInvalid, "content encoding %q: only gzip is understood", encoding)}
+		return nil, &encodingError{event.Errorf(event.CodeInvalid, "content encoding %q: only gzip is supported", encoding)}
 	}
 	read, err := io.ReadAll(body)
 	if err != nil {

@@ -39,10 +39,10 @@ func parameters(r *http.Request, names ...string) (url.Values, error) {
 	}
 	for name, values := range query {
 		if !slices.Contains(names, name) {
-			return nil, event.Errorf(event.CodeInvalid, "parameter %q: there is no such; there are %s", name, strings.Join(names, ", "))
+			return nil, event.Errorf(event.CodeInvalid, "unknown parameter %q; use one of %s", name, strings.Join(names, ", "))
 		}
 		if len(values) > 1 && name != "type" {
-			return nil, event.Errorf(event.CodeInvalid, "parameter %s: is there %d times", name, len(values))
+			return nil, event.Errorf(event.CodeInvalid, "parameter %s: given %d times; give it once", name, len(values))
 		}
 	}
 	return query, nil
@@ -100,7 +100,7 @@ func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
 	case query.Has("last"):
 		return event.Errorf(event.CodeInvalid, "last: needs follow=true and the header Accept: text/event-stream")
 	case batch && follow:
-		return event.Errorf(event.CodeInvalid, "follow: not as a batch, which has an end")
+		return event.Errorf(event.CodeInvalid, "follow: a batch cannot follow; accept application/x-ndjson or text/event-stream")
 	case batch && request.Limit == 0:
 		request.Limit = defaultBatch
 	case batch && request.Limit > maxBatch:
@@ -230,7 +230,7 @@ func (p *parser) time(name string) int64 {
 	}
 	t, err := event.ParsePast(text, p.now)
 	if err != nil || t.Before(time.Unix(0, 1)) || t.Year() > 2261 {
-		p.fail(name, "a time from 1970 on, such as 2026-12-18 or 2026-12-18T10:00:00Z, nor how long ago, such as 1d")
+		p.fail(name, "a time from 1970 on, such as 2026-12-18 or 2026-12-18T10:00:00Z, or an age, such as 1d")
 		return 0
 	}
 	return t.UnixNano()

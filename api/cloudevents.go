@@ -125,7 +125,7 @@ func (s *service) readPosted(w http.ResponseWriter, r *http.Request) (posted, er
 		return p, event.TooLarge("events of a batch", int64(len(p.events)), int64(limits.Ops))
 	}
 	if len(p.events) > 1 && p.expected != event.ExpectAny && p.stream == "" {
-		return p, event.Errorf(event.CodeInvalid, "expected %s: a batch needs a stream with it", p.expected)
+		return p, event.Errorf(event.CodeInvalid, "expected %s: a batch also needs the parameter stream", p.expected)
 	}
 	return p, nil
 }
@@ -144,7 +144,7 @@ func decodePosted(header http.Header, body []byte) ([]event.Event, error) {
 	case media == mediaBatch:
 		return event.DecodeJSONBatch(body)
 	case strings.HasPrefix(media, "application/cloudevents"):
-		return nil, event.Errorf(event.CodeInvalid, "content type %q: only %s and %s are understood", contentType, mediaEvent, mediaBatch)
+		return nil, event.Errorf(event.CodeInvalid, "content type %q: only %s and %s are supported", contentType, mediaEvent, mediaBatch)
 	case len(header.Values("ce-specversion")) > 0:
 		e, err := decodeBinary(header, body)
 		return []event.Event{e}, err

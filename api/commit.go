@@ -79,7 +79,7 @@ func committed(err error) error {
 	if event.CodeOf(err) != event.CodeUnavailable {
 		return err
 	}
-	return event.Errorf(event.CodeOutcomeUnknown, "it took effect, and its outcome was not waited for: %v", err)
+	return event.Errorf(event.CodeOutcomeUnknown, "the commit took effect, but the wait for its outcome failed: %v", err)
 }
 
 func resultError(result []byte) error {

@@ -123,7 +123,7 @@ func (d *deliverStream) receive(stop <-chan struct{}, stream *connect.BidiStream
 		case err != nil:
 			return err
 		case r.Subscription != "" && r.Subscription != d.subscription || len(r.Held) > 0:
-			return event.Errorf(event.CodeInvalid, "only a stream's first frame names the subscription and what is held")
+			return event.Errorf(event.CodeInvalid, "only a stream's first frame may have the fields subscription and held")
 		}
 		if err := d.take(r); err != nil {
 			return err
@@ -176,10 +176,10 @@ func (d *deliverStream) settle(list []wire.Settling) error {
 			continue
 		}
 		if s.Settle == nil {
-			return event.Errorf(event.CodeInvalid, "settlement %d settles nothing", s.ID)
+			return event.Errorf(event.CodeInvalid, "settlement %d lacks the field settle", s.ID)
 		}
 		if !wire.IsOps(s.Effects) {
-			return event.Errorf(event.CodeInvalid, "settlement %d: effects have operations and nothing else", s.ID)
+			return event.Errorf(event.CodeInvalid, "settlement %d: effects may have only the field ops", s.ID)
 		}
 		commit := make([]byte, 0, len(s.Settle)+len(name)+len(s.Effects)+24)
 		commits, ids = append(commits, append(wire.AppendOp(commit, ops.Settle, s.Settle, name), s.Effects...)), append(ids, s.ID)

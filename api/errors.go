@@ -82,7 +82,7 @@ func (f *failures) public(ctx context.Context, err error) *event.Error {
 	case errors.Is(err, store.ErrCorrupt):
 		f.corrupt(err)
 	case errors.Is(err, context.DeadlineExceeded):
-		return event.Errorf(event.CodeDeadlineExceeded, "the request's time is over")
+		return event.Errorf(event.CodeDeadlineExceeded, "the request timed out")
 	case errors.Is(err, context.Canceled), ctx.Err() != nil:
 		return event.Errorf(event.CodeUnavailable, "the request was cancelled")
 	}

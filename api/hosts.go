@@ -23,7 +23,7 @@ func GuardHosts(names []string, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		refuse(w, r, event.Errorf(event.CodeDenied, "host %q: a browser asks for this node by a name that is not known as its own; if it is, add it to the setting allow-hosts", host))
+		refuse(w, r, event.Errorf(event.CodeDenied, "host %q: browsers may not reach this node by this name; to allow it, add it to the setting allow-hosts", host))
 	})
 }
 

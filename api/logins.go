@@ -81,7 +81,7 @@ func (r *Refusals) slow(request *http.Request, err *event.Error) *event.Error {
 		r.limited.Inc()
 	}
 	if overloaded {
-		busy := event.Errorf(event.CodeOverloaded, "too many wrong tokens have come from this address; right ones are served")
+		busy := event.Errorf(event.CodeOverloaded, "too many wrong tokens have come from this address; valid tokens still work")
 		busy.RetryAfter = wait
 		return busy
 	}

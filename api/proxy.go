@@ -78,7 +78,7 @@ func (s *service) leaderElsewhere(header http.Header) (url string, err error) {
 	case s.cfg.Node.ReachesAPIs():
 		return "http://" + id + memberHost, nil
 	case url == "":
-		return "", event.Errorf(event.CodeUnavailable, "where the leader's API is, is not known")
+		return "", event.Errorf(event.CodeUnavailable, "the leader's API address is not known yet; try again")
 	}
 	return strings.TrimRight(url, "/"), nil
 }

@@ -25,7 +25,7 @@ func newFreshness(c edriv1.Consistency, min uint64) (freshness, error) {
 	case edriv1.Consistency_CONSISTENCY_LINEARIZABLE:
 		return freshness{linearizable: true, min: event.Position(min)}, nil
 	}
-	return freshness{}, event.Errorf(event.CodeInvalid, "consistency %d: there is no such", c)
+	return freshness{}, event.Errorf(event.CodeInvalid, "unknown consistency %d; use CONSISTENCY_STALE or CONSISTENCY_LINEARIZABLE", c)
 }
 
 // await waits until the node is as fresh, or ctx ends, or the node turns out to
@@ -161,7 +161,7 @@ func newQuery(r *edriv1.ReadRequest) (log.Query, error) {
 	case q.From > q.To && q.To != 0:
 		return q, event.Errorf(event.CodeInvalid, "from %d is after to %d", q.From, q.To)
 	case q.Since < 0 || q.Until < 0:
-		return q, event.Errorf(event.CodeInvalid, "since %d, until %d: times before 1970", q.Since, q.Until)
+		return q, event.Errorf(event.CodeInvalid, "since %d, until %d: times must not be before 1970", q.Since, q.Until)
 	case q.Since > q.Until && q.Until != 0:
 		return q, event.Errorf(event.CodeInvalid, "since %s is after until %s", shownStamp(q.Since), shownStamp(q.Until))
 	}

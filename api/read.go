@@ -103,7 +103,7 @@ func (s *service) checkEpoch(want []byte) error {
 		return nil
 	}
 	if epoch := s.epoch(); !bytes.Equal(want, epoch[:]) {
-		return event.Errorf(event.CodeEpochChanged, "read of epoch %x: the cluster's is %s", want, epoch)
+		return event.Errorf(event.CodeEpochChanged, "the read is for epoch %x, but the cluster has epoch %s", want, epoch)
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (s *service) setRetention(ctx context.Context, f *setRetentionFrame) (*edri
 		change.Age = &age
 	}
 	if change == (consensus.RetentionChange{}) {
-		return nil, event.Errorf(event.CodeInvalid, "neither age nor bytes nor events is given: nothing to set")
+		return nil, event.Errorf(event.CodeInvalid, "nothing to set: give age, bytes or events")
 	}
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()

@@ -194,7 +194,7 @@ func (s *service) previewSchedule(ctx context.Context, f *previewFrame) (*edriv1
 		return nil, err
 	}
 	if (request.Name == "") == (request.Spec == nil) {
-		return nil, event.Errorf(event.CodeInvalid, "a preview is of a name or of a spec")
+		return nil, event.Errorf(event.CodeInvalid, "a preview needs either a name or a spec")
 	}
 	after := request.After
 	if after == 0 {

@@ -52,7 +52,7 @@ func (s *service) awaitTime(ctx context.Context, at int64) error {
 	case ahead <= 0:
 		return nil
 	case ahead > maxAhead:
-		return event.Errorf(event.CodeInvalid, "start: time %s lies ahead, it is %s now; to begin with what comes, start now",
+		return event.Errorf(event.CodeInvalid, "start: time %s is in the future, it is %s now; to get only new events, start now",
 			shownStamp(at), shownStamp(now))
 	}
 	timer := time.NewTimer(ahead)

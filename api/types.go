@@ -61,7 +61,7 @@ func (s *service) applyTypes(ctx context.Context, f *wire.Frame[edriv1.ApplyType
 func refusedBreak(p *registry.Plan) *event.Error {
 	for _, d := range p.Differences {
 		if len(d.Breaks) > 0 {
-			return event.Errorf(event.CodeCheckFailed, "%s: %s; give a reason to break programs, or keep to changes that accept more", d.Name, d.Breaks[0])
+			return event.Errorf(event.CodeCheckFailed, "%s: %s; this may break programs, so give a reason or make only changes that accept more", d.Name, d.Breaks[0])
 		}
 	}
 	return nil

@@ -77,7 +77,7 @@ func (s *service) beginWatch(ctx context.Context, f *watchFrame) (*watch, error)
 		return nil, err
 	}
 	if request.From != 0 && request.Cursor != "" {
-		return nil, event.Errorf(event.CodeInvalid, "from and cursor exclude each other")
+		return nil, event.Errorf(event.CodeInvalid, "give either from or cursor, not both")
 	}
 	read := &edriv1.ReadRequest{
 		Stream: w.watched.Stream(), From: request.From, Cursor: request.Cursor, MinPosition: request.MinPosition,

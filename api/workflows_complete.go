@@ -23,7 +23,7 @@ func (s *service) completeStep(ctx context.Context, f *wire.Frame[edriv1.Complet
 		return nil, invalid(err)
 	}
 	if m.Through != 0 {
-		return nil, event.Errorf(event.CodeInvalid, "through: is found here")
+		return nil, event.Errorf(event.CodeInvalid, "through: the node sets this field; leave it out")
 	}
 	if err := s.cfg.Node.Paused(); err != nil {
 		return nil, err
@@ -56,5 +56,5 @@ func (s *service) completeStep(ctx context.Context, f *wire.Frame[edriv1.Complet
 		}
 		return &edriv1.StepCompleted{Number: r.GetRunChanged().GetNumber(), Seq: found.Seq}, err
 	}
-	return nil, event.Errorf(event.CodeOverloaded, "run %s goes on so fast that its steps change while they are looked at: pause it first", m.Id)
+	return nil, event.Errorf(event.CodeOverloaded, "run %s changes too fast to complete a step; pause it first", m.Id)
 }

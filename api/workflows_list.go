@@ -58,7 +58,7 @@ func (s *service) resetRun(ctx context.Context, f *wire.Frame[edriv1.ResetRun]) 
 		return nil, invalid(err)
 	}
 	if len(m.Signals) > 0 || m.Through != 0 || len(m.Failures) > 0 || len(m.Children) > 0 {
-		return nil, event.Errorf(event.CodeInvalid, "signals, through, failures and children: are collected here")
+		return nil, event.Errorf(event.CodeInvalid, "signals, through, failures and children: the node sets these fields; leave them out")
 	}
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err

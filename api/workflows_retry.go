@@ -49,7 +49,7 @@ func (s *service) retryOp(m *edriv1.RetryRun) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case r.Status != workflows.Failed && m.Step != "":
-		return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed: without a step all that paused it is tried anew", r.ID, r.Number)
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed; to retry a paused run, leave the step out", r.ID, r.Number)
 	case r.Status != workflows.Failed:
 		return nil, nil
 	}
