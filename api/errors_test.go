@@ -1,0 +1,82 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+)
+
+// Each code is provoked in each protocol. The table of docs/http.md must have the statuses that arrive.
+func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../docs/http.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if rows := regexp.MustCompile("(?m)^\\| `\\w+` \\| \\d{3} \\| \\d{3} ").FindAll(page, -1); len(rows) != len(event.Codes()) {
+		t.Errorf("the table has %d codes, want %d", len(rows), len(event.Codes()))
+	}
+	f := serve(t, Config{})
+	http2 := newLeaderClient(f.node)
+	for _, code := range event.Codes() {
+		f.node.with(func() { f.node.refuse = func([]byte) *event.Error { return event.Errorf(code, "no") } })
+		route, problemBody := f.postEvent(mediaEvent, "", ceEvent)
+		call, callBody := f.do(http.MethodPost, edriv1connect.EventsCommitProcedure, map[string]string{"Content-Type": "application/json"}, "{}")
+		failure := decodeJSON[struct {
+			Code    string
+			Details [1]struct{ Debug struct{ Code string } }
+		}](t, callBody)
+		found := map[string]string{
+			"a problem's header": route.Header.Get(codeHeader), "a problem": string(decodeJSON[problem](t, problemBody).Code),
+			"Connect's header": call.Header.Get(codeHeader), "Connect's detail": failure.Details[0].Debug.Code,
+		}
+		for name, protocol := range map[string]connect.ClientOption{"gRPC": connect.WithGRPC(), "gRPC-Web": connect.WithGRPCWeb()} {
+			_, err := edriv1connect.NewEventsClient(http2, f.url, protocol).Commit(testContext(t), connect.NewRequest(&edriv1.Commit{}))
+			var e *connect.Error
+			if !errors.As(err, &e) {
+				t.Fatalf("%s over %s: got %v", code, name, err)
+			}
+			found[name+"'s trailer"] = e.Meta().Get(codeHeader)
+			found[name+"'s message"], _, _ = strings.Cut(e.Message(), ":")
+		}
+		for place, got := range found {
+			if got != string(code) {
+				t.Errorf("%s has %q, want %q", place, got, code)
+			}
+		}
+		retry := "no"
+		switch route.StatusCode {
+		case http.StatusServiceUnavailable:
+			retry = "yes"
+		case http.StatusGatewayTimeout, http.StatusInternalServerError:
+			retry = "if safe"
+		}
+		row := fmt.Sprintf("| `%s` | %d | %d | %s | %s |", code, route.StatusCode, call.StatusCode, failure.Code, retry)
+		if !strings.Contains(string(page), row) {
+			t.Errorf("the table lacks %s", row)
+		}
+	}
+}
+
+func TestThePageHasEveryParameterOfReads(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../docs/http.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range readParameters {
+		if !regexp.MustCompile("(?m)^\\| [^|]*`" + name + "[`=]").Match(page) {
+			t.Errorf("no row has %s", name)
+		}
+	}
+}
