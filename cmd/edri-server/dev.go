@@ -25,12 +25,13 @@ var devSettings = []struct{ name, preset string }{
 func (p *program) devCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev",
-		Short: "Run a cluster of one on this machine, to try things out",
-		Long: `Run a cluster of one that only this machine reaches. What is stored is as durable
-as in any cluster and is there again after the next start.
+		Short: "Run a single node on this machine, for development",
+		Long: `Run a cluster of one node that only this machine can reach. Its data is written to disk
+and survives a restart.
 
-With --site it also serves a web application that is being written: at each save it applies types.yaml,
-runs the workers of site.yaml and has browsers load their pages again. Mistakes are shown in the browser.`,
+With --site, the node also serves a web application for development. Each time you save
+a file, it applies types.yaml, runs the workers of site.yaml and reloads the pages in
+your browser. Errors appear in the browser.`,
 		Example: `  edri-server dev
   edri-server dev --site ./shop
   edri-server dev --data-dir /tmp/trial --listen 127.0.0.1:0`,
@@ -60,7 +61,7 @@ runs the workers of site.yaml and has browsers load their pages again. Mistakes 
 				return err
 			}
 			if _, _, err := net.SplitHostPort(address); err == nil && !server.IsLoopback(address) {
-				return fmt.Errorf("%w: %s: %s is not on the loopback interface: dev serves this machine alone; for others see edri-server run",
+				return fmt.Errorf("%w: %s: %s is not on the loopback interface; to serve other machines, use 'edri-server run'",
 					server.ErrConfig, name, address)
 			}
 			preset[name] = address

@@ -24,7 +24,7 @@ func (p *program) restart() error {
 	if before, ok := p.lookupEnv(restartedVariable); ok {
 		at, err := strconv.ParseInt(before, 10, 64)
 		if err == nil && time.Since(time.Unix(at, 0)) < restartPause {
-			return fmt.Errorf("the node began anew %s ago already", time.Since(time.Unix(at, 0)).Round(time.Second))
+			return fmt.Errorf("the node already restarted %s ago", time.Since(time.Unix(at, 0)).Round(time.Second))
 		}
 	}
 	path, err := os.Executable()

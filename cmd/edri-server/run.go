@@ -17,17 +17,29 @@ func (p *program) runCommand() *cobra.Command {
 	var printConfig bool
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Run a node of a cluster of one, three or five",
-		Long: `Run a node. The nodes with which a cluster begins are started with the same --peers,
-the raft address of each. A node that comes later is started with --join and the
-API's URL of any member: it catches up and then votes, by itself. With --replace it
-takes the place of another. Restarted, a member just starts. A setting is taken from its flag, else from its variable in the
-environment (--node-id is EDRI_NODE_ID), else from the YAML file of --config (where
-it is node-id), else it has its default.
+		Short: "Run one node of a cluster",
+		Long: `Run one node of a cluster. A cluster has one, three or five nodes.
 
-Exit codes: 0 stopped, 1 error, 2 wrong configuration, 10 storage failed, 11 data
-is corrupt, 12 a committed command is not understood, 13 a write to the log hung, 14 the node was
-removed from the cluster.`,
+To create a cluster, start each node with the same --peers: the Raft addresses of all
+nodes. To add a node later, start it with --join and the API URL of any member. It
+catches up and then becomes a voter. Add --replace if it replaces another node. To
+restart a node, run the same command again.
+
+A setting comes from the first of these places that has it:
+  1. its flag                     --node-id
+  2. its environment variable     EDRI_NODE_ID
+  3. the YAML file of --config    node-id
+  4. its default
+
+Exit codes:
+   0  the node was stopped
+   1  any other error
+   2  the configuration is invalid
+  10  storage failed
+  11  data is corrupt
+  12  this version cannot execute a committed command
+  13  a write to the log hung
+  14  the node was removed from the cluster`,
 		Example: `  edri-server run --node-id n1 --data-dir ./n1 \
       --listen 127.0.0.1:7420 --raft-listen 127.0.0.1:7421 \
       --peers n1=127.0.0.1:7421,n2=127.0.0.1:7431,n3=127.0.0.1:7441
@@ -38,8 +50,8 @@ removed from the cluster.`,
 	}
 	flags := cmd.Flags()
 	values := addSettings(flags, server.Settings())
-	flags.StringVar(&file, "config", "", "YAML file with settings, and with the workers that the node runs; also "+server.FileEnv)
-	flags.BoolVar(&printConfig, "print-config", false, "print the settings and where each came from, and do nothing else; exit code 2 if a node cannot run with them")
+	flags.StringVar(&file, "config", "", "YAML file with the node's settings and workers; or set "+server.FileEnv)
+	flags.BoolVar(&printConfig, "print-config", false, "print each setting and its source, then exit; the exit code is 2 if the settings are invalid")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		p.began = true
 		for _, warning := range server.Misspelt(os.Environ()) {

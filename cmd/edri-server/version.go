@@ -11,7 +11,7 @@ import (
 func (p *program) versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
-		Short:   "Show what was built",
+		Short:   "Print the version",
 		Example: `  edri-server version`,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {

@@ -80,7 +80,7 @@ func run(ctx context.Context, args []string, lookupEnv func(string) (string, boo
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "edri",
-		Short: "Append, read and follow the events of an edri cluster, and have them delivered",
+		Short: "Work with the events, subscriptions, keys, schedules and workflows of an edri cluster",
 		Example: `  edri events append --stream order/1 --type order.placed --data '{"total":7}'
   edri events query --stream order/1
   edri events tail --type-prefix order.
@@ -98,9 +98,9 @@ func (a *app) root() *cobra.Command {
 	root.SetFlagErrorFunc(flagRefused)
 	flags := root.PersistentFlags()
 	a.accessFlags(flags)
-	flags.StringVarP(&a.output, "output", "o", outputText, "form of the output: text, json or jsonl")
-	durationVar(flags, &a.timeout, "timeout", defaultTimeout, "how long to go on trying while no node serves, or none answers; commands that run until interrupted go on unless it is given")
-	flags.BoolVarP(&a.verbose, "verbose", "v", false, "say on standard error when a connection is made again")
+	flags.StringVarP(&a.output, "output", "o", outputText, "output format: text, json or jsonl")
+	durationVar(flags, &a.timeout, "timeout", defaultTimeout, "how long to retry while the cluster is unavailable; commands that run until interrupted retry forever unless you set it")
+	flags.BoolVarP(&a.verbose, "verbose", "v", false, "log reconnections to standard error")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
 	_ = root.RegisterFlagCompletionFunc(contextFlag, a.completeContexts)
 	root.AddCommand(a.eventsCommand(), a.streamsCommand(), a.typesCommand(), a.producersCommand(), a.subscriptionsCommand(), a.requestCommand(), a.kvCommand(), a.scheduleCommand(), a.workflowCommand(), a.workerCommand(), a.gatewayCommand(), a.clusterCommand(), a.certsCommand(), a.rolesCommand(), a.tokensCommand(), a.contextCommand(), a.backupCommand(), a.restoreCommand(), a.inspectCommand(), a.benchCommand(), a.versionCommand())
@@ -128,7 +128,7 @@ func (a *app) does(f func(ctx context.Context, args []string) error) func(*cobra
 		a.began, a.flags = true, cmd.Flags()
 		a.impatient = cmd.Flags().Changed("timeout")
 		if !slices.Contains(outputs, a.output) {
-			return usagef("--output %q: is none of %s", a.output, strings.Join(outputs, ", "))
+			return usagef("--output %q: must be one of %s", a.output, strings.Join(outputs, ", "))
 		}
 		if a.timeout <= 0 {
 			return usagef("--timeout %s: must be more than 0", event.FormatDays(a.timeout))
@@ -146,7 +146,7 @@ func (a *app) logger() *slog.Logger {
 }
 
 // errTookTooLong is the cause of a context that waitFirst ended.
-var errTookTooLong = errors.New("not within --timeout")
+var errTookTooLong = errors.New("no answer within --timeout")
 
 // waitFirst returns a context that ends after the timeout, unless stop is called
 // before, if a read may wait before it begins to answer. How long the answer then

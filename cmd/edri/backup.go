@@ -28,14 +28,13 @@ func (a *app) backupCommand() *cobra.Command {
 	var f backupFlags
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write a backup of the cluster, while it goes on",
-		Long: `Have a node write a backup of state and history at one position into FILE, which
-must not exist. Any node will do; a follower has the most time for it. Writes and
-retention go on. The file appears under its name when it is whole, synced, and was
-read back and checked.
+		Short: "Back up a running cluster",
+		Long: `Back up the state and the history at one position to FILE, which must not exist. Any
+node can serve the backup; a follower is usually the least busy. Writes and retention
+continue meanwhile. FILE appears only after the backup is complete, synced and verified.
 
-With --since only those segments of the history are written that EARLIER, and the
-backups that it was made since, do not have. To restore then needs all of them.`,
+With --since EARLIER, the backup is incremental. It leaves out the segments that are in
+EARLIER or in the backups on which EARLIER builds. A restore then needs all these files.`,
 		Example: `  edri backup sunday.edri
   edri backup monday.edri --since sunday.edri
   edri backup verify monday.edri
@@ -43,27 +42,28 @@ backups that it was made since, do not have. To restore then needs all of them.`
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error { return a.backup(ctx, args[0], f) }),
 	}
-	cmd.Flags().StringVar(&f.since, "since", "", "an earlier backup, to write only what it lacks")
-	cmd.Flags().BoolVar(&f.stale, "stale", false, "take what the node has, also without a leader; else all that was acknowledged before is in it")
+	cmd.Flags().StringVar(&f.since, "since", "", "make an incremental backup that builds on this earlier backup")
+	cmd.Flags().BoolVar(&f.stale, "stale", false, "back up the node's own data, even without a leader; the latest acknowledged writes may be missing")
 	f.register(cmd)
 	cmd.AddCommand(a.backupVerifyCommand())
 	return cmd
 }
 
 func (f *backupFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.rate, "rate", defaultRate, "bytes to read in a second, to leave the disk to others; 0 for no limit")
-	cmd.Flags().BoolVar(&f.quiet, "quiet", false, "show no progress")
+	cmd.Flags().StringVar(&f.rate, "rate", defaultRate, "maximum bytes read per second, to limit the load on the disk; 0 for no limit")
+	cmd.Flags().BoolVar(&f.quiet, "quiet", false, "do not show progress")
 }
 
 func (a *app) backupVerifyCommand() *cobra.Command {
 	f := backupFlags{}
 	cmd := &cobra.Command{
 		Use:   "verify FILE...",
-		Short: "Read backups and check all that is in them",
-		Long: `Read each FILE and check its digests, and within its parts each page, the
-checksum of each row, that no position is missing, and each segment's digest. It
-needs no server. The exit code is 11 if anything is damaged. (A file that is itself
-named verify is backed up to as ./verify.)`,
+		Short: "Check backups for damage",
+		Long: `Check each FILE for damage: its digests, its pages, the checksum of each row and the
+digest of each segment. Also check that no position is missing. No server is needed. The
+exit code is 11 if anything is damaged.
+
+To write a backup to a file named verify, run 'edri backup ./verify'.`,
 		Example: `  edri backup verify sunday.edri monday.edri`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    a.does(func(ctx context.Context, args []string) error { return a.verifyBackups(ctx, args, f) }),

@@ -24,10 +24,12 @@ func (a *app) benchAppendCommand() *cobra.Command {
 	var cfg bench.AppendConfig
 	cmd := &cobra.Command{
 		Use:   "append",
-		Short: "Measure durable appends, beside the disk's own limit",
-		Long: `Append from closed-loop producers, each of which waits for its answer. With
---limit-dir the disk's own limit is measured in the same run, on a folder of the
-file system that holds the data directories. What is appended stays.`,
+		Short: "Measure durable appends and compare them with the disk's limit",
+		Long: `Measure durable appends. Each producer waits for its answer before it appends again. The
+events stay in the history.
+
+With --limit-dir, the same run also measures the disk's limit. Name a folder on the file
+system that holds the data directories.`,
 		Example: `  edri bench append --limit-dir ./data
   edri bench append --producers 64,256 --duration 5s`,
 		Args: cobra.NoArgs,
@@ -45,11 +47,11 @@ file system that holds the data directories. What is appended stays.`,
 	flags := cmd.Flags()
 	flags.IntSliceVar(&cfg.Producers, "producers", []int{1, 64, 256, 1024}, "numbers of producers to measure")
 	flags.IntVar(&cfg.EventBytes, "event-bytes", 256, "bytes of each event's data")
-	flags.IntVar(&cfg.Rounds, "rounds", 3, "how often to measure each; the median counts")
+	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of rounds; the median is reported")
 	durationVar(flags, &cfg.Duration, "duration", 3*time.Second, "length of each measurement")
-	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "time before each measurement that is not counted")
-	flags.StringVar(&cfg.LimitDir, "limit-dir", "", "folder in which to measure the disk's own limit; none without it")
-	flags.StringSliceVar(&cfg.LimitDirs, "limit-dirs", nil, "three folders instead, where the nodes have three disks")
+	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement")
+	flags.StringVar(&cfg.LimitDir, "limit-dir", "", "also measure the disk's limit, in this folder")
+	flags.StringSliceVar(&cfg.LimitDirs, "limit-dirs", nil, "like --limit-dir, but three folders, if each node has its own disk")
 	cmd.MarkFlagsMutuallyExclusive("limit-dir", "limit-dirs")
 	return cmd
 }
@@ -73,12 +75,12 @@ func (a *app) benchReadCommand() *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.Uint64Var(&cfg.Limit, "limit", 0, "most events of a scan; 0 for all")
-	flags.IntVar(&cfg.Rounds, "rounds", 3, "how often to scan; the median counts")
+	flags.Uint64Var(&cfg.Limit, "limit", 0, "maximum number of events per scan; 0 for all")
+	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of scans; the median is reported")
 	flags.StringVar(&cfg.Stream, "stream", "", "only this stream")
-	flags.StringSliceVar(&cfg.Types, "type", nil, "only this type, or one of these with commas between them; may be repeated")
+	flags.StringSliceVar(&cfg.Types, "type", nil, "only these types, separated by commas; may be repeated")
 	flags.StringVar(&cfg.Source, "source", "", "only this source")
-	flags.BoolVar(&cfg.Reverse, "reverse", false, "from the last to the first")
+	flags.BoolVar(&cfg.Reverse, "reverse", false, "newest first")
 	return cmd
 }
 

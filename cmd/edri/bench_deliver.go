@@ -13,11 +13,14 @@ func (a *app) benchDeliverCommand() *cobra.Command {
 	var cfg bench.DeliverConfig
 	cmd := &cobra.Command{
 		Use:   "deliver",
-		Short: "Measure deliveries, beside appends",
-		Long: `Measure how fast a member with so many credits drains a backlog, deliveries with
-confirmed acknowledgements a second, beside as many producers; how soon after its
-append is acknowledged an event is with its handler; and how long a request takes,
-beside a commit. What is appended stays, the subscriptions do not.`,
+		Short: "Measure deliveries and compare them with appends",
+		Long: `Measure three things:
+  - acknowledged deliveries per second while a member with N credits drains a backlog,
+    compared with the appends of N producers
+  - the time from an acknowledged append to the call of its handler
+  - the duration of a request, compared with that of a commit
+
+The events stay in the history. The subscriptions are deleted.`,
 		Example: `  edri bench deliver
   edri bench deliver --credits 64,256 --duration 5s --output json`,
 		Args: cobra.NoArgs,
@@ -33,14 +36,14 @@ beside a commit. What is appended stays, the subscriptions do not.`,
 		}),
 	}
 	flags := cmd.Flags()
-	flags.IntSliceVar(&cfg.Credits, "credits", []int{1, 64, 256}, "numbers of credits to measure")
+	flags.IntSliceVar(&cfg.Credits, "credits", []int{1, 64, 256}, "numbers of credits (deliveries in flight) to measure")
 	flags.IntVar(&cfg.EventBytes, "event-bytes", 256, "bytes of each event's data")
-	flags.IntVar(&cfg.Rounds, "rounds", 1, "how often to measure each; the median counts")
-	durationVar(flags, &cfg.Duration, "duration", 20*time.Second, "how long to drain a backlog at most")
+	flags.IntVar(&cfg.Rounds, "rounds", 1, "number of rounds; the median is reported")
+	durationVar(flags, &cfg.Duration, "duration", 20*time.Second, "maximum time to drain a backlog")
 	durationVar(flags, &cfg.AppendDuration, "append-duration", 5*time.Second, "length of each measurement of appends and requests")
-	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "time before these that is not counted")
-	flags.IntVar(&cfg.MaxBacklog, "max-backlog", 500_000, "most events of a backlog")
-	flags.IntVar(&cfg.LiveRate, "live-rate", 1000, "events a second of which the delay is measured")
-	durationVar(flags, &cfg.LiveDuration, "live-duration", 5*time.Second, "for how long")
+	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement of appends and requests")
+	flags.IntVar(&cfg.MaxBacklog, "max-backlog", 500_000, "maximum number of events in a backlog")
+	flags.IntVar(&cfg.LiveRate, "live-rate", 1000, "events per second while delivery latency is measured")
+	durationVar(flags, &cfg.LiveDuration, "live-duration", 5*time.Second, "how long to measure delivery latency")
 	return cmd
 }

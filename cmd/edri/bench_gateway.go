@@ -13,10 +13,13 @@ func (a *app) benchGatewayCommand() *cobra.Command {
 	var cfg bench.GatewayConfig
 	cmd := &cobra.Command{
 		Use:   "gateway",
-		Short: "Measure requests and pages of a gateway, each beside its floor",
-		Long: `Measure closed-loop clients that make requests and get pages, each beside its floor: appends for requests,
-net/http with the same bytes for pages. Gateway and handlers run in this process. The event types
-bench.recorded and bench.unrecorded stay, as do the events.`,
+		Short: "Measure the requests and pages of a gateway",
+		Long: `Measure the requests and pages of a gateway. Each client waits for its answer before it
+asks again. Requests are compared with appends, and pages with plain net/http serving
+the same bytes.
+
+The gateway and the handlers run in this process. The events stay in the cluster, and so
+do the event types bench.recorded and bench.unrecorded.`,
 		Example: `  edri bench gateway
   edri bench gateway --clients 64 --duration 5s`,
 		Args: cobra.NoArgs,
@@ -33,8 +36,8 @@ bench.recorded and bench.unrecorded stay, as do the events.`,
 	}
 	flags := cmd.Flags()
 	flags.IntSliceVar(&cfg.Clients, "clients", []int{1, 64}, "numbers of clients to measure")
-	flags.IntVar(&cfg.Rounds, "rounds", 3, "how often to measure each; the median counts")
+	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of rounds; the median is reported")
 	durationVar(flags, &cfg.Duration, "duration", 3*time.Second, "length of each measurement")
-	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "time before each measurement that is not counted")
+	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement")
 	return cmd
 }

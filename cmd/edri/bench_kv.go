@@ -13,10 +13,10 @@ func (a *app) benchKeysCommand() *cobra.Command {
 	var cfg bench.KeysConfig
 	cmd := &cobra.Command{
 		Use:   "kv",
-		Short: "Measure linearizable reads of keys, beside durable puts",
-		Long: `Measure closed-loop clients that get keys, all that was acknowledged before included,
-and as many that put them, in turns. The bucket edri-bench is made for it and deleted;
-its events stay.`,
+		Short: "Measure linearizable reads and durable writes of keys",
+		Long: `Measure linearizable reads and durable writes of keys, in turn. Each client waits for
+its answer before it asks again. The command creates the bucket edri-bench and deletes
+it afterwards. The bucket's events stay in the history.`,
 		Example: `  edri bench kv
   edri bench kv --clients 1,64,256 --duration 5s`,
 		Args: cobra.NoArgs,
@@ -33,10 +33,10 @@ its events stay.`,
 	}
 	flags := cmd.Flags()
 	flags.IntSliceVar(&cfg.Clients, "clients", []int{1, 64}, "numbers of clients to measure")
-	flags.IntVar(&cfg.Keys, "keys", 1000, "how many keys there are")
+	flags.IntVar(&cfg.Keys, "keys", 1000, "number of keys")
 	flags.IntVar(&cfg.ValueBytes, "value-bytes", 256, "bytes of each value")
-	flags.IntVar(&cfg.Rounds, "rounds", 3, "how often to measure each; the median counts")
+	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of rounds; the median is reported")
 	durationVar(flags, &cfg.Duration, "duration", 3*time.Second, "length of each measurement")
-	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "time before each measurement that is not counted")
+	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement")
 	return cmd
 }

@@ -14,10 +14,12 @@ func (a *app) benchScheduleCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "schedule",
 		Short: "Measure how late schedules fire",
-		Long: `Measure how long after its time the event of a schedule is with a reader: with schedules
-that are spread over a time, as many in each second, and with all of them in the same
-second. This machine's clock must agree with the cluster's. The schedules are deleted; their
-events stay.`,
+		Long: `Measure the delay from a schedule's due time until a reader has its event. One
+measurement spreads the schedules evenly over --spread. In the other, all are due in the
+same second.
+
+This machine's clock must agree with the cluster's. The schedules are deleted
+afterwards. Their events stay in the history.`,
 		Example: `  edri bench schedule
   edri bench schedule --schedules 1000 --spread 10s --lead 5s`,
 		Args: cobra.NoArgs,
@@ -33,8 +35,8 @@ events stay.`,
 		}),
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&cfg.Schedules, "schedules", 10_000, "how many schedules")
-	durationVar(flags, &cfg.Spread, "spread", time.Minute, "over how long they are spread, in whole seconds")
-	durationVar(flags, &cfg.Lead, "lead", 30*time.Second, "how much time there is to make them before the first is due")
+	flags.IntVar(&cfg.Schedules, "schedules", 10_000, "number of schedules")
+	durationVar(flags, &cfg.Spread, "spread", time.Minute, "period over which the due times are spread, in whole seconds")
+	durationVar(flags, &cfg.Lead, "lead", 30*time.Second, "time allowed for creating the schedules before the first is due")
 	return cmd
 }

@@ -13,10 +13,12 @@ func (a *app) benchWorkflowCommand() *cobra.Command {
 	var cfg bench.WorkflowConfig
 	cmd := &cobra.Command{
 		Use:   "workflow",
-		Short: "Measure runs of three steps, beside durable appends",
-		Long: `Measure k runs at a time of a workflow of three steps that do next to nothing, each from
-its start to its end, by a worker in this process; and as many producers that append, in
-turns. The events stay, the runs are forgotten after a minute.`,
+		Short: "Measure workflow runs and compare them with appends",
+		Long: `Measure concurrent runs of a workflow with three trivial steps, from start to end. The
+worker runs in this process. For comparison, measure the appends of the same number of
+producers.
+
+The events stay in the history. The runs are deleted after a minute.`,
 		Example: `  edri bench workflow
   edri bench workflow --in-flight 1,64 --duration 5s`,
 		Args: cobra.NoArgs,
@@ -32,10 +34,10 @@ turns. The events stay, the runs are forgotten after a minute.`,
 		}),
 	}
 	flags := cmd.Flags()
-	flags.IntSliceVar(&cfg.InFlight, "in-flight", []int{1, 16, 64}, "numbers of runs at a time to measure")
-	flags.IntVar(&cfg.Rounds, "rounds", 3, "how often to measure each; the median counts")
-	flags.IntVar(&cfg.EventBytes, "event-bytes", 256, "bytes of each event of the appends")
+	flags.IntSliceVar(&cfg.InFlight, "in-flight", []int{1, 16, 64}, "numbers of concurrent runs to measure")
+	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of rounds; the median is reported")
+	flags.IntVar(&cfg.EventBytes, "event-bytes", 256, "bytes of each appended event")
 	durationVar(flags, &cfg.Duration, "duration", 3*time.Second, "length of each measurement")
-	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "time before each measurement that is not counted")
+	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement")
 	return cmd
 }

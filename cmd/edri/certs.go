@@ -25,15 +25,15 @@ var localHosts = []string{"localhost", "127.0.0.1", "::1"}
 func (a *app) certsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "certs",
-		Short: "Make, show and renew the certificates of a cluster",
-		Long: `Make, show and renew the certificates of a cluster. Only revoke, restore and revoked call its nodes;
-the other commands read and write folders.
+		Short: "Create, show and renew TLS certificates",
+		Long: `Create, show and renew the TLS certificates of a cluster. Only revoke, restore and
+revoked call the cluster. The other commands work on local folders:
 
   a node's folder       ca.crt, node.crt and node.key
   a client's folder     ca.crt, client.crt and client.key
   an authority's folder ca.crt and ca.key, which sign the others' certificates
 
-ca.crt has the authorities that the holder of a folder trusts.`,
+ca.crt lists the certificate authorities that the node or client trusts.`,
 	}
 	a.group(cmd)
 	cmd.AddCommand(a.certsCreateCommand(), a.certsNodeCommand(), a.certsClientCommand(), a.certsShowCommand(),
@@ -118,7 +118,7 @@ func foldersOf(paths []string, is func(dir string) (bool, error)) ([]string, err
 			some = some || ok
 		}
 		if !some {
-			return nil, fmt.Errorf("%s: %w, nor has a folder in it", path, pki.ErrNoCertificate)
+			return nil, fmt.Errorf("%s: %w, and neither have its subfolders", path, pki.ErrNoCertificate)
 		}
 	}
 	return found, nil
@@ -128,7 +128,7 @@ func foldersOf(paths []string, is func(dir string) (bool, error)) ([]string, err
 func readAuthority(dir string) (*pki.Authority, error) {
 	authority, err := pki.ReadAuthority(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("--ca %s: there is no authority, whose folder has ca.crt and ca.key: %w", dir, err)
+		return nil, fmt.Errorf("--ca %s: no authority found; name a folder with ca.crt and ca.key: %w", dir, err)
 	}
 	return authority, err
 }

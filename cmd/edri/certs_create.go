@@ -24,18 +24,18 @@ func (a *app) certsCreateCommand() *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "create NODE=HOST[,HOST...]...",
-		Short: "Make the certificates of a new cluster",
-		Long: `Make an authority, a certificate for each node and one for the client admin, each in a
-folder of its own. HOST is a name or an address at which clients reach the node. Each
-certificate also has localhost, 127.0.0.1 and ::1 for programs on the node's own machine.
+		Short: "Create the certificates of a new cluster",
+		Long: `Create a certificate authority, a certificate for each node and one for the client
+admin. Each gets its own folder. HOST is a name or an address at which clients reach the
+node. Node certificates are also valid for localhost, 127.0.0.1 and ::1.
 
-The folder of --out must not exist. It appears when all of it is written.`,
+The --out folder must not exist. It appears only when it is complete.`,
 		Example: `  edri certs create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3,edri.example.org
   edri certs show certs`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error { return a.createCerts(out, args) }),
 	}
-	cmd.Flags().StringVar(&out, "out", "certs", "the folder to make")
+	cmd.Flags().StringVar(&out, "out", "certs", "the folder to create")
 	return cmd
 }
 
@@ -53,7 +53,7 @@ func (a *app) createCerts(out string, nodes []string) error {
 		}
 		folder := strings.ToLower(name) // some systems take N1 and n1 for one
 		if taken[folder] {
-			return usagef("%s: there is another folder %s: give the node another name", text, name)
+			return usagef("%s: the folder name %s is already taken: give the node another name", text, name)
 		}
 		taken[folder] = true
 		if server := serverAt(hosts); !slices.Contains(servers, server) {
@@ -70,11 +70,11 @@ func (a *app) createCerts(out string, nodes []string) error {
 		return err
 	}
 	return a.writeMade(set.made, fmt.Sprintf(`
-Copy each node's folder to its machine alone, such as to /etc/edri/tls, and start the node with it:
+Copy each node's folder only to that node, for example to /etc/edri/tls, and start the node with it:
   edri-server run --tls /etc/edri/tls ...
-Then call the nodes with yours:
+Then call the nodes as admin:
   edri cluster status --server %s --tls %s
-Keep %s off the nodes: it makes certificates that all of them trust.
+Keep %s off the nodes: it can sign certificates that all nodes trust.
 `, strings.Join(servers, ","), printable(filepath.Join(out, adminFolder)), printable(filepath.Join(out, authorityFolder))))
 }
 

@@ -16,16 +16,16 @@ type issueFlags struct{ ca, out string }
 
 func (f *issueFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.ca, "ca", defaultAuthority, "the authority's folder")
-	cmd.Flags().StringVar(&f.out, "out", "", "the folder to make; by default one of that NAME beside the authority's")
+	cmd.Flags().StringVar(&f.out, "out", "", "the folder to create; default NAME, next to the authority's folder")
 }
 
 func (a *app) certsNodeCommand() *cobra.Command {
 	var f issueFlags
 	cmd := &cobra.Command{
 		Use:   "node NAME=HOST[,HOST...]",
-		Short: "Make the certificate of another node",
-		Long: `Make the certificate of another node, in a folder that must not exist. HOST is a name or an
-address at which clients reach the node.`,
+		Short: "Create a certificate for a new node",
+		Long: `Create a certificate for a new node, in a new folder. HOST is a name or an address at
+which clients reach the node.`,
 		Example: `  edri certs node n4=10.0.0.4
   edri certs node n4=10.0.0.4,n4.example.org --ca certs/ca --out n4-certs`,
 		Args: cobra.ExactArgs(1),
@@ -45,8 +45,8 @@ func (a *app) certsClientCommand() *cobra.Command {
 	var f issueFlags
 	cmd := &cobra.Command{
 		Use:   "client NAME",
-		Short: "Make the certificate of a program or a person",
-		Long:  `Make the certificate of a program or a person, in a folder that must not exist.`,
+		Short: "Create a certificate for a program or a person",
+		Long:  `Create a certificate for a program or a person, in a new folder.`,
 		Example: `  edri certs client billing
   edri certs client billing --ca certs/ca --out billing-certs`,
 		Args: cobra.ExactArgs(1),
@@ -88,10 +88,15 @@ func (a *app) certsAuthorityCommand() *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "authority --out DIR",
-		Short: "Make another authority, to replace the one of a cluster",
-		Long: `Make another authority, in a folder that must not exist. To replace the one of a cluster that
-runs, trust both, renew all certificates, then trust the new one alone. After each command
-copy the changed files to the nodes and clients, which read them again by themselves.`,
+		Short: "Create a certificate authority to replace the current one",
+		Long: `Create a certificate authority in a new folder. To replace the authority of a running
+cluster:
+  1. Trust both authorities.
+  2. Renew all certificates.
+  3. Trust only the new authority.
+
+After each step, copy the changed files to the nodes and clients. They reload them
+automatically.`,
 		Example: `  edri certs authority --out certs/ca2
   edri certs trust certs --ca certs/ca2
   edri certs renew certs --ca certs/ca2
@@ -99,7 +104,7 @@ copy the changed files to the nodes and clients, which read them again by themse
 		Args: cobra.NoArgs,
 		RunE: a.does(func(context.Context, []string) error {
 			if out == "" {
-				return usagef("--out is required: the folder to make, such as certs/ca2")
+				return usagef("--out is required: the folder to create, such as certs/ca2")
 			}
 			authority, err := pki.NewAuthority(time.Now())
 			if err != nil {
@@ -115,6 +120,6 @@ copy the changed files to the nodes and clients, which read them again by themse
 			return a.writeMade([]shownCert{showCert(out, authority.Certificate, nil)}, "")
 		}),
 	}
-	cmd.Flags().StringVar(&out, "out", "", "the folder to make (required)")
+	cmd.Flags().StringVar(&out, "out", "", "the folder to create (required)")
 	return cmd
 }

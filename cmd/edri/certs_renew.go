@@ -22,12 +22,12 @@ func (a *app) certsRenewCommand() *cobra.Command {
 	var f renewFlags
 	cmd := &cobra.Command{
 		Use:   "renew DIR...",
-		Short: "Make new certificates for nodes and clients that have some",
-		Long: `Make a new certificate in each folder, for the same node or client, which is valid for
-another five years. DIR is the folder of a node or a client, or one that has such folders. The
-key stays, and so do the authorities that ca.crt has; the one that signs is added if it is missing.
+		Short: "Renew the certificates of nodes and clients",
+		Long: `Renew the certificate in each folder for another five years. DIR is the folder of a node
+or a client, or the parent of such folders. The key and the authorities in ca.crt stay.
+The signing authority is added to ca.crt if it is missing.
 
-Copy the changed files to their machines. Nodes read them again by themselves.`,
+Copy the changed files to their machines. Nodes reload them automatically.`,
 		Example: `  edri certs renew certs
   edri certs renew certs/n1 certs/admin --ca certs/ca
   edri certs renew certs/n1 --new-key
@@ -36,8 +36,8 @@ Copy the changed files to their machines. Nodes read them again by themselves.`,
 		RunE: a.does(func(_ context.Context, args []string) error { return a.renewCerts(f, args) }),
 	}
 	cmd.Flags().StringVar(&f.ca, "ca", defaultAuthority, "the folder of the authority that signs")
-	cmd.Flags().BoolVar(&f.newKey, "new-key", false, "make new keys, too, as after a key was lost")
-	cmd.Flags().StringSliceVar(&f.hosts, "hosts", nil, "the names and addresses of a node that has others now; with one DIR")
+	cmd.Flags().BoolVar(&f.newKey, "new-key", false, "also create new keys, for example after a key was lost or stolen")
+	cmd.Flags().StringSliceVar(&f.hosts, "hosts", nil, "new names and addresses for the node; needs exactly one DIR")
 	return cmd
 }
 
@@ -58,7 +58,7 @@ func (a *app) renewCerts(f renewFlags, paths []string) error {
 		return err
 	}
 	if len(f.hosts) > 0 && len(dirs) != 1 {
-		return usagef("--hosts: needs one folder, and there are %d", len(dirs))
+		return usagef("--hosts: needs exactly one folder, got %d", len(dirs))
 	}
 	// Mistakes are found before any file changes.
 	renewals := make([]renewal, len(dirs))
@@ -78,7 +78,7 @@ func (a *app) renewCerts(f renewFlags, paths []string) error {
 			fmt.Fprintf(&note, "%s has a new key. If the old one was lost: edri certs revoke %s\n", printable(r.shown.Path), r.old.Key)
 		}
 		if r.shown.ValidUntil.Equal(authority.Certificate.NotAfter.UTC()) {
-			a.warn([]string{fmt.Sprintf("%s is valid no longer than its authority: replace that, see 'edri certs authority --help'", r.shown.Path)})
+			a.warn([]string{fmt.Sprintf("%s expires early, together with its authority; to replace the authority, see 'edri certs authority --help'", r.shown.Path)})
 		}
 	}
 	return a.writeMade(made, note.String())
@@ -97,12 +97,12 @@ func renew(authority *pki.Authority, dir string, f renewFlags) (renewal, error) 
 	old := certs[0]
 	h, ok := pki.HolderOf(old)
 	if !ok {
-		return renewal{}, fmt.Errorf("%s names no node and no client of edri: another authority made it, which must renew it", at.Cert)
+		return renewal{}, fmt.Errorf("%s is not an edri node or client certificate: renew it with the authority that issued it", at.Cert)
 	}
 	hosts := pki.Hosts(old)
 	if len(f.hosts) > 0 {
 		if h.Kind != pki.Node {
-			return renewal{}, usagef("--hosts: %s is a client, which has none", dir)
+			return renewal{}, usagef("--hosts: %s is a client, and only nodes have hosts", dir)
 		}
 		if hosts, err = nodeHosts(f.hosts); err != nil {
 			return renewal{}, usagef("--hosts: %w", err)
@@ -142,7 +142,7 @@ func renewPair(authority *pki.Authority, at pki.Files, h pki.Holder, hosts []str
 	}
 	old, err := pki.ReadPair(at.Cert, at.Key)
 	if err != nil {
-		return pki.Pair{}, fmt.Errorf("%w; --new-key makes another key", err)
+		return pki.Pair{}, fmt.Errorf("%w; use --new-key to create a new key", err)
 	}
 	return authority.Certify(h, hosts, old.Key, time.Now())
 }

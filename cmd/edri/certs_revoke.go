@@ -18,12 +18,12 @@ func (a *app) certsRevokeCommand() *cobra.Command {
 	var name string
 	cmd := &cobra.Command{
 		Use:   "revoke PATH|HASH",
-		Short: "Have all nodes refuse a key that was lost",
-		Long: `Have all nodes refuse a key that was lost, with all certificates that were made for it. Its open
-connections end within seconds. PATH is a folder of certificates or a file with one; HASH is the key's,
-as 'edri certs show' and 'edri certs renew --new-key' print it.
+		Short: "Revoke a lost or stolen key",
+		Long: `Revoke a key. All nodes then refuse every certificate for that key, and close its
+connections within seconds. PATH is a certificate file or folder. HASH is the key's
+hash, which 'edri certs show' and 'edri certs renew --new-key' print.
 
-To give the holder another key, run 'edri certs renew --new-key'.`,
+To give the owner a new key, run 'edri certs renew --new-key'.`,
 		Example: `  edri certs revoke certs/billing
   edri certs revoke 5d10fadcc5bcc95ecd3d5c381132da79d214cee6340085663bf5a34ea8520569 --name "laptop of ann"`,
 		Args: cobra.ExactArgs(1),
@@ -43,14 +43,14 @@ To give the holder another key, run 'edri certs renew --new-key'.`,
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&name, "name", "", "whose key it was, for the list; by default whom the certificate names")
+	cmd.Flags().StringVar(&name, "name", "", "the key's owner, for 'edri certs revoked'; default the name in the certificate")
 	return cmd
 }
 
 func (a *app) certsRestoreCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "restore PATH|HASH",
-		Short:   "Have nodes take a revoked key again",
+		Short:   "Accept a revoked key again",
 		Example: `  edri certs restore certs/billing`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -71,7 +71,7 @@ func (a *app) certsRestoreCommand() *cobra.Command {
 func (a *app) certsRevokedCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoked",
-		Short: "List the keys that nodes refuse",
+		Short: "List the revoked keys",
 		Args:  cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
 			return a.withAccess(ctx, func(_ context.Context, _ *client.Client, list client.AccessList) error {
@@ -88,7 +88,7 @@ func keyOf(text string) (key [32]byte, holder string, err error) {
 	}
 	path := text
 	if info, err := os.Stat(path); err != nil {
-		return key, "", usagef("%q is no key's hash of 64 digits and no path of certificates: %w", text, err)
+		return key, "", usagef("%q is neither a key hash (64 hex digits) nor the path of a certificate: %w", text, err)
 	} else if info.IsDir() {
 		files, err := pki.In(path)
 		if err != nil {

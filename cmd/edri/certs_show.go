@@ -21,13 +21,13 @@ import (
 func (a *app) certsShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show PATH...",
-		Short: "Show certificates: whose they are, and until when they are valid",
-		Long: `Show certificates: whose they are, for which hosts, by which authority, until when they are
-valid, and which authorities their holders trust. A PATH is a file of certificates, a folder that has
-certificates, or one that has such folders.
+		Short: "Show the owners and expiry dates of certificates",
+		Long: `Show each certificate's owner, hosts, issuer and expiry date, and the authorities that
+its owner trusts. PATH is a certificate file, a folder with certificates, or the parent
+of such folders.
 
-The key is named by the SHA-256 of its public part, which renewed certificates share. The exit code
-is 1 if a certificate has expired, or if its key is another's.`,
+A key is shown as the SHA-256 hash of its public part. Renewal keeps that hash. The exit
+code is 1 if a certificate has expired or does not match its key.`,
 		Example: `  edri certs show certs
   edri certs show /etc/edri/tls --output json`,
 		Args: cobra.MinimumNArgs(1),

@@ -45,7 +45,7 @@ func TestAnExpiredCertificateIsAnError(t *testing.T) {
 	if code, stdout, stderr = edri("renew", dir, "--ca", filepath.Join(dir, "ca")); code != exitOK {
 		t.Errorf("renew: exit code %d\n%s%s", code, stdout, stderr)
 	}
-	if !strings.Contains(stderr, "is valid no longer than its authority") {
+	if !strings.Contains(stderr, "expires early, together with its authority") {
 		t.Errorf("no warning that the authority ends: %s", stderr)
 	}
 	if code, stdout, stderr = edri("show", dir); code != exitOK {

@@ -20,13 +20,13 @@ func (a *app) certsTrustCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "trust DIR... --ca PATH",
 		Short: "Let nodes and clients trust another authority",
-		Long: `Add an authority to those that ca.crt has in each folder. DIR is the folder of a node or a
-client, or one that has such folders. PATH is the authority's folder, or a file of certificates.
+		Long: `Add an authority to ca.crt in each folder. DIR is the folder of a node or a client, or
+the parent of such folders. PATH is the authority's folder or a certificate file.
 
-With --only the others are taken out. That is refused for a folder whose own certificate is by one
-of them: renew it before.
+--only removes all other authorities. This fails if one of them signed the folder's own
+certificate: renew that certificate first.
 
-Copy each changed ca.crt to its machine. Nodes read it again by themselves.`,
+Copy each changed ca.crt to its machine. Nodes reload it automatically.`,
 		Example: `  edri certs trust certs --ca certs/ca2
   edri certs trust certs --ca certs/ca2 --only`,
 		Args: cobra.MinimumNArgs(1),
@@ -51,7 +51,7 @@ func (a *app) trustAuthority(ca string, only bool, paths []string) error {
 		return err
 	}
 	if i := slices.IndexFunc(added, func(c *x509.Certificate) bool { return !c.IsCA }); i >= 0 {
-		return fmt.Errorf("%s has the certificate of %s, which is no authority", ca, nameOf(added[i]))
+		return fmt.Errorf("%s has the certificate of %s, which is not an authority", ca, nameOf(added[i]))
 	}
 	dirs, err := holderFolders(paths)
 	if err != nil {
@@ -76,7 +76,7 @@ func (a *app) trustAuthority(ca string, only bool, paths []string) error {
 			}
 			trusted = withAuthorities(before, added...)
 		} else if !isSignedBy(certs, added) {
-			return fmt.Errorf("%s is by %s, which nobody would trust any more: renew it before", at.Cert, certs[0].Issuer.CommonName)
+			return fmt.Errorf("%s is signed by %s, which would no longer be trusted: renew the certificate first", at.Cert, certs[0].Issuer.CommonName)
 		}
 		files = append(files, pki.PublicFile(at.CA, trusted...))
 		shown[i] = showCert(dir, certs[0], trusted)

@@ -11,14 +11,14 @@ func (a *app) clusterRemoveCommand() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "remove MEMBER",
-		Short: "Take a node out of the cluster for good",
-		Long: `Take a node, called by its name or server id, out of the cluster. It stops by
-itself with exit code 14, and its server id never comes back: to join again it
-needs an empty data directory. The leader hands leadership over before it goes.
+		Short: "Remove a node from the cluster permanently",
+		Long: `Remove a node from the cluster. MEMBER is its name or server id. The node stops with
+exit code 14. It can join again only with an empty data directory. A leader hands over
+its leadership first.
 
-Refused is the removal of the last voter, and one that would leave the cluster
-without a quorum of nodes that answer (--force does it all the same). While
-another change is under way it waits its turn, up to --timeout.`,
+You cannot remove the last voter. A removal that would leave no quorum of reachable
+nodes needs --force. If another membership change is in progress, the command waits for
+up to --timeout.`,
 		Example: `  edri cluster remove n3`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -34,7 +34,7 @@ another change is under way it waits its turn, up to --timeout.`,
 			return a.writeMember(id, "removed", fmt.Sprintf("%s is removed.", id))
 		}),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "even if the cluster loses its quorum by it")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if the cluster loses its quorum")
 	return cmd
 }
 

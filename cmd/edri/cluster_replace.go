@@ -14,14 +14,16 @@ func (a *app) clusterReplaceCommand() *cobra.Command {
 	var cancel bool
 	cmd := &cobra.Command{
 		Use:   "replace OLD [NEW]",
-		Short: "Let a new node take the place of one whose disk is gone",
-		Long: `Let the next node that is named NEW, by default like OLD, take OLD's place: start
-it with an empty data directory and the flags it always had, or with --join. It
-catches up, OLD is taken out, and it votes, by itself. The cluster tolerates no
-fewer failures on the way than before.
+		Short: "Replace a node that has lost its disk",
+		Long: `Let a node named NEW replace the node OLD. By default NEW has the same name as OLD. Then
+start the new node with an empty data directory, and with its usual flags or --join.
 
-The same in one step, without this command: edri-server run --join URL
---replace OLD. See how it goes with edri cluster status.`,
+The rest is automatic: the new node catches up, OLD is removed, and the new node becomes
+a voter. Meanwhile the cluster tolerates as many failures as before.
+'edri cluster status' shows the progress.
+
+To do the same in one step, without this command:
+  edri-server run --join URL --replace OLD`,
 		Example: `  edri cluster replace n3
   edri cluster replace n3 n4
   edri cluster replace n3 --cancel`,
@@ -35,7 +37,7 @@ The same in one step, without this command: edri-server run --join URL
 			return a.clusterReplace(ctx, c, append(args, "")[:2], cancel)
 		}),
 	}
-	cmd.Flags().BoolVar(&cancel, "cancel", false, "take it back; the node has not come yet")
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "cancel the replacement, if the new node has not joined yet")
 	return cmd
 }
 

@@ -10,10 +10,10 @@ import (
 func (a *app) clusterResumeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "resume",
-		Short: "Let a cluster that was restored paused act by itself",
-		Long: `Let a cluster that was restored with --paused act by itself: schedules fire,
-delayed events are appended, subscriptions deliver and workflows run. What became
-due meanwhile is late, as after an outage. To repeat it is safe.`,
+		Short: "Resume a cluster that was restored with --paused",
+		Long: `Resume a cluster that was restored with --paused. Schedules fire, delayed events are
+appended, subscriptions deliver and workflows run. Work that became due during the pause
+counts as late, as after an outage. It is safe to repeat this command.`,
 		Example: `  edri cluster resume`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {

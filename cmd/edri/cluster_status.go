@@ -17,7 +17,7 @@ import (
 )
 
 func (a *app) clusterCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "cluster", Short: "See how the cluster is, and change who belongs to it"}
+	cmd := &cobra.Command{Use: "cluster", Short: "Show the status of the cluster and change its members"}
 	a.group(cmd)
 	cmd.AddCommand(a.clusterStatusCommand(), a.clusterRemoveCommand(), a.clusterReplaceCommand(), a.clusterResumeCommand())
 	return cmd
@@ -26,9 +26,9 @@ func (a *app) clusterCommand() *cobra.Command {
 func (a *app) clusterStatusCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show every node: role, how far it is, whether it is ready",
-		Long: `Ask the nodes of --server, and those that they name, each for itself. A node
-that does not answer is shown with the reason; if none answers the exit code is 5.`,
+		Short: "Show the role, progress and readiness of each node",
+		Long: `Ask each node for its status: the nodes in --server and all members that they know. If a
+node does not answer, its row shows the reason. If no node answers, the exit code is 5.`,
 		Example: `  edri cluster status
   edri cluster status --output json`,
 		Args: cobra.NoArgs,
@@ -235,6 +235,6 @@ func (a *app) writePlaces(answers []nodeAnswer) error {
 	if err := wrapWrite(table.Flush()); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(a.stdout, "\nThe rest is for roles that may read the cluster's status.")
+	_, err := fmt.Fprintln(a.stdout, "\nTo see more, you need a role that may read the cluster's status.")
 	return wrapWrite(err)
 }

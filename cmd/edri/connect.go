@@ -31,10 +31,10 @@ func (a *app) accessFlags(flags *pflag.FlagSet) {
 	if v, _ := a.lookupEnv(accessEnv[serverSetting]); v != "" {
 		server = v
 	}
-	flags.String(serverSetting, server, "URLs of nodes, or their HOST or HOST:PORT, or unix:PATH of a socket, with commas between them; also EDRI_URL")
-	flags.String(tlsSetting, "", "folder with ca.crt, client.crt and client.key, to call nodes by TLS; also EDRI_TLS")
-	flags.String(tokenFileSetting, "", "file with the token that says who calls; also EDRI_TOKEN_FILE, or EDRI_TOKEN for the token itself")
-	flags.String(contextFlag, "", "saved servers and credentials to use, see 'edri context'; also "+contextEnv)
+	flags.String(serverSetting, server, "nodes to call, separated by commas: URL, HOST, HOST:PORT or unix:PATH; or set EDRI_URL")
+	flags.String(tlsSetting, "", "folder with ca.crt, client.crt and client.key, to connect with TLS; or set EDRI_TLS")
+	flags.String(tokenFileSetting, "", "file with your access token; or set EDRI_TOKEN_FILE, or put the token in EDRI_TOKEN")
+	flags.String(contextFlag, "", "saved servers and credentials to use (see 'edri context'); or set "+contextEnv)
 }
 
 // access are settings by their names. One that is not there was not given.

@@ -18,16 +18,18 @@ import (
 func (a *app) contextCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "context",
-		Short: "Save the servers and credentials of clusters under names",
-		Long: `Save the servers and credentials of clusters under names. These commands call no server.
+		Short: "Save a cluster's servers and credentials under a name",
+		Long: `A context saves a cluster's servers and credentials under a name. These commands do not
+call the cluster.
 
-A command takes each setting from its flags, else from the environment, else from a context:
-the one that EDRI_CONTEXT names, or the one in use. These count only if no flag and no variable
-names a server, so that the credentials of a context go to its own servers alone. A context
-that --context names always counts, and goes before EDRI_URL and the other variables.
+Other commands take each setting from the first place that has it: flags, environment
+variables, the current context. EDRI_CONTEXT or 'edri context use' chooses the current
+context. It is ignored if a flag or a variable names a server, so its credentials never
+go to other servers. A context given with --context always applies, and overrides
+EDRI_URL and the other variables.
 
-Contexts are in contexts.yaml in the folder edri of your configuration folder, or in the file
-that EDRI_CONTEXTS names. It has the paths of certificates and tokens, not their contents.`,
+Contexts are stored in edri/contexts.yaml in your configuration folder, or in the file
+that EDRI_CONTEXTS names. The file holds only the paths of certificates and tokens.`,
 		Example: `  edri context add production --server edri.example.org --tls certs/admin
   edri context use production
   edri cluster status`,
@@ -52,7 +54,7 @@ func (a *app) addContext(name string) error {
 		return &usageError{err}
 	}
 	if !a.flags.Changed(serverSetting) {
-		return usagef("--server: is missing")
+		return usagef("--server is required")
 	}
 	all, err := a.readContexts()
 	if err != nil {
@@ -112,7 +114,7 @@ func (a *app) contextOfFlags() (savedContext, error) {
 func (a *app) contextUseCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "use [NAME]",
-		Short: "Use a context from now on, or none",
+		Short: "Switch to a context; without NAME, stop using one",
 		Args:  cobra.MaximumNArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
 			all, err := a.readContexts()

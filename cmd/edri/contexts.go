@@ -42,7 +42,7 @@ func (a *app) contextsPath() (string, error) {
 	}
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return "", fmt.Errorf("find the file of contexts: %w; %s can name one", err, contextsEnv)
+		return "", fmt.Errorf("find the contexts file: %w; set %s to its path", err, contextsEnv)
 	}
 	return filepath.Join(dir, "edri", "contexts.yaml"), nil
 }

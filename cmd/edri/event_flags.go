@@ -29,15 +29,15 @@ type eventFlags struct {
 func (f *eventFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.event.Type, "type", "", "type of the event (required)")
-	flags.StringVar(&f.stream, "stream", "", "stream; default the subject, else the source")
-	flags.StringVar(&f.event.Subject, "subject", "", "what in the source the event is about")
-	flags.StringVar(&f.event.Source, "source", defaultSource, "URI reference of what the event comes from")
-	flags.StringVar(&f.event.ID, "id", "", "id, unique in the source; default a new UUID")
+	flags.StringVar(&f.stream, "stream", "", "stream to append to; default the subject, or the source if there is no subject")
+	flags.StringVar(&f.event.Subject, "subject", "", "the thing that the event is about, such as order/1")
+	flags.StringVar(&f.event.Source, "source", defaultSource, "URI reference that identifies the event's producer")
+	flags.StringVar(&f.event.ID, "id", "", "id of the event, unique within its source; default a new UUID")
 	flags.StringVar(&f.data, "data", "", "the event's data")
 	flags.StringVar(&f.dataFile, "data-file", "", "file with the event's data; - for standard input")
 	flags.StringVar(&f.event.DataContentType, "content-type", "", "media type of the data; default application/json if it is JSON, else text/plain")
 	flags.StringVar(&f.correlate, "correlation", "", "correlation id")
-	flags.StringArrayVar(&f.extensions, "extension", nil, "further attribute as NAME=VALUE; may be repeated")
+	flags.StringArrayVar(&f.extensions, "extension", nil, "extension attribute as NAME=VALUE; may be repeated")
 	cmd.MarkFlagsMutuallyExclusive("data", "data-file")
 }
 
@@ -72,7 +72,7 @@ func (f *eventFlags) addExtensions(e *event.Event) error {
 	for _, x := range f.extensions {
 		name, value, ok := strings.Cut(x, "=")
 		if !ok || name == "" {
-			return usagef("--extension %q: is not NAME=VALUE", x)
+			return usagef("--extension %q: must be NAME=VALUE", x)
 		}
 		e.Extensions[name] = event.String(value)
 	}
@@ -88,7 +88,7 @@ func (a *app) readData(f eventFlags) ([]byte, error) {
 			return nil, nil
 		}
 		if f.event.DataContentType == "" && namesInput(f.data) {
-			return nil, usagef("--data %s: is taken as the text itself; for what it names write --data-file %s, for the text --content-type text/plain", f.data, strings.TrimPrefix(f.data, "@"))
+			return nil, usagef("--data %s: this flag does not read files; use --data-file %s, or add --content-type text/plain to send this text", f.data, strings.TrimPrefix(f.data, "@"))
 		}
 		return []byte(f.data), nil
 	}

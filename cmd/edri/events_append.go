@@ -10,7 +10,7 @@ import (
 )
 
 // repeatSoon ends the advice to repeat an append whose outcome is unknown.
-const repeatSoon = "Do so at once: the cluster recognises an event only among its latest ones, which under load are those of some seconds"
+const repeatSoon = "Do it now: the cluster detects duplicates only among its latest events, which under load cover a few seconds"
 
 type appendFlags struct {
 	eventFlags
@@ -24,9 +24,11 @@ func (a *app) appendCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "append --type TYPE",
 		Short: "Append one event",
-		Long: `Append one event and wait until the cluster has it. An event whose source and
-id are there already, in the same stream and with the same content, is a duplicate and a
-success. In another stream, or with other content, it is refused with id_conflict.`,
+		Long: `Append one event and wait until it is committed.
+
+Source and id identify an event. If the same event is already in the stream, the command
+succeeds and reports a duplicate. If the stored event has another stream or other
+content, the command fails with id_conflict.`,
 		Example: `  edri events append --stream order/1 --type order.placed --data '{"total":7}'
   edri events append --stream order/1 --type order.paid --expected 1
   edri events append --stream order/1 --type order.expired --deliver-at 1d`,
@@ -34,9 +36,9 @@ success. In another stream, or with other content, it is refused with id_conflic
 	}
 	flags := cmd.Flags()
 	f.register(cmd)
-	flags.StringVar(&f.expected, "expected", "any", "what the stream must be before: any, exists, or its revision, 0 if it must not exist")
-	flags.StringVar(&f.deliverAt, "deliver-at", "", "append it at this time, such as 2026-12-18 10:00 in UTC, or in so long, such as 1d")
-	flags.StringVar(&f.key, "key", "", "idempotency key: if it was used before for the same event, this one is a duplicate, whatever its id")
+	flags.StringVar(&f.expected, "expected", "any", "append only if the stream is at this revision: a number (0 for a new stream), exists or any")
+	flags.StringVar(&f.deliverAt, "deliver-at", "", "append later: at a time such as 2026-12-18 10:00 (UTC), or after a duration such as 1d")
+	flags.StringVar(&f.key, "key", "", "idempotency key: the same event with the same key is a duplicate, even if its id differs")
 	cmd.MarkFlagsMutuallyExclusive("expected", "deliver-at")
 	cmd.MarkFlagsMutuallyExclusive("key", "deliver-at")
 	cmd.RunE = a.does(func(ctx context.Context, _ []string) error {
@@ -65,7 +67,7 @@ func (a *app) append(ctx context.Context, f appendFlags) error {
 	defer c.Close()
 	done, err := appendOnce(ctx, c, f.key, f.stream, expected, e)
 	if event.CodeOf(err) == event.CodeOutcomeUnknown {
-		return fmt.Errorf("%w; the event may be stored or not: the same command with --source %s --id %s finds out. %s", err, e.Source, e.ID, repeatSoon)
+		return fmt.Errorf("%w; the event may have been stored; to retry safely, repeat the command with --source %s --id %s. %s", err, e.Source, e.ID, repeatSoon)
 	}
 	if err != nil {
 		return err

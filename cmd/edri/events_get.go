@@ -29,7 +29,7 @@ func (a *app) getCommand() *cobra.Command {
 			return a.get(ctx, position, client.ReadOptions{Consistency: fresh, MinPosition: event.Position(minPosition)})
 		}),
 	}
-	cmd.Flags().StringVar(&consistency, "consistency", "stale", "linearizable or stale")
+	cmd.Flags().StringVar(&consistency, "consistency", "stale", "linearizable (sees every acknowledged write) or stale (may lag behind)")
 	cmd.Flags().Uint64Var(&minPosition, "min-position", 0, "wait until the node has this position")
 	return cmd
 }

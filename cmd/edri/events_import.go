@@ -29,36 +29,38 @@ func (a *app) importCommand() *cobra.Command {
 	var f importFlags
 	cmd := &cobra.Command{
 		Use:   "import FILE|-",
-		Short: "Import events, CloudEvents in JSON",
-		Long: `Import CloudEvents in JSON from a file or, with -, from standard input: one on each
-line, in arrays, or over several lines; also packed with gzip or zstd. The import goes on
-over failovers. While no node serves it tries for 2m, unless --timeout says otherwise.
+		Short: "Import CloudEvents from a JSON file",
+		Long: `Import CloudEvents in JSON from FILE, or from standard input if FILE is -. Events may be
+one per line, in arrays or spread over several lines. The input may be compressed with
+gzip or zstd. The import survives failovers. If the cluster is unavailable, it retries
+for 2m, or for --timeout if you set it.
 
-Only events that the history does not have are added. After an interruption, or after you
-corrected the file, run the same command again: nothing is stored twice.
+After an interruption or a correction of the file, run the same command again. Only
+missing events are added, so nothing is stored twice.
 
-The good lines are stored. The first ten bad ones are shown, and all of them are added to
-FILE.rejected: correct them there and import that file.
+Bad lines do not stop the import. The first ten are shown, and all are added to
+FILE.rejected. Correct them there and import that file.
 
-The cluster remembers under the producer's name how many lines it has executed. The name is
-by default made from the file's content. Under a name of your own the input may grow. There
-can be 100,000 names: edri producers lists and deletes them.
+The cluster saves the import's progress under a producer name. By default the name is
+derived from the file's content. If you set --producer, the input may grow between runs.
+A cluster keeps up to 100,000 names; 'edri producers' lists and deletes them.
 
-Events of another history keep their stream. Those that edri made itself are left out.
+Events exported from another cluster keep their streams. Events that edri itself wrote
+are left out.
 
-With --strict the first bad line ends the import, and nothing after it is stored.
-Each line then waits for the one before, which is much slower. A line that the
-cluster refused counts as executed: another run goes on after it.`,
+With --strict, the import stops at the first bad line and stores nothing after it. This
+is much slower, because each line waits for the previous one. If the cluster refused the
+line, the next run continues after it.`,
 		Example: `  edri events import events.ndjson
   edri events import history.json.gz
   journal-export | edri events import - --producer journal`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.producer, "producer", "", "name under which the cluster remembers the last line; default from the file's content, required for -")
-	flags.StringVar(&f.rejected, "rejected", "", "file for the bad lines, to correct and import alone; default FILE.rejected")
+	flags.StringVar(&f.producer, "producer", "", "name under which the cluster saves the progress; default derived from the file's content; required for standard input")
+	flags.StringVar(&f.rejected, "rejected", "", "file that collects the bad lines; default FILE.rejected")
 	flags.BoolVar(&f.strict, "strict", false, "stop at the first bad line")
-	flags.BoolVarP(&f.quiet, "quiet", "q", false, "no progress")
+	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if !cmd.Flags().Changed("timeout") {
 			a.timeout = defaultImportTimeout
@@ -102,7 +104,7 @@ func (a *app) importFile(ctx context.Context, path string, f importFlags) error 
 	case errors.Is(err, errOtherInput), errors.Is(err, errChanged), errors.Is(err, errOtherImport):
 		return err // another run would end like this one
 	case err != nil && total.Last > 0:
-		return fmt.Errorf("%w; run the same command again to go on after line %d", err, total.Last)
+		return fmt.Errorf("%w; run the same command again to continue after line %d", err, total.Last)
 	case err != nil:
 		return err
 	case total.Bad > 0:
@@ -154,13 +156,13 @@ func (in *input) importAnew(ctx context.Context, o *opener, f importFlags, show 
 	case err != nil:
 		return summary{}, err
 	case in.file == nil:
-		return summary{}, fmt.Errorf("%w: import the input as a file, or the changed lines alone under another --producer", errChanged)
+		return summary{}, fmt.Errorf("%w: import from a file, or import only the changed lines under another --producer", errChanged)
 	case r.First > 1:
-		return summary{}, fmt.Errorf("%w, and the history does not have its beginning any more, which would tell what is missing: import the changed lines alone", errChanged)
+		return summary{}, fmt.Errorf("%w, and retention has deleted the oldest events, so duplicates cannot be detected: import only the changed lines", errChanged)
 	case slices.ContainsFunc(rules, endsImported):
-		return summary{}, fmt.Errorf("%w, and a rule of retention has ended events that would come back: import the changed lines alone", errChanged)
+		return summary{}, fmt.Errorf("%w, and a full import would bring back events that a retention rule has deleted: import only the changed lines", errChanged)
 	}
-	show.line("lines that were executed have changed since: beginning again at the first, without the events that the history has")
+	show.line("lines have changed since they were imported: starting again at line 1 and skipping stored events")
 	if err := in.rewind(); err != nil {
 		return summary{}, err
 	}

@@ -24,7 +24,7 @@ func (a *app) appendLater(ctx context.Context, f appendFlags, e event.Event) err
 	defer c.Close()
 	duplicate, err := c.AppendLater(ctx, f.stream, e, at)
 	if event.CodeOf(err) == event.CodeOutcomeUnknown {
-		return fmt.Errorf("%w; the event may wait or not: the same command with --source %s --id %s --deliver-at %s finds out", err, e.Source, e.ID, at.UTC().Format(time.RFC3339Nano))
+		return fmt.Errorf("%w; the event may have been scheduled; to retry safely, repeat the command with --source %s --id %s --deliver-at %s", err, e.Source, e.ID, at.UTC().Format(time.RFC3339Nano))
 	}
 	if err != nil {
 		return err

@@ -16,9 +16,9 @@ func (a *app) queryCommand() *cobra.Command {
 	var reverse bool
 	cmd := &cobra.Command{
 		Use:   "query",
-		Short: "Read the history",
-		Long: `Read the events that match all the flags given, oldest first. With --limit the
-cursor to go on with is written to standard error.`,
+		Short: "Read events from the history",
+		Long: `Read the events that match all given flags, oldest first. With --limit, the cursor for
+the next page is printed to standard error.`,
 		Example: `  edri events query --stream order/1
   edri events query --type-prefix order. --since 1d --reverse --limit 10
   edri events query --stream-prefix account/ --output jsonl > accounts.ndjson`,
@@ -78,7 +78,7 @@ func tooLong(ctx context.Context, err error) error {
 			if own := (*event.Error)(nil); errors.As(err, &own) && own == last {
 				return last // to this command it is an answer
 			}
-			why = fmt.Sprintf("; the last try: %v", last)
+			why = fmt.Sprintf("; last error: %v", last)
 		}
 		return event.Errorf(event.CodeDeadlineExceeded, "no node could answer within --timeout%s", why)
 	}

@@ -19,17 +19,17 @@ func (a *app) tailCommand() *cobra.Command {
 	var last uint64
 	cmd := &cobra.Command{
 		Use:   "tail",
-		Short: "Follow the history as it grows",
-		Long: `Show the last events that match, then every new one as it is committed, until
-interrupted. It goes on where it was when a node is lost: nothing is left out and
-nothing comes twice. With --from, --since or --cursor it begins there instead.`,
+		Short: "Follow new events",
+		Long: `Print the latest matching events, then each new one, until interrupted. To start
+elsewhere, use --from, --since or --cursor. If a node fails, the command continues
+without missing or repeating an event.`,
 		Example: `  edri events tail --type-prefix order.
   edri events tail --stream-prefix account/ --from 1 --output jsonl`,
 		Args: cobra.NoArgs,
 	}
 	flags := cmd.Flags()
 	f.register(flags)
-	flags.Uint64VarP(&last, "last", "n", defaultLast, "how many of the events that are there to show first")
+	flags.Uint64VarP(&last, "last", "n", defaultLast, "number of past events to print first")
 	cmd.MarkFlagsMutuallyExclusive("last", "from")
 	cmd.MarkFlagsMutuallyExclusive("last", "since")
 	cmd.MarkFlagsMutuallyExclusive("last", "cursor")

@@ -24,9 +24,9 @@ func (a *app) gatewayCommand() *cobra.Command {
 func (a *app) gatewayCheckCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check DIR",
-		Short: "Find the mistakes in the files of a site",
-		Long: `Find the mistakes in the files of a site: each is printed with its file and line, and then the exit code
-is 1. No cluster is needed.`,
+		Short: "Check the files of a site",
+		Long: `Check the files of a site and print each mistake with its file and line. The exit code
+is 1 if there are mistakes. No cluster is needed.`,
 		Example: `  edri gateway check ./shop`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
@@ -79,9 +79,9 @@ var newSite embed.FS
 func (a *app) gatewayNewCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "new DIR",
-		Short: "Write a small site to begin with",
-		Long: `Write a small site to a new folder: a guestbook, with a form and a page that shows its entries. It works
-at once, and needs no other program than a node.`,
+		Short: "Create a small example site",
+		Long: `Create a small site in a new folder: a guestbook with a form and a page of entries. The
+site needs only a running node.`,
 		Example: `  edri gateway new guestbook
   edri gateway run guestbook`,
 		Args: cobra.ExactArgs(1),
@@ -91,7 +91,7 @@ at once, and needs no other program than a node.`,
 				return err
 			}
 			if err := os.Mkdir(args[0], 0o777); errors.Is(err, fs.ErrExist) {
-				return event.Errorf(event.CodeExists, "%s is there already: name a new folder", args[0])
+				return event.Errorf(event.CodeExists, "%s already exists: name a new folder", args[0])
 			} else if err != nil {
 				return fmt.Errorf("make folder: %w", err)
 			}

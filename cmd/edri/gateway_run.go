@@ -23,27 +23,28 @@ func (a *app) gatewayRunCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run DIR",
 		Short: "Serve a site until interrupted",
-		Long: `Serve the site in a folder until interrupted. When its files change, the new version is served. While
-they have mistakes, these are logged, and the last good version stays in service.
+		Long: `Serve the site in DIR until interrupted. The gateway reloads the files when they change.
+If they have mistakes, it logs them and keeps serving the last good version.
 
-Any number of gateways can serve a site. Off the loopback interface a gateway needs a certificate, or
---insecure if something before it, such as a proxy, has one.`,
+Any number of gateways can serve the same site. To listen on an address other than
+loopback, give --cert and --key. Use --insecure instead if a proxy in front of the
+gateway provides TLS.`,
 		Example: `  edri gateway run ./shop
   edri gateway run ./shop --listen :443 --cert shop.crt --key shop.key --rate 50`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080", "HOST:PORT to serve browsers at")
-	flags.StringVar(&f.cert, "cert", "", "file with the site's certificate and those that lead to its authority")
+	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080", "HOST:PORT to listen on")
+	flags.StringVar(&f.cert, "cert", "", "file with the site's certificate chain")
 	flags.StringVar(&f.key, "key", "", "file with the certificate's key")
-	flags.BoolVar(&f.insecure, "insecure", false, "serve without TLS, off the loopback interface too")
-	flags.IntVar(&f.rate, "rate", 0, "most requests a second from one address, or from one /64 network of IPv6; 0: any number")
+	flags.BoolVar(&f.insecure, "insecure", false, "allow serving without TLS on addresses other than loopback")
+	flags.IntVar(&f.rate, "rate", 0, "maximum requests per second from one address or IPv6 /64 network; 0 for no limit")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch {
 		case (f.cert == "") != (f.key == ""):
-			return usagef("--cert and --key go together")
+			return usagef("give both --cert and --key, or neither")
 		case f.cert == "" && !f.insecure && !server.IsLoopback(f.listen):
-			return usagef("--listen %s is not on the loopback interface: without TLS anyone on the way can read and change pages; give --cert and --key, or --insecure", f.listen)
+			return usagef("--listen %s is not on the loopback interface: without TLS anyone on the network can read and change pages; give --cert and --key, or --insecure", f.listen)
 		case f.rate < 0:
 			return usagef("--rate %d: must be at least 0", f.rate)
 		}

@@ -127,7 +127,7 @@ func (h *history) readTo(ctx context.Context, to event.Position) error {
 		return nil
 	}
 	if n := to - h.looked; n > unknownWindow {
-		h.note("looking for the events of this input among %d that are older than the deduplication window", n)
+		h.note("checking for duplicates among %d events that are older than the deduplication window", n)
 	}
 	for source, since := range h.since {
 		if err := h.read(ctx, client.Query{Source: source, Since: since, From: h.looked + 1, To: to}); err != nil {

@@ -72,10 +72,10 @@ func (in *input) producerName(ctx context.Context, f importFlags, show *progress
 		}
 		return f.producer, nil
 	case in.file == nil:
-		return "", usagef("--producer is required for what is not a plain file: a name for this input")
+		return "", usagef("--producer is required if the input is not a regular file: choose a name for this import")
 	}
 	if in.size >= largeInput && !f.quiet {
-		show.line("reading the file once for the digest that names it")
+		show.line("reading the file to derive the producer name")
 	}
 	return in.digestName(ctx)
 }
@@ -106,7 +106,7 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
-var errInputChanged = errors.New("the file was changed while it was imported: its lines may not be those that its name stands for")
+var errInputChanged = errors.New("the file was changed during the import, so the saved progress may not match its lines")
 
 func (in *input) checkUnchanged() error {
 	if in.file == nil {

@@ -95,7 +95,7 @@ type batcher struct {
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // errChanged says that lines which were executed are others now.
-var errChanged = errors.New("lines that were executed have changed since")
+var errChanged = errors.New("lines have changed since they were imported")
 
 func (r *batcher) run(ctx context.Context) {
 	defer close(r.out)

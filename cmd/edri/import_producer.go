@@ -66,7 +66,7 @@ func markOf(sequence uint64) mark {
 }
 
 // errOtherImport ends an import whose name is used for another input at the same time.
-var errOtherImport = errors.New("another input is imported under the same producer's name at the same time")
+var errOtherImport = errors.New("another import is using the same producer name for a different input")
 
 // opener opens the producer of one import, as often as it takes.
 type opener struct {
@@ -100,7 +100,7 @@ func (o *opener) open(ctx context.Context) (producer, error) {
 	}
 	switch {
 	case o.begun >= 1<<begunBits:
-		err = fmt.Errorf("the lines that were executed under this producer's name have changed %d times: give another --producer", o.begun)
+		err = fmt.Errorf("the lines imported under this producer name have changed %d times: give another --producer", o.begun)
 	case last.begun > o.begun:
 		err = errOtherImport
 	case last.begun < o.begun:
@@ -136,7 +136,7 @@ func (c *clientProducer) Close()         { c.p.Close() }
 
 func (c *clientProducer) Commit(ctx context.Context, to mark, searched event.Position, ops []client.Op) (pending, error) {
 	if to.summed = c.summed; to.summed && to.line >= 1<<lineBits {
-		return nil, fmt.Errorf("an input with a --producer has fewer than %d lines: cut it into files", uint64(1)<<lineBits)
+		return nil, fmt.Errorf("with --producer, the input must have fewer than %d lines: split it into several files", uint64(1)<<lineBits)
 	}
 	to.begun = c.last.begun
 	sequence := to.sequence()

@@ -21,7 +21,7 @@ func (im *importer) recover(ctx context.Context, failed *sent, cause error) erro
 		im.history.overtaken()
 	}
 	if im.fruitless++; im.fruitless > maxFruitless {
-		return fmt.Errorf("opened the producer %d times without getting further: %w", maxFruitless, cause)
+		return fmt.Errorf("opened the producer %d times without making progress: %w", maxFruitless, cause)
 	}
 	todo := []*batch{failed.batch}
 	for _, s := range im.underway {

@@ -67,8 +67,8 @@ func (r *rejects) close() {
 	}
 	switch {
 	case r.err != nil:
-		r.show.line("the bad %ss are not kept: %v; --rejected names another file for them", r.unit, r.err)
+		r.show.line("cannot save the bad %ss: %v; name another file with --rejected", r.unit, r.err)
 	case r.kept > 0:
-		r.show.line("%s added to %s: correct there what is wrong, and import that file", event.FormatCount(r.kept, "bad "+r.unit), r.path)
+		r.show.line("%s added to %s: correct that file and import it", event.FormatCount(r.kept, "bad "+r.unit), r.path)
 	}
 }

@@ -150,13 +150,13 @@ func (im *importer) take(ctx context.Context, f found) error {
 }
 
 // errOtherInput ends an import under a name that stands for another input.
-var errOtherInput = errors.New("it is another input, and nothing of it was stored; with another --producer, import adds the events that the history does not have")
+var errOtherInput = errors.New("this is a different input, so nothing was stored; use another --producer to import its new events")
 
 // checkLength refuses an input of fewer lines than were executed under its name:
 // its lines were taken for those of the other and passed over.
 func (im *importer) checkLength(lines uint64) error {
 	if executed := im.p.executed().line; lines < executed {
-		return fmt.Errorf("the input has %s, and %d were executed under this producer's name: %w", event.FormatCount(lines, "line"), executed, errOtherInput)
+		return fmt.Errorf("the input has %s, but %d were already imported under this producer name: %w", event.FormatCount(lines, "line"), executed, errOtherInput)
 	}
 	return nil
 }

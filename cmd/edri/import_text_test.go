@@ -123,7 +123,7 @@ func TestInputsThatAreNoEventsSayWhatTheyAre(t *testing.T) {
 		"cut gzip":         {gzipped(t, "{}\n")[:14], "unexpected EOF"},
 		"array cut off":    {`[{"a":1},`, "unexpected"},
 		"mistake in array": {`[{"a":1} {"a":1}]`, "nor can anything after it"},
-		"after the array":  {`[{"a":1}] {}`, "stands after an array"},
+		"after the array":  {`[{"a":1}] {}`, "unexpected { after an array"},
 		"long value":       {`[{"a":1},"` + strings.Repeat("x", maxUnitBytes+2*readAhead) + `"]`, "longer than"},
 	} {
 		if got, _, err := unitsIn(t, test.in); err == nil || !strings.Contains(err.Error(), test.want) {

@@ -54,7 +54,7 @@ func (v *valueReader) decode() error {
 				return err
 			}
 			if start != json.Delim('[') {
-				return fmt.Errorf("%v stands after an array", start)
+				return fmt.Errorf("unexpected %v after an array", start)
 			}
 			v.inside = true
 		}

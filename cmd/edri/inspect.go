@@ -19,14 +19,16 @@ import (
 func (a *app) inspectCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "inspect PATH",
-		Short: "Show and check what a data directory or a backup holds, without a server",
-		Long: `Read all of a data directory, or of a backup file, and check it: every page, row,
-record and digest. Nothing is changed. A directory that a node has open is refused:
-stop the node, or ask it with 'edri cluster status'. If anything is damaged, each
-damaged file or part is named and the exit code is 11.
+		Short: "Describe and check a data directory or a backup, offline",
+		Long: `Check every page, row, record and digest of a data directory or a backup file. The
+command changes nothing. If it finds damage, it names each damaged file or part, and the
+exit code is 11.
 
-Positions and index are those of the last flush; what a node had only in memory when
-it was killed comes again from its raft log when it starts.`,
+Stop a node before you inspect its directory. For a running node, use
+'edri cluster status'.
+
+The positions and the index are those of the last flush. A node that was killed recovers
+later writes from its Raft log when it starts.`,
 		Example: `  edri inspect /var/lib/edri
   edri inspect monday.edri --output json`,
 		Args: cobra.ExactArgs(1),

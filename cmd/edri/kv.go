@@ -20,8 +20,8 @@ func (a *app) kvCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Put, get and watch keys",
-		Long: `Keys and their values, in buckets. Every change is an event in the stream kv/BUCKET
-too. The bucket "default" is made by its first put.`,
+		Long: `Put, get and watch keys. Each key belongs to a bucket. Every change is also an event in
+the stream kv/BUCKET. The first put to the bucket "default" creates it.`,
 	}
 	a.group(cmd)
 	cmd.AddCommand(
@@ -44,8 +44,8 @@ type keyFreshness struct {
 }
 
 func (f *keyFreshness) register(flags *pflag.FlagSet) {
-	flags.StringVar(&f.consistency, "consistency", "linearizable", "linearizable, to see all that was acknowledged before, or stale")
-	flags.Uint64Var((*uint64)(&f.options.MinPosition), "min-position", 0, "wait until the node has this position, such as the revision of an own put, and no longer")
+	flags.StringVar(&f.consistency, "consistency", "linearizable", "linearizable (sees every acknowledged write) or stale (may lag behind)")
+	flags.Uint64Var((*uint64)(&f.options.MinPosition), "min-position", 0, "read as soon as the node has this position, such as the revision that a put returned")
 }
 
 func (f *keyFreshness) parse() (client.KeyReadOptions, error) {
@@ -114,7 +114,7 @@ func appendEntryLine(b []byte, e client.KeyEntry) []byte {
 func (a *app) valueFrom(args []string, file string) ([]byte, error) {
 	switch {
 	case (len(args) > 0) == (file != ""):
-		return nil, usagef("the value: give it after the key, - for standard input, or --file")
+		return nil, usagef("give exactly one value: after the key, as - for standard input, or with --file")
 	case file != "":
 		return a.readInput("the value", file)
 	case args[0] != "-":

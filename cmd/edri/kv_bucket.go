@@ -16,7 +16,7 @@ import (
 )
 
 func (a *app) kvBucketCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "bucket", Short: "Make and change buckets"}
+	cmd := &cobra.Command{Use: "bucket", Short: "Create and change buckets"}
 	a.group(cmd)
 	cmd.AddCommand(
 		a.bucketCreateCommand(), a.bucketListCommand(), a.bucketShowCommand(), a.bucketUpdateCommand(), a.bucketRemoveCommand(),
@@ -25,11 +25,11 @@ func (a *app) kvBucketCommand() *cobra.Command {
 }
 
 func registerBucketConfig(flags *pflag.FlagSet, c *client.BucketConfig) {
-	flags.IntVar(&c.History, "history", 1, "changes of a key that are kept, the last included; at most 1000")
-	durationVar(flags, &c.TTL, "ttl", 0, "after how long a key expires that is put without one; 0 for never")
-	flags.IntVar(&c.MaxValueBytes, "max-value-bytes", 1<<20, "most bytes of one value")
-	flags.Uint64Var(&c.MaxKeys, "max-keys", 0, "most keys; 0 for no bound")
-	durationVar(flags, &c.KeepDeleted, "keep-deleted", 24*time.Hour, "how long the history of a key stays that is not there any more")
+	flags.IntVar(&c.History, "history", 1, "number of revisions kept per key, including the current one; at most 1000")
+	durationVar(flags, &c.TTL, "ttl", 0, "default time to live of keys; 0 for no expiry")
+	flags.IntVar(&c.MaxValueBytes, "max-value-bytes", 1<<20, "maximum size of a value in bytes")
+	flags.Uint64Var(&c.MaxKeys, "max-keys", 0, "maximum number of keys; 0 for no limit")
+	durationVar(flags, &c.KeepDeleted, "keep-deleted", 24*time.Hour, "how long to keep the history of a deleted or expired key")
 }
 
 func (a *app) bucketCreateCommand() *cobra.Command {
@@ -37,7 +37,7 @@ func (a *app) bucketCreateCommand() *cobra.Command {
 	var ensure bool
 	cmd := &cobra.Command{
 		Use:     "create NAME",
-		Short:   "Make a bucket",
+		Short:   "Create a bucket",
 		Example: `  edri kv bucket create sessions --ttl 30m --history 5`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -55,7 +55,7 @@ func (a *app) bucketCreateCommand() *cobra.Command {
 		}),
 	}
 	registerBucketConfig(cmd.Flags(), &config)
-	cmd.Flags().BoolVar(&ensure, "ensure", false, "if it is there already, change its limits")
+	cmd.Flags().BoolVar(&ensure, "ensure", false, "if the bucket exists, update its limits")
 	return cmd
 }
 
@@ -64,8 +64,8 @@ func (a *app) bucketUpdateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update NAME",
 		Short: "Change a bucket's limits",
-		Long: `Change the limits that are given; the others stay. They hold for changes from then
-on: a key's history is cut at its next change, and no time to live that runs changes.`,
+		Long: `Change the given limits and keep the others. New limits apply to later writes. A key's
+history is shortened at its next change. Existing times to live stay.`,
 		Example: `  edri kv bucket update sessions --ttl 1h`,
 		Args:    cobra.ExactArgs(1),
 	}
@@ -120,7 +120,7 @@ func (a *app) bucketShowCommand() *cobra.Command {
 	var fresh keyFreshness
 	cmd := &cobra.Command{
 		Use:     "show NAME",
-		Short:   "Show a bucket's limits and what is in it",
+		Short:   "Show a bucket's limits and usage",
 		Example: `  edri kv bucket show sessions`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -149,7 +149,7 @@ func (a *app) bucketListCommand() *cobra.Command {
 	var prefix string
 	cmd := &cobra.Command{
 		Use:     "ls",
-		Short:   "List buckets in the order of their names",
+		Short:   "List buckets by name",
 		Example: `  edri kv bucket ls`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
@@ -168,7 +168,7 @@ func (a *app) bucketListCommand() *cobra.Command {
 				func(i client.BucketInfo) any { return newBucketJSON(i) })
 		}),
 	}
-	selectVar(cmd.Flags(), &prefix, "prefix", "only names that begin so")
+	selectVar(cmd.Flags(), &prefix, "prefix", "only names with this prefix")
 	fresh.register(cmd.Flags())
 	return cmd
 }

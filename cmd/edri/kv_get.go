@@ -20,17 +20,16 @@ func (a *app) kvGetCommand() *cobra.Command {
 	var at uint64
 	cmd := &cobra.Command{
 		Use:   "get KEY",
-		Short: "Write the value of a key",
-		Long: `Write the value of a key as it is; to text without a line feed at its end one is
-added. With --at as it was when that position was the last, as far back as the bucket
-keeps its history.`,
+		Short: "Print the value of a key",
+		Long: `Print the value of a key. If the value is text without a final newline, one is added.
+With --at, print an earlier value, if the bucket's history still has it.`,
 		Example: `  edri kv get greeting
   edri kv get greeting --at 42 --output json`,
 		Args: cobra.ExactArgs(1),
 	}
 	registerBucket(cmd.Flags(), &bucket)
 	fresh.register(cmd.Flags())
-	cmd.Flags().Uint64Var(&at, "at", 0, "as it was when this position was the last")
+	cmd.Flags().Uint64Var(&at, "at", 0, "print the value that the key had at this position")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		o, err := fresh.parse()
 		if err != nil {
@@ -61,14 +60,14 @@ func (a *app) kvListCommand() *cobra.Command {
 	var limit uint64
 	cmd := &cobra.Command{
 		Use:   "ls [PREFIX]",
-		Short: "List keys in the order of their bytes",
+		Short: "List keys in byte order",
 		Example: `  edri kv ls config/
   edri kv ls --output jsonl`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	registerBucket(cmd.Flags(), &bucket)
 	fresh.register(cmd.Flags())
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many; 0 for all")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		o, err := fresh.parse()
 		if err != nil {
@@ -78,7 +77,7 @@ func (a *app) kvListCommand() *cobra.Command {
 		if len(args) > 0 {
 			prefix = args[0]
 			if begin, ok := strings.CutSuffix(prefix, "*"); ok {
-				a.warn([]string{fmt.Sprintf("the * in the prefix %q stands for itself; write %q", prefix, begin)})
+				a.warn([]string{fmt.Sprintf("the * in the prefix %q is not a wildcard; write %q", prefix, begin)})
 			}
 		}
 		return writeList(ctx, a, limit,
@@ -94,9 +93,9 @@ func (a *app) kvHistoryCommand() *cobra.Command {
 	var fresh keyFreshness
 	cmd := &cobra.Command{
 		Use:   "history KEY",
-		Short: "List what is kept of a key, oldest first",
-		Long: `List what is kept of a key, deletions among it. How much that is the bucket says; in
-the stream kv/BUCKET are all changes that retention has left.`,
+		Short: "List the revisions of a key, oldest first",
+		Long: `List the revisions of a key, including deletions. The bucket's --history sets how many
+are kept. The stream kv/BUCKET has all changes until retention deletes them.`,
 		Example: `  edri kv history greeting`,
 		Args:    cobra.ExactArgs(1),
 	}
@@ -113,9 +112,9 @@ the stream kv/BUCKET are all changes that retention has left.`,
 			case err != nil:
 				return err
 			case len(list) == 0:
-				return event.Errorf(event.CodeNotFound, "nothing is kept of key %q", args[0])
+				return event.Errorf(event.CodeNotFound, "key %q has no history", args[0])
 			case cut:
-				a.note(fmt.Sprintf("what was before revision %d is not kept", list[0].Revision))
+				a.note(fmt.Sprintf("revisions before %d are no longer kept", list[0].Revision))
 			}
 			return a.writeEntries(list)
 		})

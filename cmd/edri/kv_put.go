@@ -18,8 +18,8 @@ func (a *app) kvPutCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put KEY [VALUE]",
 		Short: "Set a key",
-		Long: `Set a key to a value, once, however often it has to be sent. With --revision only
-if that is the key's; 0: only if it is not there.`,
+		Long: `Set a key to a value. The change is applied once, even if the command has to retry. With
+--revision, the key must be at that revision; 0 means that it must not exist.`,
 		Example: `  edri kv put greeting hello
   edri kv put config/a --file a.json --content-type application/json --revision 7
   date | edri kv put now - --ttl 1m`,
@@ -29,11 +29,11 @@ if that is the key's; 0: only if it is not there.`,
 	registerBucket(flags, &bucket)
 	flags.StringVar(&file, "file", "", "read the value from this file")
 	flags.StringVar(&contentType, "content-type", "", "the value's media type")
-	durationVar(flags, &ttl, "ttl", 0, "after how long it expires; 0 for never; by default as the bucket says")
-	flags.Uint64Var(&revision, "revision", 0, "only if this is the key's revision; 0: if it is not there")
+	durationVar(flags, &ttl, "ttl", 0, "time to live; 0 for no expiry; default the bucket's")
+	flags.Uint64Var(&revision, "revision", 0, "only if the key is at this revision; 0 if it must not exist")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if len(args) > 1 && args[1] != "-" && contentType == "" && namesInput(args[1]) {
-			return usagef("%s: is taken as the value itself; for the file write --file %s, for the text --content-type text/plain", args[1], args[1][1:])
+			return usagef("%s: this argument does not read files; use --file %s, or add --content-type text/plain to store this text", args[1], args[1][1:])
 		}
 		value, err := a.valueFrom(args[1:], file)
 		if err != nil {
@@ -73,13 +73,13 @@ func (a *app) kvDeleteCommand() *cobra.Command {
 		Use:     "del KEY",
 		Aliases: []string{"rm"},
 		Short:   "Delete a key",
-		Long:    `Delete a key. One that is not there is no failure, unless --revision is given.`,
+		Long:    `Delete a key. A missing key is not an error, unless you give --revision.`,
 		Example: `  edri kv del greeting`,
 		Args:    cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
 	registerBucket(flags, &bucket)
-	flags.Uint64Var(&revision, "revision", 0, "only if this is the key's revision")
+	flags.Uint64Var(&revision, "revision", 0, "only if the key is at this revision")
 	flags.BoolVar(&purge, "purge", false, "delete the key's history too")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		o := client.DeleteOptions{Purge: purge}

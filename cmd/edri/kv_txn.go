@@ -19,18 +19,18 @@ func (a *app) kvTxnCommand() *cobra.Command {
 	var bucket string
 	cmd := &cobra.Command{
 		Use:   "txn [FILE]",
-		Short: "Change several keys together, if conditions hold",
-		Long: `Execute a transaction, as JSON from a file or standard input, as one change: "then" if
-all conditions of "if" hold, else "else". Without "else", conditions that do not hold end
-with exit code 4.
+		Short: "Change several keys in one transaction",
+		Long: `Run a transaction atomically. It is read as JSON from FILE or standard input. If all
+conditions in "if" are true, "then" runs. Otherwise "else" runs. If a condition is false
+and there is no "else", the exit code is 4.
 
   {"if":   [{"key":"a","revision":7}, {"key":"b","exists":false}, {"key":"c","value":"x"}],
    "then": [{"put":{"key":"b","value":"1","ttl":"1m","content_type":"text/plain"}},
             {"delete":{"key":"a","revision":7,"purge":true}}],
    "else": [{"get":{"key":"a"}}]}
 
-A value that is not text is given as value_base64. Each part may name a "bucket"; else it
-is that of --bucket.`,
+Give a binary value as value_base64. Each part may name a "bucket"; the default is
+--bucket.`,
 		Example: `  edri kv txn move.json
   echo '{"then":[{"put":{"key":"a","value":"1"}},{"put":{"key":"b","value":"1"}}]}' | edri kv txn`,
 		Args: cobra.MaximumNArgs(1),
@@ -123,10 +123,10 @@ func parseTransaction(text []byte, bucket string) (client.KeyTxn, error) {
 		return client.KeyTxn{}, usagef("the transaction: %w", err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return client.KeyTxn{}, usagef("the transaction: something follows the object")
+		return client.KeyTxn{}, usagef("the transaction: unexpected text after the JSON object")
 	}
 	if refused := (*event.Error)(nil); errors.As(event.CheckJSONText(text), &refused) {
-		return client.KeyTxn{}, usagef("the transaction: %s; a value that is not text is given as value_base64", refused.Message)
+		return client.KeyTxn{}, usagef("the transaction: %s; give a binary value as value_base64", refused.Message)
 	}
 	var t client.KeyTxn
 	for i, c := range j.If {
@@ -169,7 +169,7 @@ func (c conditionJSON) parse(bucket string) (client.KeyCondition, error) {
 	}
 	switch bucket = c.in(bucket); {
 	case given != 1:
-		return client.KeyCondition{}, errors.New("give one of revision, exists and value")
+		return client.KeyCondition{}, errors.New("give exactly one of revision, exists and value")
 	case c.Revision != nil:
 		return client.KeyAt(bucket, c.Key, *c.Revision), nil
 	case c.Exists != nil:
@@ -212,7 +212,7 @@ func (s stepJSON) parse(bucket string) (client.KeyStep, error) {
 	case s.Get != nil && s.Put == nil && s.Delete == nil:
 		return client.GetKey(s.Get.in(bucket), s.Get.Key), nil
 	}
-	return client.KeyStep{}, errors.New("give one of put, delete and get")
+	return client.KeyStep{}, errors.New("give exactly one of put, delete and get")
 }
 
 // stepResultJSON is the change of a step, or the entry that a get found; empty: none.

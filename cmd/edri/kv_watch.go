@@ -18,16 +18,15 @@ func (a *app) kvWatchCommand() *cobra.Command {
 	var cursors bool
 	cmd := &cobra.Command{
 		Use:   "watch [KEY]",
-		Short: "Follow the changes of a key, or of all",
-		Long: `Show each change as it is committed, until interrupted; those of one commit together.
-It goes on where it was when a node is lost: nothing is left out and nothing comes
-twice. With --from the changes from that position on come first, as far as retention has
-left them.
+		Short: "Follow the changes of one key or many",
+		Long: `Print each change when it is committed, until interrupted. The changes of one commit are
+printed together. If a node fails, the command continues without missing or repeating a
+change. With --from, it starts with the past changes that retention has kept.
 
-A cursor stands for all changes up to it, so that another watch of the same keys can go on
-after it. With --cursors there is one after the changes that it covers, and every few
-seconds where there are none. What a watch that was interrupted is to go on with is written
-to standard error; with --limit only if nothing was left out that the node had sent.`,
+A cursor lets a later watch of the same keys resume. --cursors prints one after each
+group of changes, and every few seconds while nothing changes. An interrupted watch
+prints its last cursor to standard error. A watch that reaches --limit does so only if
+it printed all changes that it received.`,
 		Example: `  edri kv watch greeting
   edri kv watch --prefix config/ --from 1 --output jsonl
   edri kv watch --prefix config/ --cursors --output jsonl
@@ -36,16 +35,16 @@ to standard error; with --limit only if nothing was left out that the node had s
 	}
 	flags := cmd.Flags()
 	registerBucket(flags, &bucket)
-	selectVar(flags, &o.Prefix, "prefix", "keys that begin so")
-	flags.Uint64Var((*uint64)(&o.From), "from", 0, "first position; 0 for what comes from now on")
-	flags.StringVar(&o.Cursor, "cursor", "", "where an earlier watch of the same keys was")
-	flags.BoolVar(&cursors, "cursors", false, "write cursors too, of which each covers what is before it")
-	flags.Uint64Var(&limit, "limit", 0, "end after so many changes; 0 for never")
+	selectVar(flags, &o.Prefix, "prefix", "only keys with this prefix")
+	flags.Uint64Var((*uint64)(&o.From), "from", 0, "first position; 0 for new changes only")
+	flags.StringVar(&o.Cursor, "cursor", "", "resume at this cursor from an earlier watch of the same keys")
+	flags.BoolVar(&cursors, "cursors", false, "also print cursors, at which a later watch can resume")
+	flags.Uint64Var(&limit, "limit", 0, "exit after this many changes; 0 for no limit")
 	cmd.MarkFlagsMutuallyExclusive("from", "cursor")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if len(args) > 0 {
 			if o.Key = args[0]; o.Prefix != "" {
-				return usagef("KEY and --prefix exclude each other")
+				return usagef("give KEY or --prefix, not both")
 			}
 		}
 		return a.watchKeys(ctx, bucket, o, limit, cursors)

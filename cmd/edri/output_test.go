@@ -44,7 +44,7 @@ func TestTheStatusHasNoZerosInPlaceOfHiddenFigures(t *testing.T) {
 n1.x  http://127.0.0.1:1  leader  yes
       http://127.0.0.1:2          no answer: unavailable: no route
 
-The rest is for roles that may read the cluster's status.
+To see more, you need a role that may read the cluster's status.
 `
 	if out.String() != want {
 		t.Errorf("got\n%s, want\n%s", out.String(), want)

@@ -14,7 +14,7 @@ import (
 )
 
 func (a *app) producersCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "producers", Short: "List and delete the names of imports"}
+	cmd := &cobra.Command{Use: "producers", Short: "List and delete the producer names of imports"}
 	a.group(cmd)
 	cmd.AddCommand(a.producersListCommand(), a.producersRemoveCommand())
 	return cmd
@@ -32,16 +32,16 @@ func (a *app) producersListCommand() *cobra.Command {
 	var limit uint64
 	cmd := &cobra.Command{
 		Use:   "ls",
-		Short: "List the names of imports",
-		Long: `List the names under which the cluster remembers imports, in the order of the names:
-when each was used last, the last line that was executed, and the name.`,
+		Short: "List the producer names of imports",
+		Long: `List the producer names under which the cluster saves the progress of imports. Each row
+has the time of last use, the last processed line and the name.`,
 		Example: `  edri producers ls
   edri producers ls --prefix import-sha256-`,
 		Args: cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error { return a.listProducers(ctx, prefix, limit) }),
 	}
-	selectVar(cmd.Flags(), &prefix, "prefix", "only names that begin so")
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many; 0 for all")
+	selectVar(cmd.Flags(), &prefix, "prefix", "only names with this prefix")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	return cmd
 }
 
@@ -61,16 +61,16 @@ func (a *app) listProducers(ctx context.Context, prefix string, limit uint64) er
 func (a *app) producersRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rm NAME...",
-		Short: "Delete names of imports that have ended",
-		Long: `Delete names of imports: the cluster forgets how many lines it has executed. Stored
-events stay.
+		Short: "Delete the producer names of finished imports",
+		Long: `Delete producer names. The cluster forgets the progress of these imports. Their events
+stay.
 
-If the same input is imported again, edri events import begins at the first line. It
-stores nothing twice, but events that retention or a purge has deleted come back.
+If you import the same input again, the import starts at line 1. It stores nothing
+twice, but events that retention or a purge has deleted come back.
 
-An import that runs goes on, and its name is there again. A program that uses the name
-with client.Producer gets session_expired; if it begins again at its first event, old
-events can be stored twice.`,
+A running import continues and creates its name again. A program that uses the name with
+client.Producer gets session_expired. If that program starts again at its first event,
+old events can be stored twice.`,
 		Example: `  edri producers rm journal
   edri producers ls --prefix import-sha256- | awk '$1 < "2026-01-01" {print $3}' | xargs edri producers rm`,
 		Args: cobra.MinimumNArgs(1),

@@ -13,7 +13,7 @@ import (
 )
 
 func (a *app) requestCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "request", Short: "Ask workers for a response"}
+	cmd := &cobra.Command{Use: "request", Short: "Send requests and wait for responses"}
 	a.group(cmd)
 	cmd.AddCommand(a.requestSendCommand(), a.requestCallCommand(), a.requestAttachCommand())
 	return cmd
@@ -30,8 +30,8 @@ type requestFlags struct {
 // ever the command's.
 func (f *requestFlags) register(cmd *cobra.Command) {
 	f.eventFlags.register(cmd)
-	cmd.Flags().StringVar(&f.key, "key", "", "idempotency key: if it was used before, the first request's answer counts and none is made")
-	durationVar(cmd.Flags(), &f.within, "within", client.DefaultRequestTimeout, "how long responses are taken, from the request's commit on")
+	cmd.Flags().StringVar(&f.key, "key", "", "idempotency key: a repeat with the same key gets the first request's answer and sends no new request")
+	durationVar(cmd.Flags(), &f.within, "within", client.DefaultRequestTimeout, "how long the request accepts responses, counted from its commit")
 }
 
 // parse returns the request that the flags describe.
@@ -82,7 +82,7 @@ func (a *app) writeResponse(r *event.Recorded) error {
 // unknownRequest tells how to find out about a request whose outcome is not known.
 func unknownRequest(err error, e event.Event) error {
 	if event.CodeOf(err) == event.CodeOutcomeUnknown {
-		return fmt.Errorf("%w; the request may have been made or not: the same command with --source %s --id %s joins it. %s", err, e.Source, e.ID, repeatSoon)
+		return fmt.Errorf("%w; the request may have been sent; to retry safely, repeat the command with --source %s --id %s. %s", err, e.Source, e.ID, repeatSoon)
 	}
 	return err
 }

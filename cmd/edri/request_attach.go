@@ -16,10 +16,10 @@ func (a *app) requestAttachCommand() *cobra.Command {
 	var now bool
 	cmd := &cobra.Command{
 		Use:   "attach REQUEST",
-		Short: "Wait for the response to a request that was sent before",
-		Long: `Wait for the response to a request that was sent before, by whomever, and print its
-data. It is known until one hour after the request's deadline. With --now it does not
-wait, and says how far the request is.`,
+		Short: "Wait for the response to an earlier request",
+		Long: `Wait for the response to an earlier request from any client, and print its data. The
+cluster keeps a request until one hour after its deadline. With --now, print the
+request's state without waiting.`,
 		Example: `  edri request attach 4711
   edri request attach 4711 --now --output json`,
 		Args: cobra.ExactArgs(1),
@@ -40,7 +40,7 @@ wait, and says how far the request is.`,
 			})
 		}),
 	}
-	cmd.Flags().BoolVar(&now, "now", false, "do not wait")
+	cmd.Flags().BoolVar(&now, "now", false, "print the request's state without waiting")
 	return cmd
 }
 

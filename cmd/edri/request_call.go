@@ -14,16 +14,20 @@ func (a *app) requestCallCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "call --type TYPE",
 		Short: "Send a request and print the data of its response",
-		Long: `Send a request and print the data of its response; JSON has the whole event. Where no
-subscription would receive the request it is no_responder, at once. A response that is
-a problem (RFC 9457) is an error; so a request that was given up is too. With --gather it waits for many responses, or for
-the time of --within, and prints those that came.`,
+		Long: `Send a request and print the data of its response. JSON output has the whole event.
+
+If no subscription matches the request, the command fails at once with no_responder. It
+also fails if the response is a problem (RFC 9457), or if the request becomes a dead
+letter.
+
+With --gather N, wait until N responses have arrived or --within has passed. Then print
+the responses.`,
 		Example: `  edri request call --type price.asked --data '{"article":7}' --within 5s
   edri request call --type order.place --data '{"article":7}' --key order-1`,
 		Args: cobra.NoArgs,
 	}
 	f.register(cmd)
-	cmd.Flags().IntVar(&gather, "gather", 0, "how many responses to wait for, each of which is printed on a line")
+	cmd.Flags().IntVar(&gather, "gather", 0, "number of responses to wait for; each is printed on its own line")
 	cmd.MarkFlagsMutuallyExclusive("key", "gather")
 	cmd.RunE = a.does(func(ctx context.Context, _ []string) error {
 		e, o, err := f.parse(a, cmd)

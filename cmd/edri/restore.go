@@ -20,23 +20,22 @@ func (a *app) restoreCommand() *cobra.Command {
 	var f restoreFlags
 	cmd := &cobra.Command{
 		Use:   "restore FILE [EARLIER...]",
-		Short: "Make a node's data directory from a backup, without a server",
-		Long: `Make the data directory of one node from the backup FILE and the earlier ones that
-it was made since. The directory must be empty. The node is then a cluster of its
-own, with all of the history and a new epoch; start it, and let empty nodes join.
+		Short: "Create a node's data directory from a backup, offline",
+		Long: `Create the data directory of one node from the backup FILE. For an incremental backup,
+also name the earlier backups. The directory must be empty. The node forms a new cluster
+with the whole history and a new epoch. Start it, then let empty nodes join.
 
-History, keys of (source, id), settings and named producers go on, so that an
-import continues at its line. Sessions are ended; cursors and commits of the
-cluster that was backed up are refused with epoch_changed, and its nodes are
-strangers to the new one.
+The history, the deduplication window, settings and named producers are restored, so an
+import can continue. Sessions end. The new cluster refuses cursors and commits of the
+old one with epoch_changed. The old nodes are not its members.
 
-The node acts by itself as soon as it runs: schedules fire, delayed events are
-appended, subscriptions deliver and workflows run, beside those of the original if
-that still runs. With --paused all of this waits for edri cluster resume. Clients
-can read and write meanwhile.
+As soon as the node runs, schedules fire, delayed events are appended, subscriptions
+deliver and workflows run. If the old cluster still runs, both do this work. With
+--paused, the work waits for 'edri cluster resume'. Clients can read and write
+meanwhile.
 
-A restore that was interrupted leaves a directory on which no node starts: empty it
-and restore again.`,
+If a restore is interrupted, no node can start on the directory. Empty it and restore
+again.`,
 		Example: `  edri restore monday.edri sunday.edri --data-dir /var/lib/edri --node-id n1 --raft-advertise 10.0.0.1:7421
   edri-server run --node-id n1 --data-dir /var/lib/edri --peers n1=10.0.0.1:7421 --raft-listen 10.0.0.1:7421 --insecure`,
 		Args: cobra.MinimumNArgs(1),
@@ -46,11 +45,11 @@ and restore again.`,
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.options.DataDir, "data-dir", "", "the directory to make; empty, or not there (required)")
+	flags.StringVar(&f.options.DataDir, "data-dir", "", "the data directory; must be empty or not exist (required)")
 	flags.StringVar(&f.options.NodeID, "node-id", "", "the node's name (required)")
-	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "host:port where other nodes will dial this one (required)")
-	flags.BoolVar(&f.options.Paused, "paused", false, "let nothing happen by itself until edri cluster resume")
-	flags.BoolVar(&f.quiet, "quiet", false, "show no progress")
+	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "HOST:PORT at which other nodes reach this one (required)")
+	flags.BoolVar(&f.options.Paused, "paused", false, "pause schedules, delayed events, subscriptions and workflows until 'edri cluster resume'")
+	flags.BoolVar(&f.quiet, "quiet", false, "do not show progress")
 	return cmd
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 func (a *app) retentionCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "retention", Short: "See and set how much of the history stays"}
+	cmd := &cobra.Command{Use: "retention", Short: "Show and set how long events are kept"}
 	a.group(cmd)
 	cmd.AddCommand(a.retentionShowCommand(), a.retentionSetCommand(), a.retentionUnsetCommand(), a.retentionEraseCommand())
 	return cmd
@@ -22,14 +22,13 @@ func (a *app) retentionCommand() *cobra.Command {
 func (a *app) retentionShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show",
-		Short: "Show how much of the history stays, and which events take the space",
-		Long: `Show how much of the history stays, and which events take the space: by the category of
-their streams, which is the name up to its first slash, by type and by source. Events and
-bytes are estimated from a sample of 4000 events. The bytes are those of the events alone;
-with its indexes and packed, the history takes less than half of them.
+		Short: "Show the retention limits and which events use the space",
+		Long: `Show the retention limits, and the space that events use by category, type and source. A
+category is a stream name up to its first slash. The numbers are estimated from a sample
+of 4000 events. Sizes are those of uncompressed events. The compressed history, with its
+indexes, takes less than half of that.
 
-Rules for some streams or types are shown with the position up to which each has ended its
-events.`,
+Each retention rule is shown with the position up to which it has deleted events.`,
 		Example: `  edri retention show
   edri retention show --output json`,
 		Args: cobra.NoArgs,
@@ -109,7 +108,7 @@ func parseSize(s string) (uint64, error) {
 	}
 	n, err := event.ParseSize(s)
 	if err != nil {
-		return 0, usagef("--bytes %q: is not a size such as 500MiB, 100GiB or 2TiB, or off", s)
+		return 0, usagef("--bytes %q: must be a size such as 500MiB, 100GiB or 2TiB, or off", s)
 	}
 	return uint64(n), nil
 }
@@ -121,7 +120,7 @@ func parseEvents(s string) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(s, 10, 63)
 	if err != nil {
-		return 0, usagef("--events %q: is not a number of events, or off", s)
+		return 0, usagef("--events %q: must be a number of events, or off", s)
 	}
 	return n, nil
 }

@@ -12,21 +12,20 @@ func (a *app) retentionEraseCommand() *cobra.Command {
 	var leave bool
 	cmd := &cobra.Command{
 		Use:   "erase",
-		Short: "Take purged events from the disks of all nodes",
-		Long: `Take the events that no read returns any more from the disks of all nodes: those that
-were purged, and those that retention has ended. The nodes write the files anew that hold
-such events, one after the other, slowly while others need the disk. The command waits
-until all have done so. If it is interrupted they go on.
+		Short: "Erase deleted events from the disks of all nodes",
+		Long: `Erase from all disks the events that a purge or retention has deleted. The nodes rewrite
+the affected files one at a time, and slow down while the disk is busy. The command
+waits for all nodes. If you interrupt it, the nodes continue.
 
-The log of Raft keeps the last commits for up to an hour longer. Earlier backups have the
-events, and so have incremental ones that are made upon these: make a full one next. What
-remains are the names of streams, the times of the events, and hashes of them.`,
+The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
+the events, and so do incremental backups that build on them. Make a full backup next.
+Stream names and the times and hashes of the events are not erased.`,
 		Example: `  edri streams purge --stream-prefix customer-7/ && edri retention erase
   edri retention erase --no-wait`,
 		Args: cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error { return a.erase(ctx, !leave) }),
 	}
-	cmd.Flags().BoolVar(&leave, "no-wait", false, "return when the nodes know of it")
+	cmd.Flags().BoolVar(&leave, "no-wait", false, "start the erasure without waiting for it to finish")
 	return cmd
 }
 

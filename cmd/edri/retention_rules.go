@@ -23,8 +23,8 @@ type ruleFlags struct {
 
 func (f *ruleFlags) register(flags *pflag.FlagSet) {
 	f.flags = flags
-	flags.StringVar(&f.stream, "stream-prefix", "", "only events of the streams that begin so, such as run/")
-	flags.StringVar(&f.typ, "type-prefix", "", "only events of the types that begin so, such as log.")
+	flags.StringVar(&f.stream, "stream-prefix", "", "only streams with this prefix, such as run/")
+	flags.StringVar(&f.typ, "type-prefix", "", "only types with this prefix, such as log.")
 }
 
 // rule returns the rule that is named, false if there is neither prefix. An empty one is no
@@ -32,7 +32,7 @@ func (f *ruleFlags) register(flags *pflag.FlagSet) {
 func (f *ruleFlags) rule() (client.RetentionRule, bool, error) {
 	for _, name := range []string{"stream-prefix", "type-prefix"} {
 		if flag := f.flags.Lookup(name); flag.Changed && flag.Value.String() == "" {
-			return client.RetentionRule{}, false, usagef("--%s is empty: that would be all events", name)
+			return client.RetentionRule{}, false, usagef("--%s is empty and would match all events", name)
 		}
 	}
 	return client.RetentionRule{StreamPrefix: f.stream, TypePrefix: f.typ}, f.stream+f.typ != "", nil
@@ -42,9 +42,9 @@ func (a *app) retentionUnsetCommand() *cobra.Command {
 	var names ruleFlags
 	cmd := &cobra.Command{
 		Use:   "unset",
-		Short: "End a rule that was set for some streams or types",
-		Long: `End a rule that was set for some streams or types. The events that it has ended stay gone.
-Until the first position has passed them, the rule is shown with the age off.`,
+		Short: "Remove a retention rule",
+		Long: `Remove a retention rule. Events that it has deleted do not come back. The rule stays
+listed with the age "off" until the history's first position has passed these events.`,
 		Example: `  edri retention unset --stream-prefix run/`,
 		Args:    cobra.NoArgs,
 	}
@@ -55,7 +55,7 @@ Until the first position has passed them, the rule is shown with the age off.`,
 			return err
 		}
 		if !given {
-			return usagef("one of --stream-prefix and --type-prefix is required, or both: those with which the rule was set")
+			return usagef("give the rule's --stream-prefix, --type-prefix or both, as when it was set")
 		}
 		return a.setRule(ctx, rule)
 	})
@@ -79,7 +79,7 @@ func (a *app) setRule(ctx context.Context, rule client.RetentionRule) error {
 		if !slices.ContainsFunc(rules, func(r client.RetentionRule) bool {
 			return r.StreamPrefix == rule.StreamPrefix && r.TypePrefix == rule.TypePrefix
 		}) {
-			return event.Errorf(event.CodeNotFound, "there is no such rule of retention: 'edri retention show' lists them")
+			return event.Errorf(event.CodeNotFound, "there is no such retention rule: 'edri retention show' lists the rules")
 		}
 	}
 	rules, err := c.SetRetentionRule(ctx, rule)

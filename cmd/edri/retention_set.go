@@ -18,18 +18,18 @@ func (a *app) retentionSetCommand() *cobra.Command {
 	var names ruleFlags
 	cmd := &cobra.Command{
 		Use:   "set",
-		Short: "Set how much of the history stays, or an age for some streams or types",
-		Long: `Set how much of the history stays, on all nodes. What is not given stays as it is;
-off takes a bound away. An event goes as soon as one of the bounds says so, and
-for good: a read of it is answered with compacted.
+		Short: "Set retention limits, or a rule for some streams or types",
+		Long: `Set the retention limits of the cluster. Limits that you leave out stay unchanged, and
+"off" removes a limit. An event is deleted permanently as soon as it exceeds any limit.
+Reading it then fails with the code compacted.
 
---age and --events end events one by one; their disk space is freed when the
-whole segment file is below the first position. --bytes ends whole segments,
-and counts their records without the indexes.
+--age and --events delete single events. Disk space is freed when all events of a
+segment file are deleted. --bytes deletes whole segments. It counts their records but
+not their indexes.
 
-With --stream-prefix, --type-prefix or both, --age holds for those events alone, beside
-what holds for all. There can be 100 such rules. A rule can take a minute to end an
-event, and waits for what deliveries and known runs need.`,
+With --stream-prefix, --type-prefix or both, --age sets a rule for the matching events.
+The cluster's limits still apply to them. There can be 100 rules. A rule can take a
+minute to delete an event. It keeps events that deliveries or stored runs still need.`,
 		Example: `  edri retention set --age 30d --bytes 100GiB
   edri retention set --events 1000000
   edri retention set --age off
@@ -45,7 +45,7 @@ event, and waits for what deliveries and known runs need.`,
 			return a.setRetention(ctx, flags)
 		}
 		if flags.age == "" || flags.bytes != "" || flags.events != "" {
-			return usagef("a rule for some streams or types has an --age, and no other bound")
+			return usagef("a rule for some streams or types needs --age, and cannot have --bytes or --events")
 		}
 		if rule.Age, err = parseAge(flags.age); err != nil {
 			return err
@@ -53,9 +53,9 @@ event, and waits for what deliveries and known runs need.`,
 		return a.setRule(ctx, rule)
 	})
 	names.register(cmd.Flags())
-	cmd.Flags().StringVar(&flags.age, "age", "", "how old an event may become, such as 30d or 36h, or off")
-	cmd.Flags().StringVar(&flags.bytes, "bytes", "", "how much the segments may hold, such as 100GiB, or off")
-	cmd.Flags().StringVar(&flags.events, "events", "", "how many events stay, or off")
+	cmd.Flags().StringVar(&flags.age, "age", "", "maximum age of events, such as 30d or 36h, or off")
+	cmd.Flags().StringVar(&flags.bytes, "bytes", "", "maximum size of the history, such as 100GiB, or off")
+	cmd.Flags().StringVar(&flags.events, "events", "", "maximum number of events, or off")
 	return cmd
 }
 

@@ -21,7 +21,7 @@ import (
 )
 
 func (a *app) rolesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "roles", Short: "Give principals the rights that they need"}
+	cmd := &cobra.Command{Use: "roles", Short: "Define roles and give them to callers"}
 	a.group(cmd)
 	cmd.AddCommand(a.rolesApplyCommand(), a.rolesListCommand(), a.rolesShowCommand(), a.rolesRemoveCommand(),
 		a.rolesBindCommand(), a.rolesUnbindCommand())
@@ -52,7 +52,7 @@ func (f rolesFile) list() ([]client.Role, error) {
 			case e.Limit == nil:
 				r.Grants = append(r.Grants, client.Grant{May: e.May, Names: e.Names})
 			case len(e.May) > 0 || len(e.Names) > 0 || r.Limit != client.RoleLimit{}:
-				return nil, fmt.Errorf("role %q: limit is an entry of its own, and there is one", name)
+				return nil, fmt.Errorf("role %q: limit must be a separate list entry, and may appear only once", name)
 			default:
 				var err error
 				if r.Limit, err = parseLimit(e.Limit); err != nil {
@@ -80,14 +80,14 @@ func parseLimit(from map[string]string) (l client.RoleLimit, err error) {
 			n, err = event.ParseSize(number)
 			l.Bytes = uint64(n)
 		default:
-			return l, fmt.Errorf("limit of %q: there are requests and bytes", name)
+			return l, fmt.Errorf("unknown limit %q: use requests or bytes", name)
 		}
 		if !ok || err != nil || n <= 0 {
-			return l, fmt.Errorf("limit of %s: %q is not a number a second, such as 100/s, or 10MiB/s of bytes", name, text)
+			return l, fmt.Errorf("limit of %s: %q is not a rate such as 100/s, or 10MiB/s for bytes", name, text)
 		}
 	}
 	if l == (client.RoleLimit{}) {
-		return l, errors.New("limit: it has neither requests nor bytes")
+		return l, errors.New("limit: give requests, bytes or both")
 	}
 	return l, nil
 }
@@ -110,9 +110,9 @@ func limitOf(l client.RoleLimit) map[string]string {
 func (a *app) rolesApplyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "apply FILE",
-		Short: "Make the roles of a file, or change them",
-		Long: `Make the roles of a YAML file, or give them other grants; - reads standard input. Roles that the
-file does not name stay as they are.
+		Short: "Create or update roles from a file",
+		Long: `Create or update the roles in a YAML file; - reads standard input. Other roles stay
+unchanged.
 
     roles:
       billing:
@@ -122,8 +122,8 @@ file does not name stay as they are.
         - {may: [work, start, signal], workflows: [fulfil]}
         - limit: {requests: 100/s, bytes: 10MiB/s}
 
-A name is whole, or ends in *. Nothing is allowed that no grant names. The limit is for all callers with the
-role together, at each node.`,
+A name matches exactly, or as a prefix if it ends in *. Anything that no grant allows is
+denied. All callers with the role share its limit, and each node counts separately.`,
 		Example: `  edri roles apply roles.yaml
   edri roles show billing | edri roles apply - --server https://other:7420`,
 		Args: cobra.ExactArgs(1),
@@ -147,7 +147,7 @@ func (a *app) applyRoles(ctx context.Context, path string) error {
 		return usagef("roles in %s: %w", path, err)
 	}
 	if len(file.Roles) == 0 {
-		return usagef("roles in %s: there are none", path)
+		return usagef("%s defines no roles", path)
 	}
 	roles, err := file.list()
 	if err != nil {
@@ -227,7 +227,7 @@ func (a *app) writeRoles(list client.AccessList) error {
 func (a *app) rolesShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "show NAME",
-		Short:   "Show a role as apply takes it",
+		Short:   "Print a role in the format of 'edri roles apply'",
 		Example: `  edri roles show writer`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -280,7 +280,7 @@ func quoted(v any) string {
 func (a *app) rolesRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rm NAME...",
-		Short: "Delete roles that nobody has",
+		Short: "Delete roles that no principal has",
 		Args:  cobra.MinimumNArgs(1),
 		RunE: a.does(func(ctx context.Context, names []string) error {
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
@@ -302,9 +302,13 @@ func (a *app) rolesBindCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "bind PRINCIPAL ROLE",
 		Short: "Give a role to a principal",
-		Long: `Give a role to a principal, which is named after its credential: token/NAME for a token of
-'edri tokens create', client/NAME for a certificate of 'edri certs client', cert/NAME for one of another
-authority, oidc/NAME for a login. anonymous comes without a credential; everyone has its roles, too.`,
+		Long: `Give a role to a principal. A principal is a caller, named after its credential:
+
+  token/NAME   a token from 'edri tokens create'
+  client/NAME  a certificate from 'edri certs client'
+  cert/NAME    a certificate from another authority
+  oidc/NAME    an OpenID login
+  anonymous    no credential; all other callers also have its roles`,
 		Example: `  edri roles bind token/billing billing
   edri roles bind client/ann operator`,
 		Args: cobra.ExactArgs(2),
@@ -323,8 +327,8 @@ func (a *app) rolesUnbindCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "unbind PRINCIPAL ROLE",
 		Short: "Take a role from a principal",
-		Long: `Take a role from a principal. When the command has returned, no change follows that needed
-the role, on whichever node.`,
+		Long: `Take a role from a principal. After the command returns, no node commits a change for
+which the principal needed that role.`,
 		Example: `  edri roles unbind anonymous admin`,
 		Args:    cobra.ExactArgs(2),
 		RunE: a.does(func(ctx context.Context, args []string) error {

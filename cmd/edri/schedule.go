@@ -14,7 +14,7 @@ func (a *app) scheduleCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "schedule",
 		Aliases: []string{"schedules"},
-		Short:   "Append events, send requests and change keys at times",
+		Short:   "Append events, send requests, change keys or start workflows on a schedule",
 	}
 	a.group(cmd)
 	cmd.AddCommand(

@@ -16,11 +16,13 @@ func (a *app) scheduleBackfillCommand() *cobra.Command {
 	var stop uint64
 	cmd := &cobra.Command{
 		Use:   "backfill NAME --from TIME",
-		Short: "Fire a schedule for its times in a range that has passed",
-		Long: `Fire a schedule for its times in a range that has passed, both ends included, also for
-times for which it fired. No time is left out: each request or run waits for the end of the
-one before, and the schedule's own times go on. The command does not wait for the end:
-"edri schedule show" says how far a backfill is, and --stop ends it.`,
+		Short: "Fire a schedule for a past time range",
+		Long: `Fire a schedule for each of its times from --from to --to, inclusive. Times at which it
+has already fired are fired again. No time is skipped: each request or run waits for the
+previous one to end. The schedule also keeps firing as usual.
+
+The command returns at once. 'edri schedule show' shows the progress, and --stop stops a
+backfill.`,
 		Example: `  edri schedule backfill report --from 2026-03-01 --to 2026-03-31T23:59:59Z
   edri schedule backfill report --from 2d
   edri schedule backfill report --stop 1234`,
@@ -64,10 +66,10 @@ one before, and the schedule's own times go on. The command does not wait for th
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&from, "from", "", "the first time, such as 2026-12-18 10:00, or how long ago, such as 1d (required)")
-	cmd.Flags().StringVar(&to, "to", "0s", "the last time, or how long ago")
-	cmd.Flags().StringVar(&overlap, "overlap", "", "buffer-all: each request or run waits for the end of the one before; allow: none waits; default allow if that is the schedule's, else buffer-all")
-	cmd.Flags().Uint64Var(&stop, "stop", 0, "end this batch in the place of beginning one; requests and runs that it has begun go on")
+	cmd.Flags().StringVar(&from, "from", "", "start of the range: a time such as 2026-12-18 10:00, or how long ago, such as 1d (required)")
+	cmd.Flags().StringVar(&to, "to", "0s", "end of the range, in the format of --from")
+	cmd.Flags().StringVar(&overlap, "overlap", "", "buffer-all (one request or run at a time) or allow (no waiting); default buffer-all, unless the schedule has allow")
+	cmd.Flags().Uint64Var(&stop, "stop", 0, "stop the backfill with this batch number; requests and runs that it has started continue")
 	for _, flag := range []string{"from", "to", "overlap"} {
 		cmd.MarkFlagsMutuallyExclusive("stop", flag)
 	}
@@ -91,7 +93,7 @@ const mostCounted = 1000
 func (a *app) writeBackfilled(ctx context.Context, c *client.Client, name string, from, to time.Time) error {
 	times, err := c.PreviewSchedule(ctx, name, from.Add(-time.Nanosecond), mostCounted)
 	if err != nil {
-		a.note("the number of its times is not known: " + err.Error())
+		a.note("cannot count the times in this range: " + err.Error())
 		return nil
 	}
 	n := 0

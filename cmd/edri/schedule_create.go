@@ -13,11 +13,16 @@ func (a *app) scheduleCreateCommand() *cobra.Command {
 	var f scheduleFlags
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Make a schedule",
-		Long: `Make a schedule: at its times an event is appended (--type), a request sent (--type
---request), keys are changed (--put, --txn) or a run is started (--start-workflow). Each fire
-is made once. What is left out, or fails, is told by an event of the stream schedule/NAME.
-Its next three times are printed: see whether they are those that you mean.`,
+		Short: "Create a schedule",
+		Long: `Create a schedule. At each of its times, it does one of these actions exactly once:
+
+  --type            append an event
+  --type --request  send a request
+  --put, --txn      change keys
+  --start-workflow  start a run
+
+Skipped and failed actions are reported as events in the stream schedule/NAME. The
+command prints the next three times, so that you can check them.`,
 		Example: `  edri schedule create report --cron '0 7 * * 1-5' --zone Europe/Berlin --type report.due --exclude-dates 2026-12-24/2026-12-31
   edri schedule create poll --every 30s --jitter 5s --request --within 20s --type poll.asked --overlap skip
   edri schedule create open --cron '0 9 * * 1-5' --zone Europe/Berlin --put open=yes`,

@@ -21,14 +21,14 @@ type timesFlags struct {
 
 func (f *timesFlags) register(cmd *cobra.Command) {
 	flags, s := cmd.Flags(), &f.spec
-	flags.StringVar(&s.Cron, "cron", "", `cron expression of five fields, six with the second before them, or such as @daily`)
-	durationVar(flags, &s.Every, "every", 0, "time between fires, at least 1s")
-	flags.StringVar(&f.at, "at", "", "the only time, such as 2026-12-18 10:00, in --zone unless it names an offset; or how long from now, such as 1d")
-	flags.StringVar(&s.Zone, "zone", "", "IANA zone of --cron, of what is excluded, and of times without an offset, such as Europe/Berlin; default UTC")
-	flags.StringArrayVar(&s.ExcludeDates, "exclude-dates", nil, "day on which it does not fire, such as 2026-12-24, or 2026-12-24/2026-12-31; may be repeated")
-	flags.StringArrayVar(&s.ExcludeCron, "exclude-cron", nil, "cron expression at whose times it does not fire; may be repeated")
-	flags.StringVar(&f.start, "start", "", "the earliest time, written as --at")
-	flags.StringVar(&f.end, "end", "", "the latest time, written as --at")
+	flags.StringVar(&s.Cron, "cron", "", "cron expression: five fields, six with seconds first, or a shortcut such as @daily")
+	durationVar(flags, &s.Every, "every", 0, "fire at this interval, at least 1s")
+	flags.StringVar(&f.at, "at", "", "fire once: at a time such as 2026-12-18 10:00 (in --zone unless it has an offset), or after a duration such as 1d")
+	flags.StringVar(&s.Zone, "zone", "", "IANA time zone, such as Europe/Berlin, for --cron, exclusions and times without an offset; default UTC")
+	flags.StringArrayVar(&s.ExcludeDates, "exclude-dates", nil, "day or days to skip, such as 2026-12-24 or 2026-12-24/2026-12-31; may be repeated")
+	flags.StringArrayVar(&s.ExcludeCron, "exclude-cron", nil, "cron expression for times to skip; may be repeated")
+	flags.StringVar(&f.start, "start", "", "do not fire before this time, in the format of --at")
+	flags.StringVar(&f.end, "end", "", "do not fire after this time, in the format of --at")
 	cmd.MarkFlagsMutuallyExclusive("cron", "every", "at")
 }
 
@@ -97,15 +97,15 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 	_ = flags.MarkHidden("id") // each fire has its own
 	flags.Lookup("type").Usage = "type of the event"
 	flags.Lookup("source").DefValue = scheduleSource // the cluster's, if none is given
-	durationVar(flags, &s.Jitter, "jitter", 0, "delay each fire by up to so much; which follows from the schedule and the time alone")
-	flags.Uint64Var(&s.Limit, "limit", 0, "end after so many fires; 0 for never")
+	durationVar(flags, &s.Jitter, "jitter", 0, "delay each action by up to this duration; the same schedule and time always get the same delay")
+	flags.Uint64Var(&s.Limit, "limit", 0, "stop after firing this many times; 0 for no limit")
 	flags.BoolVar(&f.request, "request", false, "send a request instead of appending an event")
-	durationVar(flags, &f.within, "within", client.DefaultRequestTimeout, "how long the response to a request is awaited")
-	flags.StringVar(&f.overlap, "overlap", overlapText(client.OverlapDefault), "when it fires while a request or run of it is open: skip, buffer-one, buffer-all, cancel-other or allow")
-	flags.StringVar(&f.catchUp, "catch-up", client.CatchUpLast.String(), "which fires are made up for that were late by more than 10s: none, last or all")
-	flags.IntVar(&s.CatchUpCap, "catch-up-cap", 0, "with --catch-up all the newest so many; default 100")
-	durationVar(flags, &s.CatchUpWindow, "catch-up-window", 0, "make up only for fires that are at most so late; 0 for any")
-	flags.StringVar(&s.Description, "description", "", "what it is for")
+	durationVar(flags, &f.within, "within", client.DefaultRequestTimeout, "how long to wait for the response to a request")
+	flags.StringVar(&f.overlap, "overlap", overlapText(client.OverlapDefault), "policy if the previous request or run has not ended: skip, buffer-one, buffer-all, cancel-other or allow")
+	flags.StringVar(&f.catchUp, "catch-up", client.CatchUpLast.String(), "which missed times (over 10s late) still fire: none, last or all")
+	flags.IntVar(&s.CatchUpCap, "catch-up-cap", 0, "with --catch-up all, fire only this many of the latest missed times; default 100")
+	durationVar(flags, &s.CatchUpWindow, "catch-up-window", 0, "skip missed times older than this; 0 for no limit")
+	flags.StringVar(&s.Description, "description", "", "description of the schedule")
 	_ = cmd.RegisterFlagCompletionFunc("overlap", cobra.FixedCompletions([]string{"skip", "buffer-one", "buffer-all", "cancel-other", "allow"}, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
 	_ = cmd.RegisterFlagCompletionFunc("catch-up", cobra.FixedCompletions([]string{"none", "last", "all"}, cobra.ShellCompDirectiveNoFileComp))                                      // the flag is there
 }
@@ -156,7 +156,7 @@ func (f *scheduleFlags) idle(cmd *cobra.Command, s *client.ScheduleSpec) (found 
 		{"catch-up-window", "--catch-up last and all", s.CatchUp != client.CatchUpNone},
 	} {
 		if cmd.Flags().Changed(x.flag) && !x.used {
-			found = append(found, fmt.Sprintf("--%s has no effect: it is for %s", x.flag, x.of))
+			found = append(found, fmt.Sprintf("--%s has no effect: it applies only to %s", x.flag, x.of))
 		}
 	}
 	return found
@@ -180,7 +180,7 @@ var ofEvents = []string{
 func (f *scheduleFlags) changeAction(a *app, cmd *cobra.Command, action *client.ScheduleAction) error {
 	changed := cmd.Flags().Changed
 	if changed("id") {
-		return usagef("--id: each fire gives its event an id of its own")
+		return usagef("--id is not allowed: the schedule gives each event a new id")
 	}
 	event := ""
 	for _, flag := range ofEvents {
@@ -198,12 +198,12 @@ func (f *scheduleFlags) changeAction(a *app, cmd *cobra.Command, action *client.
 	case err != nil:
 		return err
 	case start != nil && (keys != nil || event != ""):
-		return usagef("--start-workflow goes with no event and no keys")
+		return usagef("--start-workflow cannot be combined with flags for events or keys")
 	case start != nil:
 		*action = client.ScheduleAction{Start: start}
 		return nil
 	case keys != nil && event != "":
-		return usagef("--%s is of an event, and the schedule changes keys", event)
+		return usagef("--%s applies to events, but this schedule changes keys", event)
 	case keys != nil:
 		*action = client.ScheduleAction{Keys: keys}
 		return nil
@@ -265,9 +265,9 @@ type runFlags struct{ workflow, id, input string }
 
 func (f *runFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.workflow, "start-workflow", "", "start a run of this workflow at each fire, whose end is that of the fire")
-	flags.StringVar(&f.id, "run-id", "", "id of the runs, of which one is under way at a time; default: the schedule's name and the fire's id")
-	flags.StringVar(&f.input, "input", "", "input of the runs as JSON; @FILE or -")
+	flags.StringVar(&f.workflow, "start-workflow", "", "start a run of this workflow instead of appending an event; --overlap applies until the run ends")
+	flags.StringVar(&f.id, "run-id", "", "fixed id for the runs, so that only one is open at a time; default the schedule's name and a unique suffix")
+	flags.StringVar(&f.input, "input", "", "input of the runs: JSON, @FILE, or - for standard input")
 }
 
 // parse returns the run that the flags describe, nil if they were not given.
@@ -277,7 +277,7 @@ func (f *runFlags) parse(a *app) (*workflows.Start, error) {
 		input, err := a.jsonFrom("input", f.input)
 		return &workflows.Start{ID: f.id, Type: f.workflow, Input: input}, err
 	case f.id != "" || f.input != "":
-		return nil, usagef("--run-id and --input are of runs: name their workflow with --start-workflow")
+		return nil, usagef("--run-id and --input need --start-workflow")
 	}
 	return nil, nil
 }
@@ -312,13 +312,13 @@ func (f *keysFlags) parse(a *app, cmd *cobra.Command) (*client.KeyTxn, error) {
 		for _, put := range f.puts {
 			key, value, ok := strings.Cut(put, "=")
 			if !ok || key == "" {
-				return nil, usagef("--put %q: is not KEY=VALUE", put)
+				return nil, usagef("--put %q: must be KEY=VALUE", put)
 			}
 			t.Then = append(t.Then, client.PutKey(f.bucket, key, []byte(value), client.PutOptions{}))
 		}
 		return t, nil
 	case changed("bucket"):
-		return nil, usagef("--bucket is for --put and --txn")
+		return nil, usagef("--bucket needs --put or --txn")
 	}
 	return nil, nil
 }

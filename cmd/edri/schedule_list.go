@@ -15,14 +15,14 @@ func (a *app) scheduleListCommand() *cobra.Command {
 	var limit uint64
 	cmd := &cobra.Command{
 		Use:     "ls",
-		Short:   "List schedules in the order of their names",
+		Short:   "List schedules by name",
 		Example: `  edri schedule ls --prefix report`,
 		Args:    cobra.NoArgs,
 		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.listSchedules(ctx, prefix, actor, limit) }),
 	}
-	selectVar(cmd.Flags(), &prefix, "prefix", "only names that begin so")
-	selectVar(cmd.Flags(), &actor, "actor", "only those whose settings this principal has given, such as token/billing")
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many; 0 for all")
+	selectVar(cmd.Flags(), &prefix, "prefix", "only names with this prefix")
+	selectVar(cmd.Flags(), &actor, "actor", "only those configured by this principal, such as token/billing")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	return cmd
 }
 

@@ -12,7 +12,7 @@ func (a *app) schedulePauseCommand() *cobra.Command {
 	var note string
 	cmd := &cobra.Command{
 		Use:     "pause NAME",
-		Short:   "Stop a schedule; times that pass meanwhile are not made up for",
+		Short:   "Pause a schedule; its times during the pause are skipped",
 		Example: `  edri schedule pause report --note 'until the move is done'`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -25,14 +25,14 @@ func (a *app) schedulePauseCommand() *cobra.Command {
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&note, "note", "", "why, for whoever looks")
+	cmd.Flags().StringVar(&note, "note", "", "reason to record with the change")
 	return cmd
 }
 
 func (a *app) scheduleResumeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "resume NAME",
-		Short:   "Let a schedule go on, with the times after now",
+		Short:   "Resume a paused schedule at its next time",
 		Example: `  edri schedule resume report`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

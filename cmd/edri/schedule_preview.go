@@ -17,14 +17,14 @@ func (a *app) schedulePreviewCommand() *cobra.Command {
 	var after string
 	cmd := &cobra.Command{
 		Use:   "preview [NAME]",
-		Short: "Show the next times of a schedule, or of one that is not made yet",
+		Short: "Show the next times of a schedule, or try out --cron, --every or --at",
 		Example: `  edri schedule preview report --count 5
   edri schedule preview --cron '30 2 * * *' --zone Europe/Berlin --after 2026-03-27`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if (len(args) == 1) == f.given() {
-			return usagef("a preview is of a schedule or of --cron, --every or --at")
+			return usagef("give either a schedule's name or one of --cron, --every and --at")
 		}
 		from, err := parseAheadIn("after", after, time.Now(), f.spec.Zone)
 		if err != nil {
@@ -49,8 +49,8 @@ func (a *app) schedulePreviewCommand() *cobra.Command {
 		})
 	})
 	f.register(cmd)
-	cmd.Flags().IntVar(&count, "count", 10, "how many, 1 to 1,000")
-	cmd.Flags().StringVar(&after, "after", "", "times after this one, written as --at; default now")
+	cmd.Flags().IntVar(&count, "count", 10, "number of times to show, 1 to 1,000")
+	cmd.Flags().StringVar(&after, "after", "", "show times after this one, in the format of --at; default now")
 	return cmd
 }
 
@@ -70,7 +70,7 @@ func (a *app) writeNextTimes(ctx context.Context, c *client.Client, s client.Sch
 		times, err = c.PreviewSchedule(ctx, s.Name, time.Time{}, count)
 	}
 	if err != nil {
-		a.note("the next times are not known: " + err.Error())
+		a.note("cannot show the next times: " + err.Error())
 		return nil
 	}
 	if now := time.Now(); !s.Next.IsZero() && s.Next.Before(now) {

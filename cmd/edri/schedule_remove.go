@@ -11,7 +11,7 @@ import (
 func (a *app) scheduleRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "rm NAME",
-		Short:   "End a schedule; requests of it that are open go on",
+		Short:   "Delete a schedule; its open requests continue",
 		Example: `  edri schedule rm report`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -17,7 +17,7 @@ import (
 func (a *app) scheduleShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "show NAME",
-		Short:   "Show a schedule, its next time, and what became of its times",
+		Short:   "Show a schedule's settings, next time and counters",
 		Example: `  edri schedule show report`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -13,10 +13,10 @@ import (
 func (a *app) scheduleTriggerCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "trigger NAME",
-		Short: "Fire a schedule now, also a paused one",
-		Long: `Fire a schedule now, also a paused one, and print the position of what that made, or why
-there is nothing. A fire that fails ends with exit code 1; one that --overlap leaves out or
-makes wait does not.`,
+		Short: "Fire a schedule now, even if it is paused",
+		Long: `Fire a schedule now, even if it is paused. Print the position of the result, or the
+reason why it did not fire. The exit code is 1 if the action fails. It is 0 if the
+overlap policy skips or delays the action.`,
 		Example: `  edri schedule trigger report`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

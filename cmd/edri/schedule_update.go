@@ -14,17 +14,21 @@ func (a *app) scheduleUpdateCommand() *cobra.Command {
 	var revision uint64
 	cmd := &cobra.Command{
 		Use:   "update NAME",
-		Short: "Change a schedule from now on",
-		Long: `Change what is given, and keep the rest. An empty text takes away what was: --zone ''.
-Where the schedule is changed at the same time by someone else, or with --revision is at
-another, it ends with exit code 4. Incarnation, counters, pause and requests that are open
-stay; what was due fires as it was; another --limit counts anew.`,
+		Short: "Change a schedule",
+		Long: `Change the given settings and keep the others. An empty value clears a setting:
+--zone ''.
+
+The exit code is 4 if someone else changes the schedule at the same time, or if it is
+not at --revision.
+
+The schedule keeps its incarnation, counters, pause and open requests. Times that were
+already due fire with the old settings. A new --limit counts from zero.`,
 		Example: `  edri schedule update report --cron '0 8 * * 1-5' --jitter 1m
   edri schedule update report --revision 3 --data-file report.json`,
 		Args: cobra.ExactArgs(1),
 	}
 	f.register(cmd)
-	cmd.Flags().Uint64Var(&revision, "revision", 0, "only if this is the schedule's revision; default the one that is read before")
+	cmd.Flags().Uint64Var(&revision, "revision", 0, "only if the schedule is at this revision; default its revision when the command starts")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 			s, err := c.Schedule(ctx, args[0], client.Linearizable)

@@ -52,7 +52,7 @@ func doubts(flags *pflag.FlagSet) (found []string) {
 		switch v := f.Value.(type) {
 		case *selectFlag:
 			if values = v.given; len(values) > 1 {
-				found = append(found, fmt.Sprintf("--%s is given %d times, and the last counts: %q", f.Name, len(values), *v.last))
+				found = append(found, fmt.Sprintf("--%s is given %d times; only the last value is used: %q", f.Name, len(values), *v.last))
 			}
 		case pflag.SliceValue:
 			if f.Name != "type" {
@@ -76,7 +76,7 @@ func doubts(flags *pflag.FlagSet) (found []string) {
 			} else if flags.Lookup(f.Name+"-prefix") != nil {
 				advice = fmt.Sprintf("; write --%s-prefix %q", f.Name, begin)
 			}
-			found = append(found, fmt.Sprintf("the * in --%s %q stands for itself%s", f.Name, value, advice))
+			found = append(found, fmt.Sprintf("the * in --%s %q is not a wildcard%s", f.Name, value, advice))
 		}
 	})
 	return found
@@ -91,11 +91,11 @@ func flagRefused(_ *cobra.Command, err error) error {
 		advice := ""
 		name, text := value.GetFlag().Name, value.GetValue()
 		if _, err := event.ParseTime(text); err == nil && (name == "from" || name == "to") {
-			advice = "; for times there are --since and --until"
+			advice = "; for times, use --since and --until"
 		}
-		return usagef("--%s %q: is not a whole number, or too large or small%s", name, text, advice)
+		return usagef("--%s %q: is not a whole number, or is out of range%s", name, text, advice)
 	case strings.HasPrefix(err.Error(), "unknown shorthand flag"):
-		return usagef("%w; write an argument that begins with - after --", err)
+		return usagef("%w; if this is an argument, put -- before it", err)
 	}
 	return &usageError{err}
 }

@@ -33,15 +33,15 @@ func (a *app) streamsListCommand() *cobra.Command {
 	var limit uint64
 	cmd := &cobra.Command{
 		Use:   "ls",
-		Short: "List streams in the order of their names",
-		Long: `List streams in the order of their names: the revision and the position of the
-last event, and the name.`,
+		Short: "List streams by name",
+		Long: `List streams by name. Each row has the revision and position of the stream's last event,
+and its name.`,
 		Example: `  edri streams ls --prefix order/`,
 		Args:    cobra.NoArgs,
 		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.listStreams(ctx, prefix, limit) }),
 	}
-	selectVar(cmd.Flags(), &prefix, "prefix", "only names that begin so")
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many streams; 0 for all")
+	selectVar(cmd.Flags(), &prefix, "prefix", "only names with this prefix")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	return cmd
 }
 

@@ -15,34 +15,34 @@ func (a *app) streamsPurgeCommand() *cobra.Command {
 	var before, prefix string
 	cmd := &cobra.Command{
 		Use:   "purge STREAM --before REVISION | --stream-prefix PREFIX",
-		Short: "End the beginning of a stream, or all streams of a category, for good",
-		Long: `End the events of a stream before a revision: from then on no read on any node
-returns them, a read of the stream from below is answered with compacted, and
-its revisions go on as before. To purge all of it, give one more than its last
-revision. It cannot be undone.
+		Short: "Permanently delete a stream's oldest events, or the events of many streams",
+		Long: `Delete the events of a stream before a revision. This cannot be undone. No read returns
+them afterwards, and reading the stream from an earlier revision fails with the code
+compacted. New events continue the stream's numbering. To purge the whole stream, give
+its last revision plus one.
 
-With --stream-prefix all events end of every stream whose name begins so, such as
-those of one tenant. After an error, run it again: it goes on.
+With --stream-prefix, delete all events of all streams with that prefix, for example
+those of one tenant. After an error, run the command again to continue.
 
-Purged events can be appended again. An import leaves out the lines that it has
-executed before: to import a file again, give --producer another name.
+Purged events can be appended again. An import skips lines that it has already
+processed, so use a new --producer to import a file again.
 
-The history of a workflow's run, in the stream run/ID, stays for as long as the run
-is known: forget it first, with edri workflow rm.
+To purge a run's history (the stream run/ID), first delete the run with
+'edri workflow rm'.
 
-The bytes stay in the journal's files until edri retention erase takes them from the
-disks, or retention passes them, and in earlier backups.`,
+The bytes stay on disk until 'edri retention erase' or retention removes them. Earlier
+backups keep them.`,
 		Example: `  edri streams purge order/1 --before 100
   edri streams purge --stream-prefix tenant-7/`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&before, "before", "", "the first revision of STREAM that stays")
-	flags.StringVar(&prefix, "stream-prefix", "", "all events of the streams that begin so")
+	flags.StringVar(&before, "before", "", "the first revision of STREAM to keep")
+	flags.StringVar(&prefix, "stream-prefix", "", "purge all streams with this prefix")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch one := len(args) == 1 && flags.Changed("before"); {
 		case one == flags.Changed("stream-prefix"), !one && len(args)+len(before) > 0:
-			return usagef("name either a stream, with --before, or a --stream-prefix")
+			return usagef("give either STREAM with --before, or --stream-prefix")
 		case !one && prefix == "":
 			return usagef("--stream-prefix is empty: that would purge all streams")
 		case !one:

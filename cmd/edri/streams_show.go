@@ -15,7 +15,7 @@ import (
 func (a *app) streamsShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "show STREAM",
-		Short:   "Show where a stream stands, with its first and last event",
+		Short:   "Show a stream's revision and its first and last event",
 		Example: `  edri streams show order/1`,
 		Args:    cobra.ExactArgs(1),
 		RunE:    a.does(func(ctx context.Context, args []string) error { return a.showStream(ctx, args[0]) }),

@@ -22,8 +22,8 @@ type subscriptionFlags struct {
 func (f *subscriptionFlags) register(cmd *cobra.Command) {
 	flags, s := cmd.Flags(), &f.config
 	flags.StringVar(&f.filter, "filter", "", `filter in JSON, such as {"any":[{"exact":{"type":"a"}},{"prefix":{"source":"/b"}}]}; {} for every event`)
-	flags.StringSliceVar(&f.types, "type", nil, "only this type, or one of these with commas between them; may be repeated")
-	selectVar(flags, &f.prefix, "type-prefix", "only types that begin so")
+	flags.StringSliceVar(&f.types, "type", nil, "only these types, separated by commas; may be repeated")
+	selectVar(flags, &f.prefix, "type-prefix", "only types with this prefix")
 	selectVar(flags, &f.source, "source", "only this source")
 	selectVar(flags, &f.sub, "subject", "only this subject")
 	*s = event.Subscription{}.WithDefaults()
@@ -135,5 +135,5 @@ func parseStart(flag, s string) (managers.Start, error) {
 	if t, err := event.ParsePast(s, time.Now()); err == nil && t.After(time.Unix(0, 0)) {
 		return managers.Start{Time: t}, nil
 	}
-	return managers.Start{}, usagef("--%s %q: is none of first, now, a position, a time from 1970 on such as 2026-12-18 10:00, and how long ago, such as 1d", flag, s)
+	return managers.Start{}, usagef("--%s %q: must be first, now, a position, a time since 1970 such as 2026-12-18 10:00, or how long ago, such as 1d", flag, s)
 }

@@ -17,7 +17,7 @@ func (a *app) subscriptionsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "subscriptions",
 		Aliases: []string{"sub"},
-		Short:   "Make, watch and consume subscriptions",
+		Short:   "Create, inspect and consume subscriptions",
 	}
 	a.group(cmd)
 	cmd.AddCommand(

@@ -33,15 +33,16 @@ func (a *app) subscriptionsConsumeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "consume NAME",
 		Short: "Print the deliveries of a subscription and acknowledge them",
-		Long: `Be a member of a subscription until interrupted: print each delivery, one line each,
-and acknowledge it once the line is written. What is interrupted between the two is
-delivered again. With --limit they are taken one at a time, and no more are taken.`,
+		Long: `Consume a subscription until interrupted. Each delivery is printed on one line and then
+acknowledged. If the command stops between these two steps, the event is delivered
+again. With --limit, the command takes one delivery at a time and never more than the
+limit.`,
 		Example: `  edri subscriptions consume orders
   edri subscriptions consume orders --output jsonl --credits 64 >>orders.jsonl`,
 		Args: cobra.ExactArgs(1),
 	}
-	cmd.Flags().IntVar(&credits, "credits", 1, "deliveries that may be on their way at a time")
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "end after so many; 0 for never")
+	cmd.Flags().IntVar(&credits, "credits", 1, "maximum number of unacknowledged deliveries")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "exit after this many deliveries; 0 for no limit")
 	cmd.MarkFlagsMutuallyExclusive("credits", "limit")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if credits < 1 {
@@ -78,7 +79,7 @@ func (a *app) consume(ctx context.Context, name string, credits int, limit uint6
 		Member: fmt.Sprintf("edri@%s:%d", host, os.Getpid()), Concurrency: credits,
 		Handle: p.print,
 		Refused: func(d managers.Delivery, err error) {
-			a.note(fmt.Sprintf("position %d was printed, and is not acknowledged: %v", d.Position, err))
+			a.note(fmt.Sprintf("position %d was printed but not acknowledged: %v", d.Position, err))
 		},
 	})
 	if cause := context.Cause(ctx); err == nil && !errors.Is(cause, errConsumed) {

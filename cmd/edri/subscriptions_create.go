@@ -15,12 +15,13 @@ func (a *app) subscriptionsCreateCommand() *cobra.Command {
 	var ensure bool
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Make a subscription",
-		Long: `Make a subscription: the events that match are delivered to its members, each once
-in effect. Without a filter these are all events but edri's own and dead letters.
+		Short: "Create a subscription",
+		Long: `Create a subscription. It delivers each matching event to one of its members. An event
+may be redelivered, but its effects are committed only once. Without a filter, all
+events match except edri's own events and dead letters.
 
-A node's file can describe the subscription of a worker too, with keys of the same names
-as here, such as ack-wait.`,
+A node's configuration file can also define a worker's subscription. Its keys have the
+names of these flags, such as ack-wait.`,
 		Example: `  edri subscriptions create orders --type-prefix order. --ordering-key subject
   edri subscriptions create audit --from first --filter '{"not":{"exact":{"source":"/test"}}}'`,
 		Args: cobra.ExactArgs(1),
@@ -49,6 +50,6 @@ as here, such as ack-wait.`,
 	}
 	f.register(cmd)
 	registerStart(cmd, &from, "from", "now", "the first event to deliver")
-	cmd.Flags().BoolVar(&ensure, "ensure", false, "if it is there already, change its settings and leave it where it stands")
+	cmd.Flags().BoolVar(&ensure, "ensure", false, "if the subscription exists, update its settings and keep its position")
 	return cmd
 }

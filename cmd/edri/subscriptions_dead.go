@@ -32,15 +32,15 @@ func (a *app) subscriptionsDeadCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dead NAME",
 		Short: "List the dead letters of a subscription",
-		Long: `List the events that a subscription has given up, in the order of their positions:
-the position, when it was given up, after how many attempts, the reason of the last,
-and the event. JSON has every attempt.`,
+		Long: `List the events that a subscription has stopped retrying, by position. Each row has the
+position, the time when retries stopped, the number of attempts, the last error and the
+event. JSON output has every attempt.`,
 		Example: `  edri subscriptions dead orders
   edri subscriptions dead orders --output jsonl`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error { return a.listDead(ctx, args[0], limit) }),
 	}
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many; 0 for all")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	return cmd
 }
 

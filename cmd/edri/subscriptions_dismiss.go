@@ -15,10 +15,10 @@ func (a *app) subscriptionsDismissCommand() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "dismiss NAME [POSITION...] --reason TEXT",
-		Short: "Delete dead letters that nobody has to handle",
-		Long: `Delete dead letters for good: those at the positions that are given, or all. An event
-in the dead-letter stream says which, and why. With --on-dead hold, the events that
-they held back are delivered.`,
+		Short: "Delete dead letters without handling them",
+		Long: `Permanently delete the dead letters at the given positions, or all with --all. An event
+in the dead-letter stream records them and the reason. If the subscription has --on-dead
+hold, it then delivers the events that they held back.`,
 		Example: `  edri subscriptions dismiss orders 17 --reason 'a test order'
   edri subscriptions dismiss orders --all --reason 'the shop is closed'`,
 		Args: cobra.MinimumNArgs(1),
@@ -41,8 +41,8 @@ they held back are delivered.`,
 			})
 		}),
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "all that are dead")
-	cmd.Flags().StringVar(&reason, "reason", "", "why nobody has to handle them")
+	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
+	cmd.Flags().StringVar(&reason, "reason", "", "why the dead letters need no handling (required)")
 	return cmd
 }
 

@@ -15,17 +15,17 @@ func (a *app) subscriptionsListCommand() *cobra.Command {
 	var limit uint64
 	cmd := &cobra.Command{
 		Use:   "ls",
-		Short: "List subscriptions in the order of their names",
-		Long: `List subscriptions: where each stands, how many positions of the history come after
-that, what is pending, in flight and dead, and its members. What only the leader
-knows is 0 where the leader is not asked.`,
+		Short: "List subscriptions by name",
+		Long: `List subscriptions. Each row has the cursor, the lag in positions, and the numbers of
+pending events, deliveries in flight, dead letters and members. Numbers that only the
+leader knows are 0 if the answer comes from a follower.`,
 		Example: `  edri subscriptions ls --prefix order`,
 		Args:    cobra.NoArgs,
 		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.listSubscriptions(ctx, prefix, actor, limit) }),
 	}
-	selectVar(cmd.Flags(), &prefix, "prefix", "only names that begin so")
-	selectVar(cmd.Flags(), &actor, "actor", "only those whose settings this principal has given, such as token/billing")
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many; 0 for all")
+	selectVar(cmd.Flags(), &prefix, "prefix", "only names with this prefix")
+	selectVar(cmd.Flags(), &actor, "actor", "only those configured by this principal, such as token/billing")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	return cmd
 }
 

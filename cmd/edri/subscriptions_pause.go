@@ -13,9 +13,9 @@ func (a *app) subscriptionsPauseCommand() *cobra.Command {
 	var note string
 	cmd := &cobra.Command{
 		Use:   "pause NAME",
-		Short: "Stop delivery",
-		Long: `Stop delivery until the subscription is resumed. What is out may still be
-acknowledged.`,
+		Short: "Pause a subscription",
+		Long: `Stop delivering events until the subscription is resumed. Deliveries in flight can still
+be acknowledged.`,
 		Example: `  edri subscriptions pause orders --note "the warehouse is moved"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -28,6 +28,6 @@ acknowledged.`,
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&note, "note", "", "why, for whoever looks")
+	cmd.Flags().StringVar(&note, "note", "", "reason to record with the change")
 	return cmd
 }

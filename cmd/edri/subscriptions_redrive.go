@@ -18,9 +18,9 @@ func (a *app) subscriptionsRedriveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "redrive NAME [POSITION...]",
 		Short: "Deliver dead letters again",
-		Long: `Put dead letters back among the pending, with no attempts counted and outside
-the order of their keys: those at the positions that are given, or all. With
---on-dead hold they come first of their keys.`,
+		Long: `Deliver the dead letters at the given positions again, or all with --all. Their attempts
+count from zero. They are delivered without regard to their ordering keys. But if the
+subscription has --on-dead hold, each comes before the other events with its key.`,
 		Example: `  edri subscriptions redrive orders 17 23
   edri subscriptions redrive orders --all`,
 		Args: cobra.MinimumNArgs(1),
@@ -41,7 +41,7 @@ the order of their keys: those at the positions that are given, or all. With
 			})
 		}),
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "all that are dead")
+	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
 	return cmd
 }
 

@@ -11,9 +11,9 @@ import (
 func (a *app) subscriptionsRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rm NAME",
-		Short: "Delete a subscription, with what is pending and its list of dead letters",
-		Long: `Delete a subscription, with what is pending and its list of dead letters. Their
-stream stays.`,
+		Short: "Delete a subscription",
+		Long: `Delete a subscription, with its pending deliveries and its list of dead letters. The
+dead-letter stream stays.`,
 		Example: `  edri subscriptions rm orders`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

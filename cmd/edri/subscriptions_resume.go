@@ -12,7 +12,7 @@ import (
 func (a *app) subscriptionsResumeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "resume NAME",
-		Short:   "Let delivery go on",
+		Short:   "Resume a paused subscription",
 		Example: `  edri subscriptions resume orders`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -13,10 +13,10 @@ func (a *app) subscriptionsSeekCommand() *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "seek NAME --to WHERE",
-		Short: "Begin again elsewhere in the history",
-		Long: `Begin a new generation of the subscription elsewhere in the history. What was
-pending is dropped; what is out can no longer be acknowledged. Events that were done
-in an earlier generation are delivered again if they are at or after that place.`,
+		Short: "Move a subscription to another position in the history",
+		Long: `Move a subscription to another position in the history. This starts a new generation:
+pending deliveries are dropped, and those in flight can no longer be acknowledged. All
+matching events from that position on are delivered, even if they were handled before.`,
 		Example: `  edri subscriptions seek orders --to first
   edri subscriptions seek orders --to "2026-12-18 10:00"`,
 		Args: cobra.ExactArgs(1),

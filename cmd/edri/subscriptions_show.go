@@ -16,10 +16,10 @@ func (a *app) subscriptionsShowCommand() *cobra.Command {
 	var pending int
 	cmd := &cobra.Command{
 		Use:   "show NAME",
-		Short: "Show a subscription's settings and where it stands",
-		Long: `Show a subscription's settings and where it stands, with the oldest pending events: how
-often each has failed, when it is tried again, and the last reason. Matching are the
-events beyond the cursor that the subscription selects; after many it stops to count.`,
+		Short: "Show a subscription's settings and progress",
+		Long: `Show a subscription's settings, progress and oldest pending events. Each pending event
+has its number of failures, its next retry and its last error. "matching" counts the
+matching events after the cursor. For a large backlog it is a lower bound.`,
 		Example: `  edri subscriptions show orders
   edri subscriptions show orders --pending 1000 --output json`,
 		Args: cobra.ExactArgs(1),
@@ -39,7 +39,7 @@ events beyond the cursor that the subscription selects; after many it stops to c
 			})
 		}),
 	}
-	cmd.Flags().IntVar(&pending, "pending", 20, "list at most so many pending events, up to 1000")
+	cmd.Flags().IntVar(&pending, "pending", 20, "maximum number of pending events to list, up to 1000")
 	return cmd
 }
 

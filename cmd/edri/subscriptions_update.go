@@ -15,16 +15,16 @@ func (a *app) subscriptionsUpdateCommand() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "update NAME",
-		Short: "Change what a subscription selects and how it delivers",
-		Long: `Change the settings that are given; the others stay. A filter holds for events
-beyond the cursor, and is replaced as a whole. The ordering key can be changed only
-while nothing is pending, and the version is only raised: --force lowers it, after
-which workers of the older definition may come back.`,
+		Short: "Change a subscription's filter or settings",
+		Long: `Change the given settings and keep the others. A new filter replaces the whole old one
+and applies to events after the cursor. You can change the ordering key only while no
+event is pending. Lowering the version needs --force, and lets workers with the older
+definition connect again.`,
 		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,
 		Args:    cobra.ExactArgs(1),
 	}
 	f.register(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "even to a lower --version")
+	cmd.Flags().BoolVar(&force, "force", false, "allow a lower --version")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if err := f.merge(cmd.Flags(), &event.Subscription{}); err != nil {
 			return err // before anyone is asked

@@ -16,10 +16,12 @@ func (a *app) subscriptionsWaitCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "wait NAME [POSITION]",
 		Short: "Wait until a subscription has handled a position",
-		Long: `Wait until a subscription has handled all events up to a position, by default all that
-there are now: each is done, a dead letter, or held back behind one. Then read the
-projection that it keeps. It lacks the dead letters and the events held back, which are
-named. --timeout bounds the wait.`,
+		Long: `Wait until a subscription has handled all events up to POSITION, by default the current
+end of the history. Use this before you read a projection that the subscription updates.
+--timeout limits the wait.
+
+Dead letters and the events held back behind them count as handled. The command lists
+them, because the projection does not include them.`,
 		Example: `  edri subscriptions wait orders 4711
   edri subscriptions wait orders --timeout 1m`,
 		Args: cobra.RangeArgs(1, 2),
@@ -45,7 +47,7 @@ func (a *app) waitHandled(ctx context.Context, name string, to event.Position) e
 	})
 	if late {
 		return event.Errorf(event.CodeDeadlineExceeded,
-			"subscription %q has not handled all events within --timeout; `edri subscriptions show` says what is pending", name)
+			"subscription %q has not handled all events within --timeout; 'edri subscriptions show' lists the pending ones", name)
 	}
 	return err
 }

@@ -98,7 +98,7 @@ func typedData(data []byte, declared string) ([]byte, string, error) {
 	case json.Valid(text):
 		return text, "application/json", checkUnicode(text)
 	case isMeantAsJSON(text):
-		return nil, "", usagef("the data begins as JSON and is none: %s; correct it, or say what it is, such as --content-type text/plain", whyNotJSON(text))
+		return nil, "", usagef("the data looks like JSON but is invalid: %s; correct it, or give its type, such as --content-type text/plain", whyNotJSON(text))
 	case utf8.Valid(text):
 		return text, "text/plain", nil
 	}

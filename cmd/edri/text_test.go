@@ -33,7 +33,7 @@ func TestTypedData(t *testing.T) {
 		"a log line":         {"[INFO] started", "", "[INFO] started", "text/plain", ""},
 		"empty":              {"", "", "", "text/plain", ""},
 		"a comma too much":   {`{"total":7,}`, "", "", "", "at byte 12; correct it"},
-		"in a list":          {" [ {\"a\":1}, ]", "", "", "", "begins as JSON and is none"},
+		"in a list":          {" [ {\"a\":1}, ]", "", "", "", "looks like JSON but is invalid"},
 		"meant as text":      {"{{name}}, hello", "text/plain", "{{name}}, hello", "text/plain", ""},
 		"latin-1":            {"{\"city\":\"Z\xfcrich\"}", "", "", "", "save it as UTF-8"},
 		"declared latin-1":   {"{\"city\":\"Z\xfcrich\"}", "application/json", "", "", "save it as UTF-8"},

@@ -115,7 +115,7 @@ func parseAheadIn(flag, s string, now time.Time, zone string) (time.Time, error)
 	}
 	location, err := time.LoadLocation(zone)
 	if err != nil {
-		return time.Time{}, usagef("--%s %q: the zone %q is not known here; name an offset, such as +01:00", flag, s, zone)
+		return time.Time{}, usagef("--%s %q: this machine does not know the time zone %q; give an offset, such as +01:00", flag, s, zone)
 	}
 	t, err := event.ParseAheadIn(s, now, location)
 	if err != nil {
@@ -134,7 +134,7 @@ func parseAge(s string) (time.Duration, error) {
 	}
 	d, err := event.ParseDuration(s)
 	if err != nil || d < 0 || d > 0 && d < time.Second {
-		return 0, usagef("--age %q: is not a duration such as 30d, 36h or 90m, at least 1s, or off", s)
+		return 0, usagef("--age %q: must be off or a duration of at least 1s, such as 30d, 36h or 90m", s)
 	}
 	return d, nil
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func (a *app) tokensCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "tokens", Short: "Make and delete tokens, by which programs identify themselves"}
+	cmd := &cobra.Command{Use: "tokens", Short: "Create, list and delete access tokens"}
 	a.group(cmd)
 	cmd.AddCommand(a.tokensCreateCommand(), a.tokensListCommand(), a.tokensRemoveCommand())
 	return cmd
@@ -23,17 +23,19 @@ func (a *app) tokensCreateCommand() *cobra.Command {
 	var life time.Duration
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Make a token and print it",
-		Long: `Make a token and print it. It is shown once: the cluster keeps its hash alone.
+		Short: "Create a token and print it",
+		Long: `Create a token and print it. You cannot show it again, because the cluster keeps only
+its hash.
 
-Who sends the token is the principal token/NAME, to which 'edri roles bind' gives rights. Several tokens
-may have one name: to replace one, make another, give it to the programs, and delete the old one.`,
+A caller with this token is the principal token/NAME. Give it rights with
+'edri roles bind'. Several tokens may share a name. To rotate a token, create a new one,
+give it to your programs, then delete the old one.`,
 		Example: `  edri tokens create billing > billing.token
   edri tokens create billing --expires-in 90d`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error { return a.createToken(ctx, args[0], life) }),
 	}
-	durationVar(cmd.Flags(), &life, "expires-in", 0, "how long the token is good; without it, until it is deleted")
+	durationVar(cmd.Flags(), &life, "expires-in", 0, "how long the token is valid; default until it is deleted")
 	return cmd
 }
 
@@ -57,7 +59,7 @@ func (a *app) createToken(ctx context.Context, name string, life time.Duration) 
 func (a *app) tokensListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls",
-		Short: "List the tokens, which themselves are not shown",
+		Short: "List the tokens, without their secrets",
 		Args:  cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
 			return a.withAccess(ctx, func(_ context.Context, _ *client.Client, list client.AccessList) error {

@@ -15,7 +15,7 @@ import (
 )
 
 func (a *app) typesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "types", Short: "Say which events there are, and have their data checked"}
+	cmd := &cobra.Command{Use: "types", Short: "Register event types and the schemas of their data"}
 	a.group(cmd)
 	cmd.AddCommand(a.typesApplyCommand(), a.typesCheckCommand(), a.typesListCommand(), a.typesShowCommand(), a.typesExportCommand())
 	return cmd
@@ -25,9 +25,9 @@ func (a *app) typesApplyCommand() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
-		Short: "Replace a set of event types by those of a file",
-		Long: `Replace a set of event types by those of a YAML or JSON file; - reads standard input. Types of the set
-that the file does not have are gone; other sets stay as they are.
+		Short: "Create or replace a set of event types from a file",
+		Long: `Create or replace a set of event types from a YAML or JSON file; - reads standard input.
+Types of this set that are not in the file are deleted. Other sets stay unchanged.
 
     set: shop
     types:
@@ -37,11 +37,12 @@ that the file does not have are gone; other sets stay as they are.
     schemas:
       Order: {type: object, required: [items], properties: {items: {type: array}}}
 
-From then on the cluster refuses an event whose data does not fit its type, and one whose type begins as
-under closed and is not registered.
+The cluster then refuses events whose data does not match the schema of their type. It
+also refuses unregistered types that have a prefix listed in "closed".
 
-A break is a change by which events may be refused that were accepted before. If the file has one, nothing
-changes and the exit code is 4, unless --break gives a reason. The history keeps the reason.`,
+A breaking change may refuse events that were accepted before. If the file has one,
+nothing changes and the exit code is 4. To apply it anyway, give a reason with --break.
+The history records the reason.`,
 		Example: `  edri types apply types.yaml
   edri types apply types.yaml --break "orders without items are a mistake"`,
 		Args: cobra.ExactArgs(1),
@@ -49,7 +50,7 @@ changes and the exit code is 4, unless --break gives a reason. The history keeps
 			return a.applyTypes(ctx, args[0], client.ApplyTypesOptions{Break: reason})
 		}),
 	}
-	cmd.Flags().StringVar(&reason, "break", "", "why events that were accepted may be refused from now on")
+	cmd.Flags().StringVar(&reason, "break", "", "allow breaking changes, and record this reason")
 	return cmd
 }
 
@@ -93,8 +94,7 @@ func (a *app) applyTypes(ctx context.Context, path string, o client.ApplyTypesOp
 		}
 		hasBreaks := func(d client.TypeDifference) bool { return len(d.Breaks) > 0 }
 		if o.Break == "" && slices.ContainsFunc(differences, hasBreaks) {
-			return event.Errorf(event.CodeCheckFailed, "nothing is changed: with %s, events may be refused that were accepted before; "+
-				"correct it, or give a reason with 'edri types apply --break'", o.Name)
+			return event.Errorf(event.CodeCheckFailed, "nothing was changed: %s may refuse events that were accepted before; correct it, or give a reason with 'edri types apply --break'", o.Name)
 		}
 		return nil
 	})
@@ -134,8 +134,8 @@ func (a *app) typesListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls",
 		Short: "List the event types and the closed prefixes",
-		Long: `List the registered event types with their sets. PREFIX* with the kind closed stands for all types that
-begin so: the cluster refuses events of those that are not registered.`,
+		Long: `List the registered event types with their sets. A row PREFIX* of the kind "closed"
+means that the cluster refuses unregistered types with that prefix.`,
 		Example: `  edri types ls`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
@@ -192,14 +192,13 @@ func (a *app) typesShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show NAME",
 		Short: "Show an event type with its schemas",
-		Long: `Show an event type with the schemas to which it refers, as in a types file: as it is now, or as it was
-when the event at a position came. The file has this type alone, so to apply it would delete the other types
-of its set.`,
+		Long: `Print an event type and its schemas in the format of a types file. The output has only
+this type, so applying it would delete the other types of its set.`,
 		Example: `  edri types show order.placed
   edri types show order.placed --at 42`,
 		Args: cobra.ExactArgs(1),
 	}
-	cmd.Flags().StringVar(&at, "at", "", "position of an event")
+	cmd.Flags().StringVar(&at, "at", "", "show the type as it was when the event at this position was appended")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		var position event.Position
 		if cmd.Flags().Changed("at") {

@@ -17,10 +17,10 @@ func (a *app) typesExportCommand() *cobra.Command {
 	var set string
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Write a description of a set of event types, as of AsyncAPI 3.0",
-		Long: `Write a description of a set of event types in YAML, or in JSON with --output json, as of AsyncAPI 3.0.
-Programs make documentation and code of it. Its version is the number of the last change that brought
-one of the types.`,
+		Short: "Export a set of event types as AsyncAPI 3.0",
+		Long: `Print a set of event types as an AsyncAPI 3.0 document, for generators of documentation
+and code. The format is YAML, or JSON with --output json. The document's version is the
+number of the latest change that added or updated one of its types.`,
 		Example: `  edri types export >asyncapi.yaml
   edri types export --set shop -o json`,
 		Args: cobra.NoArgs,
@@ -38,7 +38,7 @@ one of the types.`,
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&set, "set", "", "which set; required if there are several")
+	cmd.Flags().StringVar(&set, "set", "", "the set to export; required if there are several")
 	return cmd
 }
 

@@ -20,7 +20,7 @@ func parseConsistency(s string) (client.Consistency, error) {
 	case "linearizable":
 		return client.Linearizable, nil
 	}
-	return 0, usagef("--consistency %q: is neither linearizable nor stale", s)
+	return 0, usagef("--consistency %q: must be linearizable or stale", s)
 }
 
 func parsePosition(what, s string) (event.Position, error) {
@@ -42,21 +42,21 @@ type filterFlags struct {
 func (f *filterFlags) register(flags *pflag.FlagSet) {
 	q := &f.query
 	selectVar(flags, &q.Stream, "stream", "only this stream")
-	selectVar(flags, &q.StreamPrefix, "stream-prefix", "only streams that begin so, such as account/")
-	flags.StringSliceVar(&f.types, "type", nil, "only this type, or one of these with commas between them; may be repeated")
-	selectVar(flags, &q.TypePrefix, "type-prefix", "only types that begin so")
+	selectVar(flags, &q.StreamPrefix, "stream-prefix", "only streams with this prefix, such as account/")
+	flags.StringSliceVar(&f.types, "type", nil, "only these types, separated by commas; may be repeated")
+	selectVar(flags, &q.TypePrefix, "type-prefix", "only types with this prefix")
 	selectVar(flags, &q.Subject, "subject", "only this subject")
 	selectVar(flags, &q.Source, "source", "only this source")
 	selectVar(flags, &q.Correlation, "correlation", "only this correlation id")
-	selectVar(flags, &q.Actor, "actor", "only events that this principal had appended, such as token/billing")
+	selectVar(flags, &q.Actor, "actor", "only events appended by this principal, such as token/billing")
 	flags.Uint64Var((*uint64)(&q.From), "from", 0, "first position")
 	flags.Uint64Var((*uint64)(&q.To), "to", 0, "last position")
 	flags.StringVar(&f.since, "since", "", "committed at or after this time, such as 2026-12-18 or 2026-12-18 10:00 in UTC, or how long ago, such as 1d")
-	flags.StringVar(&f.until, "until", "", "committed at or before this time, written as --since; a day alone is its begin")
-	flags.Uint64Var(&q.Limit, "limit", 0, "at most so many events; 0 for all")
-	flags.StringVar(&q.Cursor, "cursor", "", "where an earlier read with the same filter ended")
-	flags.StringVar(&f.consistency, "consistency", "stale", "linearizable, to see all that was acknowledged before, or stale")
-	flags.Uint64Var((*uint64)(&q.MinPosition), "min-position", 0, "wait until the node has this position, such as that of an own append")
+	flags.StringVar(&f.until, "until", "", "committed at or before this time, in the format of --since; a date without a time means 00:00")
+	flags.Uint64Var(&q.Limit, "limit", 0, "maximum number of events; 0 for all")
+	flags.StringVar(&q.Cursor, "cursor", "", "resume at this cursor from an earlier read with the same filter")
+	flags.StringVar(&f.consistency, "consistency", "stale", "linearizable (sees every acknowledged write) or stale (may lag behind)")
+	flags.Uint64Var((*uint64)(&q.MinPosition), "min-position", 0, "wait until the node has this position, such as one that an append returned")
 }
 
 func (f *filterFlags) parse() (q client.Query, err error) {

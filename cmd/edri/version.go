@@ -12,7 +12,7 @@ import (
 func (a *app) versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
-		Short:   "Show what was built",
+		Short:   "Print the version",
 		Example: `  edri version`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(context.Context, []string) error {

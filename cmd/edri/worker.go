@@ -32,27 +32,27 @@ func (a *app) workerRunCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run --subscription NAME [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a program that handles the events of a subscription",
-		Long: `Run a program, and again whenever it ends, until interrupted. It gets the events of a
-subscription, which must be there, as lines of JSON on its standard input, and writes
-what came of each to its standard output: docs/worker-protocol.md says how. What it
-writes to standard error is logged.`,
+		Long: `Run a program as a worker until interrupted, and restart it whenever it exits. The
+subscription must exist. The program reads events as lines of JSON from standard input
+and writes its results to standard output. Its standard error is logged. See
+docs/worker-protocol.md.`,
 		Example: `  edri subscriptions create billing --type order.placed
   edri worker run --subscription billing -- python3 billing.py
   edri worker run --subscription billing --instances 4 --env REGION=north -- ./billing`,
 		Args: cobra.ArbitraryArgs,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.subscription, "subscription", "", "whose events it handles")
-	flags.IntVar(&f.process.Instances, "instances", 1, "how many processes run")
-	flags.IntVar(&f.process.Concurrency, "concurrency", 0, "most events that a process has at a time; 0: as many as it says it takes")
-	durationVar(flags, &f.timeout, "event-timeout", managers.DefaultTimeout, "time for one event; then the process is ended")
-	flags.StringVar(&f.process.Dir, "dir", "", "working folder of the program; default this one")
+	flags.StringVar(&f.subscription, "subscription", "", "the subscription to consume (required)")
+	flags.IntVar(&f.process.Instances, "instances", 1, "number of processes")
+	flags.IntVar(&f.process.Concurrency, "concurrency", 0, "maximum concurrent events per process; 0 lets the program decide")
+	durationVar(flags, &f.timeout, "event-timeout", managers.DefaultTimeout, "time limit for one event; a process that exceeds it is stopped")
+	flags.StringVar(&f.process.Dir, "dir", "", "working directory of the program; default the current one")
 	flags.StringArrayVar(&f.process.Env, "env", nil, "NAME=VALUE, added to the environment of the program")
 	_ = cmd.MarkFlagDirname("dir") // the flag is there
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch {
 		case f.subscription == "":
-			return usagef("--subscription: is missing")
+			return usagef("--subscription is required")
 		case len(args) == 0:
 			return usagef("the command is missing: write it after --")
 		case f.timeout <= 0:

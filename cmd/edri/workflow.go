@@ -20,9 +20,11 @@ func (a *app) workflowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "workflow",
 		Aliases: []string{"workflows", "wf"},
-		Short:   "Start runs of workflows, look at them and change them",
-		Long: `Runs of workflows. RUN is the id of a run, which means the last run of the id, or
-ID/NUMBER, which is that run alone. An id that ends like that is taken as an id first.`,
+		Short:   "Start, inspect and control workflow runs",
+		Long: `Start, inspect and control workflow runs.
+
+RUN is ID for the latest run with that id, or ID/NUMBER for one specific run. If a run's
+own id has the form ID/NUMBER, that run is chosen.`,
 	}
 	a.group(cmd)
 	cmd.AddCommand(
@@ -132,7 +134,7 @@ func (a *app) jsonFrom(flag, text string) ([]byte, error) {
 		b, err = a.readInput("--"+flag, name)
 	}
 	if b = utf8Of(b); err == nil && !json.Valid(b) {
-		err = usagef("--%s: is no JSON: %s; a text stands in quotation marks, as '\"text\"'", flag, whyNotJSON(b))
+		err = usagef("--%s: invalid JSON: %s; a string needs double quotes, as in '\"text\"'", flag, whyNotJSON(b))
 	}
 	if err == nil {
 		err = checkUnicode(b)
@@ -229,7 +231,7 @@ type changedJSON struct {
 func (a *app) workflowDefinitionsCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "definitions",
-		Short:   "List the workflows that are known",
+		Short:   "List the registered workflows",
 		Example: `  edri workflow definitions`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {

@@ -17,14 +17,16 @@ func (a *app) workflowQueryCommand() *cobra.Command {
 	var input string
 	cmd := &cobra.Command{
 		Use:   "query RUN NAME",
-		Short: "Ask a run's code, which changes nothing; unavailable (5) where no worker has it",
-		Long: `Ask a run's code, also when the run has ended. It changes nothing. Where within --timeout
-no worker has the code, in the run's version, the exit code is 5 (unavailable). An error of
-the code is exit code 1; JSON has it as {"error":...}, with its type and details.`,
+		Short: "Query a run's state without changing it",
+		Long: `Call a query handler of a run, even after the run has ended. A query changes nothing.
+
+The exit code is 5 if no worker with the run's version is available within --timeout. It
+is 1 if the handler returns an error. JSON output then has {"error":...} with the
+error's type and details.`,
 		Example: `  edri workflow query order-7 progress`,
 		Args:    cobra.ExactArgs(2),
 	}
-	cmd.Flags().StringVar(&input, "input", "", "input as JSON; @FILE or -")
+	cmd.Flags().StringVar(&input, "input", "", "input: JSON, @FILE, or - for standard input")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		in, err := a.jsonFrom("input", input)
 		if err != nil {
@@ -49,16 +51,19 @@ func (a *app) workflowUpdateCommand() *cobra.Command {
 	var input, id string
 	cmd := &cobra.Command{
 		Use:   "update RUN NAME",
-		Short: "Ask a run's code to change something, and wait for its answer",
-		Long: `Ask a run's code to change something, and wait for its answer, up to --timeout. An update
-that has no answer by then is kept until a worker has the run; the same command with its
---id waits for the answer again. The exit code is then 5. An error of the code is exit code
-1; JSON has it as {"error":...}, with its type and details.`,
+		Short: "Send an update to a run and wait for the answer",
+		Long: `Send an update to a run and wait for the answer.
+
+The exit code is 5 if no answer arrives within --timeout. The cluster keeps the update
+until a worker takes the run. To wait again, repeat the command with the update's --id.
+
+The exit code is 1 if the handler returns an error. JSON output then has {"error":...}
+with the error's type and details.`,
 		Example: `  edri workflow update order-7 add --input '{"item":"bulb"}' --id add-1`,
 		Args:    cobra.ExactArgs(2),
 	}
-	cmd.Flags().StringVar(&input, "input", "", "input as JSON; @FILE or -")
-	cmd.Flags().StringVar(&id, "id", "", "id of the update: the same again is answered as it was; default a new UUID")
+	cmd.Flags().StringVar(&input, "input", "", "input: JSON, @FILE, or - for standard input")
+	cmd.Flags().StringVar(&id, "id", "", "id of the update: a repeat with the same id gets the first answer; default a new UUID")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		in, err := a.jsonFrom("input", input)
 		if err != nil {
@@ -100,7 +105,7 @@ func unansweredUpdate(ctx context.Context, err error, id string) error {
 	if event.CodeOf(err) != event.CodeOutcomeUnknown {
 		return tooLong(ctx, err)
 	}
-	again := fmt.Sprintf("the same command with --id %s asks for its answer", id)
+	again := fmt.Sprintf("repeat the command with --id %s to get the answer", id)
 	if errors.Is(context.Cause(ctx), errTookTooLong) && client.LastTry(err) == nil {
 		return event.Errorf(event.CodeDeadlineExceeded, "no worker has answered within --timeout; update %s is kept: %s", id, again)
 	}

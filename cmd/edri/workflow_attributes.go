@@ -17,7 +17,7 @@ func attributesFrom(list []string) (map[string]string, error) {
 	for _, text := range list {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok || name == "" {
-			return nil, usagef("--attribute %q: is not NAME=VALUE", text)
+			return nil, usagef("--attribute %q: must be NAME=VALUE", text)
 		}
 		attributes[name] = value
 	}
@@ -44,7 +44,7 @@ func declaredAttributes(ctx context.Context, c *client.Client, workflow string, 
 	for _, name := range sortedKeys(texts) {
 		v, ok := attributeValue(texts[name], declared[name])
 		if !ok {
-			return nil, event.Errorf(event.CodeInvalid, "attribute %s: is no %s, which workflow %s declares: %q", name, declared[name], workflow, texts[name])
+			return nil, event.Errorf(event.CodeInvalid, "attribute %s: must have the type %s in workflow %s, got %q", name, declared[name], workflow, texts[name])
 		}
 		attributes[name] = v
 	}

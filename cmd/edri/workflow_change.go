@@ -39,8 +39,10 @@ type batchFlags struct {
 
 const batchHelp = `
 
-With --filter all runs that match, by their numbers. What was done is told run by run; after
-an interruption the same command goes on where --cursor says, or from the begin.
+With --filter, the command applies to all matching runs and prints a result for each.
+After an interruption, repeat it with --cursor to continue, or without --cursor to start
+again.
+
 `
 
 func (a *app) changeCommand(ch change) *cobra.Command {
@@ -55,10 +57,10 @@ func (a *app) changeCommand(ch change) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	if ch.reason != "" {
-		flags.StringVar(&reason, ch.reason, "", "why, for whoever looks")
+		flags.StringVar(&reason, ch.reason, "", "reason to record with the change")
 	}
 	flags.StringVar(&b.filter, "filter", "", "all runs that match, instead of RUN")
-	flags.StringVar(&b.cursor, "cursor", "", "where an earlier change with the same filter ended")
+	flags.StringVar(&b.cursor, "cursor", "", "resume at this cursor from an earlier command with the same filter")
 	flags.IntVar(&b.concurrency, "concurrency", 16, "with --filter: how many runs at a time, up to 256")
 	if ch.flags != nil {
 		ch.flags(cmd)
@@ -107,7 +109,7 @@ func firstText(a, b string) string {
 // changeAll changes all runs that match, and tells of each.
 func (a *app) changeAll(ctx context.Context, b batchFlags, do func(context.Context, *client.Client, client.RunID) (string, error)) error {
 	if b.concurrency < 1 || b.concurrency > 256 {
-		return usagef("--concurrency %d: must be within 1 and 256", b.concurrency)
+		return usagef("--concurrency %d: must be between 1 and 256", b.concurrency)
 	}
 	c, err := a.connect(a.timeout)
 	if err != nil {
@@ -143,7 +145,7 @@ func (a *app) changeAll(ctx context.Context, b batchFlags, do func(context.Conte
 		return err
 	}
 	if failed > 0 {
-		return fmt.Errorf("done with %d, failed with %d", done, failed)
+		return fmt.Errorf("%d succeeded, %d failed", done, failed)
 	}
 	fmt.Fprintf(a.stderr, "done with %d\n", done)
 	return nil
@@ -154,7 +156,7 @@ func goOn(err error, cursor string) error {
 	if cursor == "" || event.CodeOf(err) == event.CodeInvalid {
 		return err // nothing was done, or the cursor or the filter is none
 	}
-	return fmt.Errorf("%w; it goes on with --cursor %s", err, cursor)
+	return fmt.Errorf("%w; to continue, repeat the command with --cursor %s", err, cursor)
 }
 
 type changedPage struct {
@@ -237,10 +239,11 @@ func simple(f func(*client.Client, context.Context, client.RunID, string) error)
 
 func (a *app) workflowCancelCommand() *cobra.Command {
 	return a.changeCommand(change{
-		use: "cancel RUN", short: "Ask a run's code to clean up and end", reason: "reason", done: "was asked to end",
-		about: `What its code waits for ends with edri.canceled; how it ends, and when, is its own. A run that
-is paused is told when it is resumed. One that waits for its delay ends at once, without its code.
-Terminate ends any run at once.`,
+		use: "cancel RUN", short: "Ask a run to clean up and end", reason: "reason", done: "was asked to end",
+		about: `The calls on which the workflow is waiting return edri.canceled. Its code decides how
+and when to end. A paused run sees the cancellation when it is resumed. A run that still
+waits for its --delay ends at once. To end any run at once, use
+'edri workflow terminate'.`,
 		example: `  edri workflow cancel order-7 --reason 'the customer called'
   edri workflow cancel --filter 'type = "fulfil" and customer = "c-1" and status = "running"'`,
 		do: simple((*client.Client).CancelRun),
@@ -249,7 +252,7 @@ Terminate ends any run at once.`,
 
 func (a *app) workflowTerminateCommand() *cobra.Command {
 	return a.changeCommand(change{
-		use: "terminate RUN", short: "End a run at once, without its code", reason: "reason", done: "is terminated",
+		use: "terminate RUN", short: "End a run at once, without letting it clean up", reason: "reason", done: "is terminated",
 		example: `  edri workflow terminate order-7 --reason 'does not end'`,
 		do:      simple((*client.Client).TerminateRun),
 	})
@@ -257,9 +260,9 @@ func (a *app) workflowTerminateCommand() *cobra.Command {
 
 func (a *app) workflowPauseCommand() *cobra.Command {
 	return a.changeCommand(change{
-		use: "pause RUN", short: "Keep a run from going on", reason: "note", done: "is paused",
-		about: `Steps that are under way end, and what they came to is recorded; no other begins. Signals,
-updates and timers that come are kept for when it is resumed.`,
+		use: "pause RUN", short: "Pause a run", reason: "note", done: "is paused",
+		about: `Running steps finish and their results are recorded. No new step starts. Signals,
+updates and timers wait until the run is resumed.`,
 		example: `  edri workflow pause order-7 --note 'until the stock is counted'`,
 		do:      simple((*client.Client).PauseRun),
 	})
@@ -267,8 +270,8 @@ updates and timers that come are kept for when it is resumed.`,
 
 func (a *app) workflowResumeCommand() *cobra.Command {
 	return a.changeCommand(change{
-		use: "resume RUN", short: "Let a paused run go on", reason: "note", done: "goes on",
-		about:   "Whoever or whatever paused it; a step that has no attempt left begins anew, as by retry.",
+		use: "resume RUN", short: "Resume a paused run", reason: "note", done: "goes on",
+		about:   "This works for any kind of pause. A step with no attempts left is retried.",
 		example: `  edri workflow resume --filter 'paused = true and type = "fulfil"'`,
 		do:      simple((*client.Client).ResumeRun),
 	})
@@ -277,14 +280,16 @@ func (a *app) workflowResumeCommand() *cobra.Command {
 func (a *app) workflowRetryCommand() *cobra.Command {
 	var step string
 	return a.changeCommand(change{
-		use: "retry RUN", short: "Let a run try its failed steps anew", reason: "note", done: "tries again",
-		about: `A run that a step has paused goes on. In the place of a run that has failed another one begins, with
-all its results: only the steps run again whose failures ended it. If the code did more than
-end after the failure, such as compensate, that is refused: reset the run instead.`,
+		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
+		about: `If a failed step has paused the run, the run continues. If the run has failed, a new run
+starts with all its results. Only the steps that caused the failure run again.
+
+A retry is refused if the workflow did more work after the failure, such as
+compensation. Use 'edri workflow reset' instead.`,
 		example: `  edri workflow retry order-7 --note 'the bank is back'
   edri workflow retry --filter 'status = "failed" and ended > "1d"' --step charge`,
 		flags: func(cmd *cobra.Command) {
-			cmd.Flags().StringVar(&step, "step", "", "of a failed run: only steps of this name")
+			cmd.Flags().StringVar(&step, "step", "", "for a failed run: retry only the steps with this name")
 		},
 		do: func(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
 			r, err := c.Run(ctx, run, client.Linearizable)
@@ -302,7 +307,7 @@ end after the failure, such as compensate, that is refused: reset the run instea
 
 func (a *app) workflowRemoveCommand() *cobra.Command {
 	return a.changeCommand(change{
-		use: "rm RUN", short: "Forget a run that has ended", done: "is forgotten",
+		use: "rm RUN", short: "Delete a run that has ended", done: "is forgotten",
 		example: `  edri workflow rm --filter 'status = "completed" and ended < "2026-01-01"'`,
 		do: func(ctx context.Context, c *client.Client, run client.RunID, _ string) (string, error) {
 			return "", c.DeleteRun(ctx, run)
@@ -314,10 +319,10 @@ func (a *app) workflowSignalCommand() *cobra.Command {
 	var input string
 	var s workflows.Signal
 	return a.changeCommand(change{
-		use: "signal RUN NAME", short: "Send a run a signal", args: 1, done: "has the signal",
+		use: "signal RUN NAME", short: "Send a signal to a run", args: 1, done: "has the signal",
 		example: `  edri workflow signal order-7 approved --input '"desk 1"'`,
 		flags: func(cmd *cobra.Command) {
-			cmd.Flags().StringVar(&input, "input", "", "input as JSON; @FILE or -")
+			cmd.Flags().StringVar(&input, "input", "", "input: JSON, @FILE, or - for standard input")
 		},
 		prepare: func(args []string) (err error) {
 			s.Name = args[0]
@@ -334,18 +339,18 @@ func (a *app) workflowResetCommand() *cobra.Command {
 	var to client.Reset
 	return a.changeCommand(change{
 		use: "reset RUN", reason: "reason", done: "is reset",
-		about: `A run that is under way is terminated. What its history has up to the point holds; what was
-open there is asked for again: steps run again, also those that run at most once. Signals
-that came after it are received again, updates are not made again.`,
-		short: "Run a run again from a point of its history, as a new run of its id",
+		about: `If the run is still open, it is terminated. A new run with the same id keeps the history
+up to the chosen point. Steps that had not finished at that point run again, even
+at-most-once steps. Later signals are delivered again, but later updates are not.`,
+		short: "Restart a run from a point in its history",
 		example: `  edri workflow reset order-7 --step charge --reason 'was charged from the wrong account'
   edri workflow reset order-7 --revision 12 --drop-signals`,
 		flags: func(cmd *cobra.Command) {
 			flags := cmd.Flags()
-			flags.StringVar(&to.Step, "step", "", "what was before the first attempt of this step holds")
-			flags.Uint64Var(&to.Seq, "seq", 0, "the same by the step's number, which show tells")
-			flags.Uint64Var((*uint64)(&to.Revision), "revision", 0, "this event of the history is the last that holds")
-			flags.BoolVar(&to.DropSignals, "drop-signals", false, "signals that came after that are not received again")
+			flags.StringVar(&to.Step, "step", "", "keep the history before the first attempt of this step")
+			flags.Uint64Var(&to.Seq, "seq", 0, "like --step, but with the step's number from 'edri workflow show'")
+			flags.Uint64Var((*uint64)(&to.Revision), "revision", 0, "keep the history up to and including this revision")
+			flags.BoolVar(&to.DropSignals, "drop-signals", false, "do not deliver later signals again")
 			cmd.MarkFlagsMutuallyExclusive("step", "seq", "revision")
 			cmd.MarkFlagsOneRequired("step", "seq", "revision")
 		},
@@ -362,8 +367,8 @@ func (a *app) workflowHistoryCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "history RUN",
 		Short: "Print the events of a run's history",
-		Long: `Print the events of a run's history. With --output jsonl it is what workflows.ReadHistory
-reads, to replay it with other code; see "edri workflow check".`,
+		Long: `Print the events of a run's history. workflows.ReadHistory can read the output of
+--output jsonl, to replay the run with new code. See also 'edri workflow check'.`,
 		Example: `  edri workflow history order-7
   edri workflow history order-7 -o jsonl > order-7.jsonl`,
 		Args: cobra.ExactArgs(1),

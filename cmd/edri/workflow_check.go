@@ -21,14 +21,15 @@ func (a *app) workflowCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [--dir DIR] [-- PROGRAM [ARGUMENT...]]",
 		Short: "Replay the histories of open runs with new code before it is deployed",
-		Long: `Replay the histories of runs, by default of all that are under way, with a program that has
-the new code: a worker of yours. Instead of working it replays them as soon as it calls
-Runner.Run, and is ended then. Nothing that it does through edri's packages reaches the
-cluster. The exit code is 1 if a run could not go on with it: if it asks for something other
-than was recorded, panics, or has no code for the run.
+		Long: `Replay the histories of runs with new code, by default those of all open runs. PROGRAM
+is your worker, built with the new code. When it calls Runner.Run, it replays the
+histories and exits. Its calls through edri's packages do not reach the cluster.
 
-With --dir the histories are kept, as files DIR/TYPE/NUMBER.jsonl; without a program that is
-all. A test can replay them too:
+The exit code is 1 if a run could not continue: the code diverges from the history,
+panics, or lacks the run's workflow.
+
+--dir saves the histories as DIR/TYPE/NUMBER.jsonl. Without PROGRAM, the command only
+saves them. A test can then replay them:
 
   func TestRunsUnderWayCanGoOn(t *testing.T) {
       files, err := workflows.CheckRecorded("testdata/histories", fulfil, fulfilV2)
@@ -37,8 +38,8 @@ all. A test can replay them too:
       }
   }
 
-A history is taken as it is when it is read; files of earlier checks stay. JSON has each
-history with its run and its file, and an error where the run could not go on.
+Each file has the history at the time of reading. Files from earlier checks stay. JSON
+output lists each run with its file and any error.
 
 ` + filterHelp,
 		Example: `  edri workflow check -- ./orders --server http://127.0.0.1:7420
@@ -46,12 +47,12 @@ history with its run and its file, and an error where the run could not go on.
   edri workflow check --dir testdata/histories --filter 'type = "fulfil"' --limit 100`,
 		Args: cobra.ArbitraryArgs,
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "folder in which the histories are kept")
+	cmd.Flags().StringVar(&dir, "dir", "", "folder in which to save the histories")
 	cmd.Flags().StringVar(&filter, "filter", `status = "running"`, "only runs that match")
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many; 0 for all")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of runs; 0 for all")
 	cmd.RunE = a.does(func(ctx context.Context, program []string) error {
 		if dir == "" && len(program) == 0 {
-			return usagef("a program, after --, or --dir is required")
+			return usagef("give a program after --, or give --dir")
 		}
 		into := dir
 		if dir == "" {

@@ -14,23 +14,24 @@ func (a *app) workflowCompleteCommand() *cobra.Command {
 	var with client.Completion
 	var result, message, errorType string
 	return a.changeCommand(change{
-		use: "complete RUN", short: "Give a step that is stuck its result, or its error", reason: "note", done: "goes on",
-		about: `The run's code goes on as if the step had returned that. An attempt that is under way ends,
-and its own result is dropped. A run that the failed step has paused is resumed.`,
+		use: "complete RUN", short: "Complete a stuck step with a result or an error", reason: "note", done: "goes on",
+		about: `The workflow continues as if the step had returned your result or error. A running
+attempt is stopped and its result is dropped. If the failed step has paused the run, the
+run is resumed.`,
 		example: `  edri workflow complete order-7 --step charge --result '"receipt 4711"' --note 'the bank confirmed it'
   edri workflow complete order-7 --step charge --seq 3 --error 'the card was stolen'`,
 		flags: func(cmd *cobra.Command) {
 			flags := cmd.Flags()
 			flags.StringVar(&with.Step, "step", "", "name of the step")
-			flags.Uint64Var(&with.Seq, "seq", 0, "its number, if several steps of the name are open")
-			flags.StringVar(&result, "result", "", "result as JSON; @FILE or -")
-			flags.StringVar(&message, "error", "", "message of the error that the step returns instead")
-			flags.StringVar(&errorType, "error-type", "error", "type of this error, which the code may look at")
+			flags.Uint64Var(&with.Seq, "seq", 0, "number of the step, if several open steps have that name")
+			flags.StringVar(&result, "result", "", "result: JSON, @FILE, or - for standard input")
+			flags.StringVar(&message, "error", "", "fail the step with this error message")
+			flags.StringVar(&errorType, "error-type", "error", "type of the error, which the workflow can check")
 		},
 		prepare: func([]string) (err error) {
 			switch {
 			case with.Step == "":
-				return usagef("--step: is missing: edri workflow show names the steps")
+				return usagef("--step is required: 'edri workflow show' lists the steps")
 			case (result == "") == (message == ""):
 				return usagef("give one of --result and --error")
 			case message != "":

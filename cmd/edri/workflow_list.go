@@ -14,11 +14,13 @@ import (
 )
 
 // filterHelp explains filters.
-const filterHelp = `A filter compares fields with =, !=, <, <=, >, >=, in (...) and prefix, joined by and, or,
-not and parentheses. Fields are status, type, id, started, ended, version, paused, error (its
-type) and the attributes that workflows declare. Texts stand in quotation marks, times among them, as RFC
-3339 or a date. The status is running, completed, failed, canceled, terminated, timed_out or
-continued; paused is true or false.`
+const filterHelp = `A filter compares fields with values, as in: type = "fulfil" and status = "failed"
+  operators  =, !=, <, <=, >, >=, in (...), prefix; and, or, not, parentheses
+  fields     status, type, id, started, ended, version, paused, error (the error's type),
+             and the attributes that workflows declare
+  values     strings and times need double quotes; a time is RFC 3339 or a date
+  status     running, completed, failed, canceled, terminated, timed_out or continued
+  paused     true or false`
 
 func (a *app) workflowListCommand() *cobra.Command {
 	var filter, consistency, status, since, by string
@@ -26,13 +28,14 @@ func (a *app) workflowListCommand() *cobra.Command {
 	var limit uint64
 	cmd := &cobra.Command{
 		Use:   "ls",
-		Short: "List runs, the last started first",
-		Long: `List runs, the last started first; where only a range or prefix of an attribute says where
-to look, those with the highest value first. With --limit the cursor to go on with is
-written to standard error.
+		Short: "List runs, newest first",
+		Long: `List runs, newest first. If the filter narrows the search only by a range or prefix of
+an attribute, the highest values come first. With --limit, the cursor for the next page
+is printed to standard error.
 
-With --by error it counts the runs that ended with an error: by workflow, and by the error's type
-and message, in which words with a digit make no difference. Each line has one run as an example.
+--by error counts the runs that ended with an error. It groups them by workflow, error
+type and message, and ignores words that contain a digit. Each row names one example
+run.
 
 ` + filterHelp,
 		Example: `  edri workflow ls --status failed --since 1d --by error
@@ -55,16 +58,16 @@ and message, in which words with a digit make no difference. Each line has one r
 				}
 				return a.listFailures(ctx, where, o)
 			}
-			return usagef("--by %s: only error is known", by)
+			return usagef("--by %s: the only supported value is error", by)
 		}),
 	}
 	cmd.Flags().StringVar(&filter, "filter", "", "only runs that match")
 	cmd.Flags().StringVar(&status, "status", "", "only runs of this status")
-	cmd.Flags().StringVar(&since, "since", "", "only runs that started or ended since then: a time, or how long ago, such as 1d")
-	cmd.Flags().StringVar(&by, "by", "", "error: count the runs by their errors")
-	cmd.Flags().Uint64Var(&limit, "limit", 0, "at most so many; 0 for all")
-	cmd.Flags().StringVar(&o.Cursor, "cursor", "", "where an earlier list with the same filter ended")
-	cmd.Flags().StringVar(&consistency, "consistency", "linearizable", "linearizable, to see all that was acknowledged before, or stale")
+	cmd.Flags().StringVar(&since, "since", "", "only runs that started or ended since this time, or within this duration, such as 1d")
+	cmd.Flags().StringVar(&by, "by", "", "with the value \"error\", count the runs by error instead of listing them")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
+	cmd.Flags().StringVar(&o.Cursor, "cursor", "", "resume at this cursor from an earlier list with the same filter")
+	cmd.Flags().StringVar(&consistency, "consistency", "linearizable", "linearizable (sees every acknowledged write) or stale (may lag behind)")
 	return cmd
 }
 

@@ -50,7 +50,7 @@ func (a *app) replayWith(ctx context.Context, dir string, program []string, runs
 	for line := range bytes.Lines(b) {
 		var r workflows.CheckResult
 		if err := json.Unmarshal(line, &r); err != nil {
-			return fmt.Errorf("read what %s says: %w", program[0], err)
+			return fmt.Errorf("read the results of %s: %w", program[0], err)
 		}
 		replayed[r.File] = r.Error
 	}
@@ -111,7 +111,7 @@ func (a *app) tellReplayed(dir string, replayed map[string]string, runs map[stri
 		return err
 	}
 	if bad > 0 {
-		return fmt.Errorf("%s could not go on, %d could", event.FormatCount(bad, "run"), good)
+		return fmt.Errorf("%s cannot continue with this code, %d can", event.FormatCount(bad, "run"), good)
 	}
 	if a.output != outputText {
 		return nil

@@ -18,11 +18,12 @@ import (
 func (a *app) workflowShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show RUN",
-		Short: "Show a run: what it is, what it did over time, and what it waits for",
-		Long: `Show a run: what it is, a timeline of its steps, timers, requests, children, events,
-signals and updates with their attempts, begin and duration, why it is paused and what can be
-done then, and what it waits for. JSON has the run and its pause; its history is
-"edri workflow history".`,
+		Short: "Show a run's status and timeline",
+		Long: `Show a run's status and timeline. The timeline has steps, timers, requests, children,
+events, signals and updates, with their attempts, start times and durations. The output
+also says why a run is waiting or paused, and suggests commands for a paused run.
+
+JSON output has the run and its pause. For the history, use 'edri workflow history'.`,
 		Example: `  edri workflow show order-7`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -191,7 +192,7 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *timeline) {
 	}
 	row("events", fmt.Sprintf("%d in %s", r.Events, event.FormatCount(r.Advance, "commit")))
 	if r.Events >= longHistory {
-		row("", "its history is long, at most 50,000 events: let it continue as new")
+		row("", "the history is long (the limit is 50,000 events): use continue-as-new")
 	}
 	if r.Unread > 0 {
 		row("has not taken", event.FormatCount(r.Unread, "entry", "entries")+" (signals, updates, answers) that have come")

@@ -47,7 +47,7 @@ type blockedStep struct {
 }
 
 // whichRevision says where the revisions of a run stand.
-const whichRevision = "which N there are: edri workflow history "
+const whichRevision = "to find N: edri workflow history "
 
 // shellWord is an id as a shell takes it.
 func shellWord(id string) string {
@@ -74,7 +74,7 @@ func writePause(out *bytes.Buffer, r client.Run, p *pause) {
 	id := shellWord(r.ID)
 	next := []string{"edri workflow resume " + id}
 	mend := func(reset, point string) {
-		next[0] = "mend the code, then: " + next[0]
+		next[0] = "fix the code, then: " + next[0]
 		if point != "" {
 			next = append(next, fmt.Sprintf("or run it again from %s: edri workflow reset %s --revision %s", reset, id, point))
 			if point == "N" {
@@ -90,9 +90,9 @@ func writePause(out *bytes.Buffer, r client.Run, p *pause) {
 			row("step", strings.TrimSpace(fmt.Sprintf("%d %s", s.Seq, s.Name))+failedBy(s.Error))
 		}
 		next = []string{
-			"try it anew: edri workflow retry " + id,
+			"retry the step: edri workflow retry " + id,
 			fmt.Sprintf("or give its result yourself: edri workflow complete %s --step %s --seq %d --result JSON", id, shellWord(steps[0].Name), steps[0].Seq),
-			fmt.Sprintf("or run the run again from before it: edri workflow reset %s --seq %d", id, steps[0].Seq),
+			fmt.Sprintf("or restart the run from before the step: edri workflow reset %s --seq %d", id, steps[0].Seq),
 		}
 	case d.Recorded != "" || d.Asked != "":
 		why("the code asks for something other than what is recorded")
@@ -108,7 +108,7 @@ func writePause(out *bytes.Buffer, r client.Run, p *pause) {
 		mend("an earlier point", "N")
 	case d.Signal != "":
 		why(d.Reason)
-		next[0] = "mend the code, then: " + next[0]
+		next[0] = "fix the code, then: " + next[0]
 		// As a rule that one, as the code takes them as they come.
 		if last := p.signals[d.Signal]; revisionBefore(r.History, last) != "" {
 			row("event", fmt.Sprint(last))

@@ -29,9 +29,9 @@ func (a *app) workflowStartCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "start TYPE",
 		Short: "Start a run of a workflow",
-		Long: `Start a run of a workflow, which goes on by itself wherever a worker has its code. With
---wait its result is printed when it has ended, and the exit code is 6 where it did not
-complete.`,
+		Long: `Start a run of a workflow. Any worker with the workflow's code can execute it. With
+--wait, print the result when the run ends. The exit code is then 6 if the run did not
+complete successfully.`,
 		Example: `  edri workflow start fulfil --id order-7 --input '{"item":"lamp"}' --attribute total=7
   edri workflow start fulfil --input @order.json --delay 10m --run-timeout 24h
   edri workflow start counter --id c --conflict use --signal add=1`,
@@ -39,17 +39,17 @@ complete.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.start.ID, "id", "", "id of the run; default a new UUID")
-	flags.Uint32Var(&f.start.Version, "version", 0, "version of the code; default that of new runs, see \"edri workflow versions\"")
-	flags.StringVar(&f.input, "input", "", "input as JSON; @FILE for a file, - for standard input")
+	flags.Uint32Var(&f.start.Version, "version", 0, "version of the workflow; 'edri workflow versions' shows the default")
+	flags.StringVar(&f.input, "input", "", "input: JSON, @FILE, or - for standard input")
 	flags.StringVar(&f.reuse, "reuse", string(workflows.ReuseAlways), "whether the id of a run that has ended may be used again: always, if-failed or never")
-	flags.StringVar(&f.conflict, "conflict", string(workflows.ConflictFail), "where a run of the id is under way: fail, use it, or terminate it")
+	flags.StringVar(&f.conflict, "conflict", string(workflows.ConflictFail), "if a run with this id is open: fail, use (that run) or terminate (that run)")
 	durationVar(flags, &f.start.Delay, "delay", 0, "how long the run waits before it begins")
-	durationVar(flags, &f.start.Timeout, "run-timeout", 0, "ends the run as timed out, from its begin on; 0: never")
-	flags.StringArrayVar(&f.attributes, "attribute", nil, "attribute by which the run is found, as NAME=VALUE, of the type that the workflow declares; may be repeated")
-	flags.StringVar(&f.memo, "memo", "", "JSON that is kept and shown; @FILE or -")
-	flags.StringVar(&f.start.Correlation, "correlation", "", "correlation id of all that the run does; default its id")
-	flags.StringVar(&f.signal, "signal", "", "signal that is received first, as NAME or NAME=JSON; also by a run that is there with --conflict use")
-	flags.BoolVar(&f.wait, "wait", false, "wait for the run's end and print its result")
+	durationVar(flags, &f.start.Timeout, "run-timeout", 0, "time limit for the run, counted from when it begins; 0 for no limit")
+	flags.StringArrayVar(&f.attributes, "attribute", nil, "searchable attribute as NAME=VALUE, with the type that the workflow declares; may be repeated")
+	flags.StringVar(&f.memo, "memo", "", "note to store with the run: JSON, @FILE, or - for standard input")
+	flags.StringVar(&f.start.Correlation, "correlation", "", "correlation id for all events of the run; default the run's id")
+	flags.StringVar(&f.signal, "signal", "", "signal to send with the start, as NAME or NAME=JSON; with --conflict use, an existing run gets it too")
+	flags.BoolVar(&f.wait, "wait", false, "wait for the run to end and print its result")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		f.start.Type = args[0]
 		s, err := f.parse(a)
@@ -85,12 +85,12 @@ func (f *startFlags) parse(a *app) (workflows.Start, error) {
 	switch s.Reuse {
 	case workflows.ReuseAlways, workflows.ReuseIfFailed, workflows.ReuseNever:
 	default:
-		return s, usagef("--reuse %q: is none of always, if-failed, never", f.reuse)
+		return s, usagef("--reuse %q: must be one of always, if-failed, never", f.reuse)
 	}
 	switch s.Conflict {
 	case workflows.ConflictFail, workflows.ConflictUse, workflows.ConflictTerminate:
 	default:
-		return s, usagef("--conflict %q: is none of fail, use, terminate", f.conflict)
+		return s, usagef("--conflict %q: must be one of fail, use, terminate", f.conflict)
 	}
 	if f.input == "-" && f.memo == "-" {
 		return s, usagef("--input and --memo cannot both be standard input")
@@ -114,11 +114,11 @@ func signalFrom(text string) (*workflows.Signal, error) {
 	s := &workflows.Signal{Name: name}
 	if has {
 		if s.Input = []byte(input); !json.Valid(s.Input) {
-			return nil, usagef("--signal %q: what stands after = is no JSON: %s; a text stands in quotation marks, as '%s=\"text\"'", text, whyNotJSON(s.Input), name)
+			return nil, usagef("--signal %q: invalid JSON after =: %s; a string needs double quotes, as in '%s=\"text\"'", text, whyNotJSON(s.Input), name)
 		}
 	}
 	if name == "" {
-		return nil, usagef("--signal %q: is not NAME or NAME=JSON", text)
+		return nil, usagef("--signal %q: must be NAME or NAME=JSON", text)
 	}
 	return s, nil
 }
@@ -156,7 +156,7 @@ func (a *app) startRun(ctx context.Context, c *client.Client, s workflows.Start,
 }
 
 // errNotWithin is the cause of a wait's end by --within.
-var errNotWithin = errors.New("not within --within")
+var errNotWithin = errors.New("the time of --within has passed")
 
 // notEnded says how a run stands that was awaited for long enough.
 func notEnded(ctx context.Context, c *client.Client, run client.RunID, within time.Duration) error {
@@ -178,14 +178,14 @@ func (a *app) workflowWaitCommand() *cobra.Command {
 	var within time.Duration
 	cmd := &cobra.Command{
 		Use:   "wait RUN",
-		Short: "Wait for a run's end and print its result",
-		Long: `Wait for a run's end, and that of runs that continue it, and print the result. The exit
-code is 6 where it did not complete.`,
+		Short: "Wait for a run to end and print its result",
+		Long: `Wait for a run to end and print its result. If another run continues it, wait for that
+run too. The exit code is 6 if the run did not complete successfully.`,
 		Example: `  edri workflow wait order-7
   edri workflow wait order-7 --within 1m -o jsonl`,
 		Args: cobra.ExactArgs(1),
 	}
-	durationVar(cmd.Flags(), &within, "within", 0, "give up after this time, with exit code 5; 0: never")
+	durationVar(cmd.Flags(), &within, "within", 0, "give up after this time, with exit code 5; 0 for no limit")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		c, err := a.connectToStay()
 		if err != nil {

@@ -251,7 +251,7 @@ func TestTimeline(t *testing.T) {
 	if got != string(want) {
 		t.Errorf("the timeline is\n%s\nwant\n%s", got, want)
 	}
-	const long = "its history is long"
+	const long = "the history is long"
 	if strings.Contains(got, long) {
 		t.Errorf("20 events are long")
 	}
@@ -272,7 +272,7 @@ paused
   event     4
   recorded  step.completed 1 "take"
   asked     timer.set 1
-  next      mend the code, then: edri workflow resume o-1
+  next      fix the code, then: edri workflow resume o-1
             or run it again from before that: edri workflow reset o-1 --revision 3
 `},
 		"by its code that diverges at the begin": {
@@ -282,7 +282,7 @@ paused
   event     3
   recorded  timer.set 1
   asked     nothing
-  next      mend the code, then: edri workflow resume o-1
+  next      fix the code, then: edri workflow resume o-1
 `},
 		"by a panic": {
 			`{"reason":"panic","details":{"text":"no\nname","stack":"goroutine 7 [running]:\nruntime/debug.Stack()\n\t/go/stack.go:26 +0x5e\nworkflows.run.func1()\n\t/w/c.go:3 +0x1\npanic({0x1, 0x2})\n\t/go/panic.go:783 +0x132\nruntime.goPanicIndex(0x3)\n\t/go/panic.go:115 +0x1\nmain.price(...)\n\t/orders/main.go:12\nmain.fulfil({0x1})\n\t/orders/main.go:31 +0x8\nworkflows.call()\n\t/w/d.go:1 +0x2\nworkflows.main()\n\t/w/d.go:2 +0x2\n"}}`, `
@@ -295,9 +295,9 @@ paused
          workflows.call()
              /w/d.go:1 +0x2
          …
-  next   mend the code, then: edri workflow resume o-1
+  next   fix the code, then: edri workflow resume o-1
          or run it again from an earlier point: edri workflow reset o-1 --revision N
-         which N there are: edri workflow history o-1
+         to find N: edri workflow history o-1
 `},
 		"by code that is stuck": {
 			`{"reason":"stuck","details":{"text":"did not wait","stack":"goroutine 7 [sleep]:\ntime.Sleep(0x1)\n\t/go/time.go:3 +0x5e\nmain.fulfil({0x1})\n\t/orders/main.go:31 +0x8\n"}}`, `
@@ -307,9 +307,9 @@ paused
              /go/time.go:3 +0x5e
          main.fulfil({0x1})
              /orders/main.go:31 +0x8
-  next   mend the code, then: edri workflow resume o-1
+  next   fix the code, then: edri workflow resume o-1
          or run it again from an earlier point: edri workflow reset o-1 --revision N
-         which N there are: edri workflow history o-1
+         to find N: edri workflow history o-1
 `},
 		"by a step": {
 			`{"reason":"step failed","details":[{"seq":2,"name":"charge card","error":{"type":"late","message":"not yet"}},{"seq":3,"name":"ship","error":{"type":"broken","message":"no wheel"}}]}`, `
@@ -317,24 +317,24 @@ paused
   why   step failed
   step  2 charge card: late: not yet
   step  3 ship: broken: no wheel
-  next  try it anew: edri workflow retry o-1
+  next  retry the step: edri workflow retry o-1
         or give its result yourself: edri workflow complete o-1 --step 'charge card' --seq 2 --result JSON
-        or run the run again from before it: edri workflow reset o-1 --seq 2
+        or restart the run from before the step: edri workflow reset o-1 --seq 2
 `},
 		"by a limit": {
 			`{"reason":"too_large","details":{"reason":"memo and attributes leave no room"}}`, `
 paused
   why   too_large: memo and attributes leave no room
-  next  mend the code, then: edri workflow resume o-1
+  next  fix the code, then: edri workflow resume o-1
         or run it again from an earlier point: edri workflow reset o-1 --revision N
-        which N there are: edri workflow history o-1
+        to find N: edri workflow history o-1
 `},
 		"by a signal": {
 			`{"reason":"invalid signal","details":{"reason":"input of signal approved: is a number, and not a text","signal":"approved"}}`, `
 paused
   why    invalid signal: input of signal approved: is a number, and not a text
   event  5
-  next   mend the code, then: edri workflow resume o-1
+  next   fix the code, then: edri workflow resume o-1
          or run it again from before that, without the signals since: edri workflow reset o-1 --revision 4 --drop-signals
 `},
 		"by a person": {

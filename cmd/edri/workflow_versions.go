@@ -21,17 +21,20 @@ func (a *app) workflowVersionsCommand() *cobra.Command {
 	var f versionFlags
 	cmd := &cobra.Command{
 		Use:   "versions [TYPE]",
-		Short: "Show which versions workflows have, and say with which runs begin",
-		Long: `Show which versions of a workflow, or of all, workers and runs have. RUNNING counts the runs
-under way, WAITING those of them that wait for a worker, and NOT BEGUN the runs without a worker
-whose code has recorded nothing.
+		Short: "Show the versions of workflows, or choose the version for new runs",
+		Long: `Show the versions that workers and runs use, for one workflow or all.
 
-New runs begin with the newest version that workers serve, unless their start names one. When
-a version has had no worker for 30 s, while an earlier one has some, new runs begin with that.
---set lets them begin with another version until --set auto.
+  RUNNING    open runs
+  WAITING    open runs that wait for a worker
+  NOT BEGUN  runs that have no worker and have recorded nothing yet
 
---move lets the runs that have not begun go on with another version, also those whose start named
-one. If their last worker was lost in a step, that may have taken effect outside of the cluster.`,
+New runs use the newest version that workers serve, unless they are started with a
+version. If that version has had no worker for 30 s, they use an earlier version that
+has one. --set fixes the version for new runs, until you give --set auto.
+
+--move moves runs that have not begun to another version, even if they were started with
+a version. If such a run lost its worker during a step, that step may already have had
+effects outside the cluster.`,
 		Example: `  edri workflow versions
   edri workflow versions fulfil --set 1 --move 2
   edri workflow versions fulfil --set auto`,
@@ -51,7 +54,7 @@ one. If their last worker was lost in a step, that may have taken effect outside
 	}
 	cmd.Flags().StringVar(&f.set, "set", "", "version with which new runs begin; auto: the newest that workers serve")
 	cmd.Flags().Uint32Var(&f.move, "move", 0, "move the runs of this version that have not begun")
-	cmd.Flags().Uint32Var(&f.to, "to", 0, "version to which --move moves them; default that of new runs")
+	cmd.Flags().Uint32Var(&f.to, "to", 0, "target version for --move; default the version for new runs")
 	return cmd
 }
 
@@ -67,7 +70,7 @@ func (f *versionFlags) parse(args []string) (uint32, error) {
 	}
 	version, err := strconv.ParseUint(f.set, 10, 32)
 	if err != nil || version == 0 {
-		return 0, usagef("--set %q: must be a version from 1 on, or auto", f.set)
+		return 0, usagef("--set %q: must be a version (1 or higher) or auto", f.set)
 	}
 	return uint32(version), nil
 }
@@ -157,7 +160,7 @@ func (a *app) listVersions(ctx context.Context, c *client.Client, args []string)
 		}
 	}
 	if len(list) > 0 && list[0].More {
-		fmt.Fprintln(a.stderr, "of the runs under way the last 100,000 are counted")
+		fmt.Fprintln(a.stderr, "only the latest 100,000 open runs are counted")
 	}
 	return out.close()
 }
