@@ -47,3 +47,17 @@ func main() {}
 		}
 	}
 }
+
+// 'go install PACKAGE@VERSION' refuses a module that replaces or excludes others.
+func TestGoModAllowsGoInstall(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("go.mod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "replace") || strings.HasPrefix(line, "exclude") {
+			t.Errorf("go.mod has %q", line)
+		}
+	}
+}

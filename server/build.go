@@ -53,5 +53,8 @@ func buildFrom(info *debug.BuildInfo) Build {
 
 // String returns one line for people.
 func (b Build) String() string {
+	if b.Version != "devel" && b.Revision == "unknown" { // go install records only the version
+		return fmt.Sprintf("%s (%s, %s)", b.Version, b.Go, b.Platform)
+	}
 	return fmt.Sprintf("%s (revision %s of %s, %s, %s)", b.Version, b.Revision, b.Time, b.Go, b.Platform)
 }

@@ -14,6 +14,7 @@ func TestBuildIsCompleteWithAndWithoutInformation(t *testing.T) {
 	for want, info := range map[string]*debug.BuildInfo{
 		"v1.2.3 (revision 0123456789ab+dirty of 2026-01-02T03:04:05Z, go": full,
 		"devel (revision unknown of unknown, go":                          nil,
+		"v1.2.3 (go":                                                      {Main: full.Main}, // from go install
 		"devel (revision abc of unknown, go": {Main: debug.Module{Version: "(devel)"},
 			Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "abc"}, {Key: "vcs.modified", Value: "false"}}},
 	} {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/spelling"
 )
 
 // Sources are the places from which settings are read.
@@ -176,33 +177,14 @@ func isSetting(name string) bool {
 
 // nearest returns the setting whose name is most like the unknown one, or "".
 func nearest(unknown string) string {
-	best, distance := "", 3 // more than two edits is another word
-	for _, s := range settings {
-		if d := edits(strings.ToLower(strings.ReplaceAll(unknown, "_", "-")), s.Name); d < distance {
-			best, distance = s.Name, d
-		}
+	names := make([]string, len(settings))
+	for i, s := range settings {
+		names[i] = s.Name
 	}
-	return best
-}
-
-// edits is the Levenshtein distance.
-func edits(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
+	if like := spelling.Nearest(strings.ToLower(strings.ReplaceAll(unknown, "_", "-")), names, 2); len(like) > 0 {
+		return like[0]
 	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			diagonal, row[j+1] = row[j+1], min(row[j+1]+1, row[j]+1, diagonal+cost)
-		}
-	}
-	return row[len(b)]
+	return ""
 }
 
 var errNoValue = errors.New("has no value")

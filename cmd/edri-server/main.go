@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
 )
@@ -77,7 +78,7 @@ func (p *program) root() *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return fmt.Errorf("unknown command %q", args[0])
+				return cli.UnknownCommand(cmd, args[0])
 			}
 			cmd.SetOut(p.stderr)
 			_ = cmd.Help() // the next line returns an error anyway
@@ -87,6 +88,8 @@ func (p *program) root() *cobra.Command {
 	root.SetOut(p.stdout)
 	root.SetErr(p.stderr)
 	root.AddCommand(p.runCommand(), p.devCommand(), p.versionCommand())
+	root.SetFlagErrorFunc(cli.FlagError)
+	cli.Finish(root, server.ReadBuild().String())
 	return root
 }
 

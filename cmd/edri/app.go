@@ -15,7 +15,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server"
 )
 
 // app is one run of the command line: its streams and the flags that every
@@ -104,6 +106,9 @@ func (a *app) root() *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
 	_ = root.RegisterFlagCompletionFunc(contextFlag, a.completeContexts)
 	root.AddCommand(a.eventsCommand(), a.streamsCommand(), a.typesCommand(), a.producersCommand(), a.subscriptionsCommand(), a.requestCommand(), a.kvCommand(), a.scheduleCommand(), a.workflowCommand(), a.workerCommand(), a.gatewayCommand(), a.clusterCommand(), a.certsCommand(), a.rolesCommand(), a.tokensCommand(), a.contextCommand(), a.backupCommand(), a.restoreCommand(), a.inspectCommand(), a.benchCommand(), a.versionCommand())
+	walk(root, addAlias)
+	walk(root, a.addCompletion)
+	cli.Finish(root, server.ReadBuild().String())
 	return root
 }
 
@@ -113,7 +118,7 @@ func (a *app) group(cmd *cobra.Command) {
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return usagef("unknown command %q for %q", args[0], cmd.CommandPath())
+			return cli.UnknownCommand(cmd, args[0])
 		}
 		cmd.SetOut(a.stderr)
 		_ = cmd.Help() // the next line returns an error anyway

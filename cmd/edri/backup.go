@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/server"
 )
 
@@ -39,7 +40,12 @@ EARLIER or in the backups on which EARLIER builds. A restore then needs all thes
   edri backup monday.edri --since sunday.edri
   edri backup verify monday.edri
   edri restore monday.edri sunday.edri --data-dir /var/lib/edri --node-id n1 --raft-advertise 10.0.0.1:7421`,
-		Args: cobra.ExactArgs(1),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 { // only verify takes more
+				return cli.UnknownCommand(cmd, args[0])
+			}
+			return cobra.ExactArgs(1)(cmd, args)
+		},
 		RunE: a.does(func(ctx context.Context, args []string) error { return a.backup(ctx, args[0], f) }),
 	}
 	cmd.Flags().StringVar(&f.since, "since", "", "make an incremental backup that builds on this earlier backup")

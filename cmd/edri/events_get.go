@@ -14,6 +14,7 @@ func (a *app) getCommand() *cobra.Command {
 	var minPosition uint64
 	cmd := &cobra.Command{
 		Use:     "get POSITION",
+		Aliases: []string{"show", "describe"},
 		Short:   "Show one event with all its attributes and data",
 		Example: `  edri events get 42`,
 		Args:    cobra.ExactArgs(1),

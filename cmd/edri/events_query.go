@@ -15,8 +15,9 @@ func (a *app) queryCommand() *cobra.Command {
 	var f filterFlags
 	var reverse bool
 	cmd := &cobra.Command{
-		Use:   "query",
-		Short: "Read events from the history",
+		Use:     "query",
+		Aliases: []string{"ls", "list"},
+		Short:   "Read events from the history",
 		Long: `Read the events that match all given flags, oldest first. With --limit, the cursor for
 the next page is printed to standard error.`,
 		Example: `  edri events query --stream order/1

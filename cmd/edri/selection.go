@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 )
 
@@ -83,19 +84,16 @@ func doubts(flags *pflag.FlagSet) (found []string) {
 }
 
 // flagRefused is the usage error of a flag that pflag refused, in words for people.
-func flagRefused(_ *cobra.Command, err error) error {
+func flagRefused(cmd *cobra.Command, err error) error {
 	var value *pflag.InvalidValueError
 	var number *strconv.NumError
-	switch {
-	case errors.As(err, &value) && errors.As(err, &number):
+	if errors.As(err, &value) && errors.As(err, &number) {
 		advice := ""
 		name, text := value.GetFlag().Name, value.GetValue()
 		if _, err := event.ParseTime(text); err == nil && (name == "from" || name == "to") {
 			advice = "; for times, use --since and --until"
 		}
 		return usagef("--%s %q: is not a whole number, or is out of range%s", name, text, advice)
-	case strings.HasPrefix(err.Error(), "unknown shorthand flag"):
-		return usagef("%w; if this is an argument, put -- before it", err)
 	}
-	return &usageError{err}
+	return &usageError{cli.FlagError(cmd, err)}
 }

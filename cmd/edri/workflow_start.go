@@ -50,6 +50,7 @@ complete successfully.`,
 	flags.StringVar(&f.start.Correlation, "correlation", "", "correlation id for all events of the run; default the run's id")
 	flags.StringVar(&f.signal, "signal", "", "signal to send with the start, as NAME or NAME=JSON; with --conflict use, an existing run gets it too")
 	flags.BoolVar(&f.wait, "wait", false, "wait for the run to end and print its result")
+	_ = cmd.RegisterFlagCompletionFunc("id", a.completeNames(runNames)) // the flag is there
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		f.start.Type = args[0]
 		s, err := f.parse(a)

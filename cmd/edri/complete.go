@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+)
+
+const (
+	// completionTimeout is how long the Tab key may block a shell, unless --timeout is given.
+	completionTimeout = time.Second
+	maxCompletions    = 1000
+)
+
+// A lister returns the names of one kind that have a prefix. Its reads are stale, so that it
+// works without a leader.
+type lister func(ctx context.Context, c *client.Client, prefix string) []string
+
+// argumentListers complete a command's first argument. The key is the command's group and
+// the argument's name in the usage line.
+var argumentListers = map[string]lister{
+	"bucket NAME":        bucketNames,
+	"schedule NAME":      scheduleNames,
+	"streams STREAM":     streamNames,
+	"subscriptions NAME": subscriptionNames,
+	"workflow RUN":       runNames,
+	"workflow TYPE":      workflowNames,
+}
+
+// flagListers complete the flags with these names, in every command.
+var flagListers = map[string]lister{
+	"bucket":             bucketNames,
+	"dead-letter-stream": streamNames,
+	"run-id":             runNames,
+	"start-workflow":     workflowNames,
+	"stream":             streamNames,
+	"subscription":       subscriptionNames,
+}
+
+// addCompletion lets a shell complete the names in the flags and the first argument of cmd.
+func (a *app) addCompletion(cmd *cobra.Command) {
+	for flag, list := range flagListers {
+		if cmd.Flags().Lookup(flag) != nil {
+			_ = cmd.RegisterFlagCompletionFunc(flag, a.completeNames(list)) // the flag is there
+		}
+	}
+	words := strings.Fields(cmd.Use)
+	if len(words) < 2 {
+		return
+	}
+	argument := cmd.Parent().Name() + " " + strings.Trim(words[1], "[]{")
+	switch list, ok := argumentListers[argument]; {
+	case cmd.Name() == "create" || cmd.Name() == "add": // the name is a new one
+		cmd.ValidArgsFunction = cobra.NoFileCompletions
+	case argument == "context NAME":
+		cmd.ValidArgsFunction = firstArgument(a.completeContexts)
+	case ok:
+		cmd.ValidArgsFunction = firstArgument(a.completeNames(list))
+	}
+}
+
+func firstArgument(complete cobra.CompletionFunc) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		filterReplacesIt := strings.Contains(cmd.Use, "| --filter") && cmd.Flags().Changed("filter")
+		if len(args) > 0 || filterReplacesIt {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return complete(cmd, args, prefix)
+	}
+}
+
+// completeNames asks the cluster that the command itself would call. It prints no errors,
+// because they would land in the middle of the line that the person is typing.
+func (a *app) completeNames(list lister) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		a.flags = cmd.Flags()
+		timeout := completionTimeout
+		if a.flags.Changed("timeout") {
+			timeout = a.timeout
+		}
+		c, err := a.connect(timeout)
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		defer c.Close()
+		ctx, cancel := context.WithTimeout(a.ctx, timeout)
+		defer cancel()
+		// Other people choose the names, and the shell writes them to the terminal as they are.
+		names := slices.DeleteFunc(list(ctx, c, prefix), func(name string) bool { return printable(name) != name })
+		slices.Sort(names)
+		return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+func bucketNames(ctx context.Context, c *client.Client, prefix string) []string {
+	return firstNames(c.Buckets(ctx, prefix, client.KeyReadOptions{Stale: true}), func(b client.BucketInfo) string { return b.Name })
+}
+
+func scheduleNames(ctx context.Context, c *client.Client, prefix string) []string {
+	return firstNames(c.Schedules(ctx, prefix, client.Stale), func(s client.Schedule) string { return s.Name })
+}
+
+func streamNames(ctx context.Context, c *client.Client, prefix string) []string {
+	return firstNames(c.Streams(ctx, prefix), func(s client.Stream) string { return s.Name })
+}
+
+func subscriptionNames(ctx context.Context, c *client.Client, prefix string) []string {
+	return firstNames(c.Subscriptions(ctx, prefix, client.Stale), func(s client.SubscriptionInfo) string { return s.Name })
+}
+
+func runNames(ctx context.Context, c *client.Client, prefix string) []string {
+	filter := ""
+	if prefix != "" {
+		filter = "id prefix " + filterText(prefix)
+	}
+	return firstNames(c.ListRuns(ctx, filter, client.ListOptions{}), func(r client.Run) string { return r.ID })
+}
+
+func workflowNames(ctx context.Context, c *client.Client, prefix string) []string {
+	definitions, _ := c.Definitions(ctx) // none after an error
+	var names []string
+	for _, d := range definitions {
+		if strings.HasPrefix(d.Name, prefix) {
+			names = append(names, d.Name)
+		}
+	}
+	return names
+}
+
+// firstNames returns the names of up to maxCompletions items. An error ends the list.
+func firstNames[T any](items iter.Seq2[T, error], name func(T) string) []string {
+	var names []string
+	for item, err := range items {
+		if err != nil {
+			break
+		}
+		if names = append(names, name(item)); len(names) == maxCompletions {
+			break
+		}
+	}
+	return names
+}

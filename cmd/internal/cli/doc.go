@@ -1,0 +1,6 @@
+// Package cli gives edri and edri-server the same answers to --version, to an unknown
+// command and to an unknown flag.
+//
+// It only suggests: a mistyped command never runs. Cobra's own suggestions are not used,
+// because they cover neither flags nor aliases, and offer rm for every word of two letters.
+package cli
