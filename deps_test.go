@@ -388,7 +388,7 @@ func parse(name string) (goFile, error) {
 func lookup(table map[string][]string, dir string) (string, bool) {
 	best, found := "", false
 	for key := range table {
-		if matches(key, dir) && (!found || len(key) > len(best)) {
+		if matches(key, dir) && (!found || len(strings.TrimSuffix(key, "/...")) > len(strings.TrimSuffix(best, "/..."))) {
 			best, found = key, true
 		}
 	}
