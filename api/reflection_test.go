@@ -24,7 +24,7 @@ func TestReflectionDescribesEveryServiceUntilTheNodeStops(t *testing.T) {
 		t.Errorf("with a wrong token: %v", err)
 	}
 
-	stream := reflection.NewStream(testContext(t))
+	stream := reflection.NewStream(t.Context()) // without a deadline, which would end it too
 	defer stream.Close()
 	services, err := stream.ListServices()
 	if err != nil || !slices.Contains(services, "edri.v1.Keys") {
