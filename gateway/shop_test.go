@@ -27,11 +27,12 @@ type shop struct {
 	url     string
 	dir     string
 	cluster *client.Client
+	handler *gateway.Handler
 	proceed chan struct{} // lets a slow request be answered
 	asked   atomic.Int64  // for costs
 }
 
-func openShop(t *testing.T) *shop {
+func openShop(t testing.TB) *shop {
 	t.Helper()
 	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})
 	if err != nil {
@@ -60,12 +61,12 @@ func openShop(t *testing.T) *shop {
 	serving.Start()
 	t.Cleanup(serving.Close)
 	t.Cleanup(h.Close)
-	s.url = serving.URL
+	s.url, s.handler = serving.URL, h
 	return s
 }
 
 // handle runs the handlers of the shop's requests until the test ends.
-func (s *shop) handle(t *testing.T) {
+func (s *shop) handle(t testing.TB) {
 	t.Helper()
 	m, err := managers.New("shop", managers.Config{Concurrency: 10, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
