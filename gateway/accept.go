@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -13,21 +12,37 @@ func prefersHTML(r *http.Request) bool {
 	return quality(accept, "text/html") > quality(accept, contentJSON)
 }
 
-// quality returns how much a client likes a media type, from 0 to 1, by the most exact range that names it.
+func takesGzip(r *http.Request) bool { return quality(r.Header.Get("Accept-Encoding"), "gzip") > 0 }
+
+// quality returns a client's weight for a media type or an encoding, from 0 to 1. The most specific
+// range that matches counts.
 func quality(accept, media string) float64 {
 	major, _, _ := strings.Cut(media, "/")
-	best, found := 0.0, -1
+	best, found := 0.0, 0
 	for item := range strings.SplitSeq(accept, ",") {
 		name, parameters, _ := strings.Cut(item, ";")
-		exact := slices.Index([]string{"*/*", major + "/*", media}, strings.ToLower(strings.TrimSpace(name)))
-		if exact <= found && exact >= 0 || exact < 0 {
-			continue
-		}
-		found, best = exact, 1
-		if _, q, ok := strings.Cut(strings.ReplaceAll(parameters, " ", ""), "q="); ok {
-			q, _, _ = strings.Cut(q, ";")
-			best, _ = strconv.ParseFloat(q, 64) // 0 if it is no number
+		name, isRange := strings.CutSuffix(strings.TrimSpace(name), "/*")
+		switch {
+		case !isRange && strings.EqualFold(name, media):
+			return weight(parameters)
+		case isRange && found < 2 && strings.EqualFold(name, major):
+			best, found = weight(parameters), 2
+		case isRange && found < 1 && name == "*":
+			best, found = weight(parameters), 1
 		}
 	}
 	return best
+}
+
+// weight returns the parameter q: 1 if it is missing, 0 if it is not a number from 0 to 1.
+func weight(parameters string) float64 {
+	_, q, ok := strings.Cut(parameters, "q=")
+	if !ok {
+		return 1
+	}
+	q, _, _ = strings.Cut(q, ";")
+	if w, _ := strconv.ParseFloat(strings.TrimSpace(q), 64); w >= 0 && w <= 1 {
+		return w
+	}
+	return 0
 }

@@ -52,12 +52,13 @@ func (x *exchange) goOn(rt *route, answer fields) bool {
 }
 
 // replyOf returns how a handler wants a client to be answered.
-func replyOf(a *event.Recorded) (reply managers.Reply, err error) {
+func replyOf(a *event.Recorded) (managers.Reply, error) {
 	v, ok := a.Extensions[managers.ReplyAttribute]
 	if !ok {
-		return reply, nil
+		return managers.Reply{}, nil
 	}
-	err = json.Unmarshal([]byte(v.String()), &reply)
+	var reply managers.Reply
+	err := json.Unmarshal([]byte(v.String()), &reply)
 	if err == nil && reply.Status != 0 && (reply.Status < http.StatusOK || reply.Status > 599) {
 		err = fmt.Errorf("status %d is none of HTTP", reply.Status)
 	}
@@ -71,23 +72,31 @@ func replyOf(a *event.Recorded) (reply managers.Reply, err error) {
 var framing = []string{"Connection", "Content-Length", "Transfer-Encoding", "Trailer", "Upgrade"}
 
 func (x *exchange) setHeaders(reply managers.Reply) {
+	h := x.w.Header()
 	for name, value := range reply.Headers {
-		if name = http.CanonicalHeaderKey(name); !isOwnHeader(name) && !slices.Contains(framing, name) {
-			x.w.Header().Set(name, value)
+		switch name = http.CanonicalHeaderKey(name); {
+		case isOwnHeader(name) || slices.Contains(framing, name):
+		case name == "Set-Cookie" || name == "Vary": // the gateway's own values must stay
+			h.Add(name, value)
+		default:
+			h.Set(name, value)
+			if len(h[exposeHeaders]) > 0 {
+				h.Add(exposeHeaders, name)
+			}
 		}
 	}
 	for _, cookie := range reply.Cookies {
-		x.w.Header().Add("Set-Cookie", cookie)
+		h.Add("Set-Cookie", cookie)
 	}
 }
 
 // reply sends the data of an answer.
 func (x *exchange) reply(reply managers.Reply, a *event.Recorded) {
 	h := x.w.Header()
-	h.Set("Cache-Control", "no-store")
+	h["Cache-Control"] = noStore
 	if len(a.Data) > 0 {
-		h.Set("Content-Type", contentJSON)
-		if a.DataContentType != "" {
+		h["Content-Type"] = typeJSON
+		if a.DataContentType != "" && a.DataContentType != contentJSON {
 			h.Set("Content-Type", a.DataContentType)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -62,6 +63,9 @@ func (g *received) add(name string, f field) {
 }
 
 func (g *received) addAll(values url.Values) {
+	if len(values) == 0 {
+		return
+	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		g.add(name, field{texts: values[name]})
 	}
@@ -104,7 +108,7 @@ func (rt *route) receive(r *http.Request, user *User) (fields, invalid, error) {
 		return nil, nil, event.Errorf(event.CodeInvalid, "query: %v", err)
 	}
 	g.addAll(query)
-	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead && r.Body != http.NoBody {
 		err = g.addBody(r)
 	}
 	return g.fields, g.wrong, err
@@ -118,8 +122,11 @@ func (g *received) addBody(r *http.Request) error {
 	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
 		return event.TooLarge("body in bytes", max(r.ContentLength, large.Limit+1), large.Limit)
 	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return refusal{http.StatusRequestTimeout, fmt.Sprintf("the body did not arrive within %v", bodyTime)}
+	}
 	if err != nil {
-		return event.Errorf(event.CodeInvalid, "the body did not arrive as it was announced")
+		return event.Errorf(event.CodeInvalid, "the body is incomplete")
 	}
 	if len(body) == 0 {
 		return nil

@@ -5,22 +5,31 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/edri-io/edri/gateway/live"
 )
 
 const (
-	// cacheBytes is how much memory the pages take that are kept.
+	// cacheBytes limits the memory of cached pages.
 	cacheBytes = 64 << 20
-	// maxAge is how long a page is kept, in seconds. It is for changes of which no event tells, such as a purge.
+	// maxAge is how long a page is cached, in seconds. It covers changes that make no event, such as a purge.
 	maxAge = 60
-	// wroteCookie says that a browser has sent a form within wroteTime. It then gets no page that was
-	// kept, since that may be 2 s old and lack the last write of this user.
+
+	// wroteCookie lets users read their own writes at every gateway. It comes with the answer to a write,
+	// and so after the commit. While the browser has it, pages come from linearizable reads. When it expires,
+	// the write is older than live.FreshTime, and no cache serves a page without it. Both are durations, so
+	// clocks need not agree. A forged cookie only bypasses the cache.
 	wroteCookie = "edri-wrote"
-	wroteTime   = 5 * time.Second
+	wroteTime   = live.FreshTime + 3*time.Second // browsers may round to seconds
 )
 
-// pageFor returns the page of a route: one that was kept while nothing has changed that it shows, or a new one.
-func (x *exchange) pageFor(of *route, given fields) ([]byte, error) {
-	if !x.mayKeep(of) {
+var setWroteCookie = (&http.Cookie{
+	Name: wroteCookie, Value: "1", Path: "/", MaxAge: int(wroteTime.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode,
+}).String()
+
+// pageFor returns the page of a route, from the cache if its data has not changed.
+func (x *exchange) pageFor(of *route, given fields) (*rendered, error) {
+	if !of.isCacheable() || !takesCached(x.r) {
 		return x.makePage(of, given, nil)
 	}
 	hub, err := x.following()
@@ -31,27 +40,31 @@ func (x *exchange) pageFor(of *route, given fields) ([]byte, error) {
 	if html, ok := x.pages.Get(x.r.Context(), name); ok {
 		return html, nil
 	}
-	since, noPlace := hub.Now(x.r.Context()) // before the page's data is read
+	since, noPlace := hub.Now(x.context()) // before the page's data is read
 	html, err := x.makePage(of, given, nil)
 	if err != nil || noPlace != nil {
 		return html, err
 	}
 	if channels, err := of.channels(given); err == nil {
-		x.pages.Put(name, html, len(html), since, channels...)
+		html.precompress()
+		x.pages.Put(name, html, html.size+len(html.compressed), since, channels...)
 	}
 	return html, nil
 }
 
-// mayKeep reports whether a client may get a page that was kept. Programs have no cookies, and expect to read
-// their own writes. Not all changes of runs and answers are events.
-func (x *exchange) mayKeep(of *route) bool {
-	_, noCookie := x.r.Cookie(wroteCookie)
-	return x.r.Method == http.MethodGet && noCookie != nil && prefersHTML(x.r) && len(of.with) > 0 &&
-		!slices.ContainsFunc(of.with, func(r read) bool { return r.kind == "run" || r.kind == "request" && len(of.changes) == 0 })
+// isCacheable reports whether events announce every change of the route's page. Runs and responses can
+// change without one.
+func (rt *route) isCacheable() bool {
+	return len(rt.with) > 0 &&
+		!slices.ContainsFunc(rt.with, func(r read) bool { return r.kind == "run" || r.kind == "request" && len(rt.changes) == 0 })
 }
 
-// noteWrite gives the client the cookie of those who have written.
-func (x *exchange) noteWrite() {
-	cookie := http.Cookie{Name: wroteCookie, Value: "1", Path: "/", MaxAge: int(wroteTime.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode}
-	http.SetCookie(x.w, &cookie)
+// takesCached reports whether a client may get a cached page. Programs and scripts of other origins may
+// not: they expect to read their own writes, but might not send wroteCookie.
+func takesCached(r *http.Request) bool {
+	_, noCookie := r.Cookie(wroteCookie)
+	return r.Method == http.MethodGet && noCookie != nil && len(r.Header["Origin"]) == 0 && prefersHTML(r)
 }
+
+// noteWrite gives the client wroteCookie.
+func (x *exchange) noteWrite() { x.w.Header().Add("Set-Cookie", setWroteCookie) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/gateway/live"
 )
 
 // A page that shows all of its data does not show who was there first.
@@ -39,4 +40,35 @@ func keptPages(t *testing.T, s *shop) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	t.Error("the page stays as it was")
+}
+
+// /counted changes with each rendering, and no event says so. It stands for a page whose change has not
+// reached the cache of a gateway yet.
+func ownWrites(t *testing.T, s *shop) {
+	other := s.twin(t)
+	get := func(headers ...string) string {
+		a := other.do(t, "GET", "/counted", "", append(headers, browser...)...)
+		a.want(t, 200, "asked")
+		return a.text
+	}
+	cached := get()
+	for try := 0; get("Accept-Encoding", "identity") != cached; try++ {
+		if cached = get(); try == 10 {
+			t.Fatal("the page is not cached")
+		}
+	}
+	for _, path := range []string{"/orders/own/seen", "/quote", "/cost"} {
+		var cookies []string
+		for _, c := range s.do(t, "POST", path, "").Cookies() {
+			if time.Duration(c.MaxAge)*time.Second > live.FreshTime {
+				cookies = append(cookies, c.Name+"="+c.Value)
+			}
+		}
+		if get("Cookie", strings.Join(cookies, "; ")) == cached {
+			t.Errorf("after POST %s the user gets a cached page", path)
+		}
+	}
+	if get(from("https://app.example")...) == cached {
+		t.Error("a script of another origin, which has no cookies, gets a cached page")
+	}
 }

@@ -6,7 +6,11 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/fstest"
 
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema/check"
 )
 
@@ -70,6 +74,87 @@ func FuzzFields(f *testing.F) {
 			if fields == nil {
 				return
 			}
+		}
+	})
+}
+
+// Any files give either faults or a site that can be served and described.
+func FuzzSite(f *testing.F) {
+	const page = `<p data-live="a">{{block "a" .}}{{.a}}{{key}}{{end}}</p>{{edri}}`
+	f.Add(`routes:
+  GET /{id}: {page: a.html, with: {a: "optional key b/{id}"}, changes: [events e]}
+  POST /{id}: {request: order.place, wait: 1s, then: "/{id}", from: {gift: cookie c}}`, fuzzedTypes, page)
+	f.Add("name: a\ncors: ['*', http://a:1]\nguard: g\nstatic: {/s/: {folder: static, open: true}}\nworkers: {w: {command: [a], types: [b]}}",
+		"set: a\ntypes: {g: {kind: request, recorded: false}}", "")
+	f.Add("routes: &a {GET /: *a}", "{", "{{")
+	f.Fuzz(func(t *testing.T, routes, types, page string) {
+		site, err := load(fstest.MapFS{
+			siteFile: {Data: []byte(routes)}, typesFile: {Data: []byte(types)}, "pages/a.html": {Data: []byte(page)}, "static/a.css": {},
+		})
+		if err != nil {
+			return
+		}
+		new(Handler).serve(site)
+		if _, err := json.Marshal(site.openAPI()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func FuzzHeaders(f *testing.F) {
+	f.Add("text/html;q=NaN, */*", "a=b; c")
+	f.Add("00-0123456789abcdef0123456789abcdef-1122334455667788-01", "a=\xff")
+	f.Fuzz(func(t *testing.T, first, second string) {
+		if q := quality(first, "text/html"); !(q >= 0 && q <= 1) {
+			t.Errorf("got quality %v", q)
+		}
+		r := httptest.NewRequest(http.MethodGet, "/", nil)
+		r.Header = http.Header{traceParent: {first}, traceState: {second}, "Cookie": {second}, "Edri-User": {first}}
+		q := newQuestion(r)
+		e := event.Event{ID: "1", Source: "/a", Type: "a", Data: encoded(q), Extensions: traceOf(r.Header)}
+		if _, err := event.AppendValid(nil, &e); err != nil || len(q.Headers) > 0 {
+			t.Errorf("the guard gets %s: %v", e.Data, err)
+		}
+	})
+}
+
+// A late answer reads the same values from a path as net/http did.
+func FuzzLatePath(f *testing.F) {
+	f.Add("/a/b%20c/d/e%2Ff/g")
+	f.Add("/%61/%25/d/")
+	rt := &route{method: http.MethodPost, path: "/a/{id}/d/{rest...}"}
+	f.Fuzz(func(t *testing.T, path string) {
+		mux := http.NewServeMux()
+		mux.HandleFunc(rt.pattern(), func(_ http.ResponseWriter, r *http.Request) {
+			late := rt.asMade(httptest.NewRequest(http.MethodGet, laterPath, nil), r.URL.EscapedPath())
+			if late.URL.Path != r.URL.Path || late.PathValue("id") != r.PathValue("id") || late.PathValue("rest") != r.PathValue("rest") {
+				t.Errorf("got path %q, id %q, rest %q", late.URL.Path, late.PathValue("id"), late.PathValue("rest"))
+			}
+		})
+		if r, err := http.NewRequest(rt.method, path, nil); err == nil {
+			mux.ServeHTTP(httptest.NewRecorder(), r)
+		}
+	})
+}
+
+// Whatever a handler responds, the client gets a final status and the gateway's request ID.
+func FuzzResponses(f *testing.F) {
+	f.Add(`{"status":303,"headers":{"edri-request-id":"x"},"cookies":["a=b"]}`, `{"user":"ann","n":[1e999]}`)
+	f.Add(`{"status":101}`, `{"status":7,"errors":[{"pointer":"/a"}]}`)
+	f.Fuzz(func(t *testing.T, attribute, data string) {
+		if user, err := newUser([]byte(data)); err == nil {
+			_ = user.view().String()
+		}
+		fieldsOf([]byte(data)).texts()
+		a := &event.Recorded{Event: event.Event{
+			DataContentType: contentProblem, Data: []byte(data), Extensions: map[string]event.Value{managers.ReplyAttribute: event.String(attribute)},
+		}}
+		if p := problemOf(client.AsProblem(a)); p.Status < 400 || p.Status > 599 {
+			t.Errorf("a problem has the status %d", p.Status)
+		}
+		w := httptest.NewRecorder()
+		if err := (&exchange{w: w}).answer(&route{}, a); err == nil && (w.Code < 200 || w.Code > 599 || w.Header().Get(requestID) != "") {
+			t.Errorf("got status %d and headers %v", w.Code, w.Header())
 		}
 	})
 }

@@ -1,7 +1,7 @@
 package gateway
 
 import (
-	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -90,7 +90,8 @@ type question struct {
 func newQuestion(r *http.Request) question {
 	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: map[string]string{}}
 	for name, values := range r.Header {
-		if name != "Cookie" && !isOwnHeader(name) {
+		// A trace differs with each request, so no answer could be cached. The event's attributes carry it.
+		if name != "Cookie" && name != traceParent && name != traceState && !isOwnHeader(name) {
 			q.Headers[strings.ToLower(name)] = strings.Join(values, ", ")
 		}
 	}
@@ -106,22 +107,20 @@ func (x *exchange) pass(open bool, allow *eventType) (passed bool, err error) {
 	if allow == nil && (open || x.site.guard == nil) {
 		return true, nil
 	}
-	ctx, cancel := context.WithTimeout(x.r.Context(), answerTime) // which the answer itself need not have
-	defer cancel()
 	if guard := x.site.guard; guard != nil && !open {
-		if x.user, passed, err = x.askGuard(ctx, guard, nil); err != nil || !passed {
+		if x.user, passed, err = x.askGuard(guard, nil); err != nil || !passed {
 			return false, err
 		}
 	}
 	if allow != nil {
-		if _, passed, err = x.askGuard(ctx, allow, x.user); err != nil || !passed {
+		if _, passed, err = x.askGuard(allow, x.user); err != nil || !passed {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-func (x *exchange) askGuard(ctx context.Context, t *eventType, user *User) (_ *User, passed bool, err error) {
+func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err error) {
 	q := newQuestion(x.r)
 	if user != nil {
 		q.User = encoded(user.fields)
@@ -130,7 +129,7 @@ func (x *exchange) askGuard(ctx context.Context, t *eventType, user *User) (_ *U
 	if known := x.guards.get(key, time.Now()); known != nil {
 		return known, true, nil
 	}
-	answer, err := x.call(ctx, t, "", x.event(t, encoded(q)))
+	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, encoded(q)))
 	if refused := (*client.Problem)(nil); errors.As(err, &refused) && refused.Status == 0 {
 		refused.Status = http.StatusForbidden
 	}

@@ -1,9 +1,7 @@
 package gateway
 
 import (
-	"context"
 	"crypto/rand"
-	"errors"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -53,7 +51,6 @@ type Handler struct {
 	dir     string
 	client  *client.Client
 	logger  *slog.Logger
-	origin  *http.CrossOriginProtection
 	rate    *rate
 	serving atomic.Pointer[served]
 	// mistakes stand in the place of the whole site, while it is developed.
@@ -62,7 +59,7 @@ type Handler struct {
 
 	mu     sync.Mutex
 	hub    *live.Hub // nil: no client has needed it
-	pages  *live.Cache[[]byte]
+	pages  *live.Cache[*rendered]
 	closed bool
 }
 
@@ -86,9 +83,9 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{dir: dir, client: c, logger: o.Logger, origin: http.NewCrossOriginProtection(), rate: newRate(o.Rate), develops: o.Develop}
+	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: newRate(o.Rate), develops: o.Develop}
 	if err != nil {
-		site = &Site{}
+		site = &Site{origins: newOrigins()}
 		h.mistakes.Store(&mistakes{err})
 	}
 	h.serve(site)
@@ -149,25 +146,15 @@ func (h *Handler) Close() {
 	}
 }
 
-// exchange is a request of a client, and the answer to it.
-type exchange struct {
-	*served
-	w      http.ResponseWriter
-	r      *http.Request
-	id     string
-	user   *User // nil: not known
-	fields fields
-	once   *client.Once // nil: the client has sent no idempotency key
-}
-
-// never is for patterns whose answers all end in time, and may be compressed.
+// never is for patterns whose answers may all be compressed.
 func never(*http.Request) bool { return false }
 
-// handle adds a pattern. Its requests pass the guard, unless it is open, and the question whether they
-// are allowed. Answers that are direct last for as long as the client stays, and are not compressed here.
+// handle adds a pattern. Its requests pass the guard, unless it is open, and then allow. direct reports
+// whether an answer must not be compressed here: it is an event stream, or is compressed already.
 func (s *served) handle(pattern string, open bool, allow *eventType, direct func(*http.Request) bool, f func(*exchange) error) {
 	answer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{served: s, w: w, r: r, id: w.Header().Get(requestID), fields: fields{}}
+		x := &exchange{served: s, w: w, r: r, id: w.Header().Get(requestID)}
+		defer x.end()
 		passed, err := x.pass(open, allow)
 		if err == nil && passed {
 			err = f(x)
@@ -179,54 +166,55 @@ func (s *served) handle(pattern string, open bool, allow *eventType, direct func
 	wrap, _ := gzhttp.NewWrapper(gzhttp.MinSize(minCompressed)) // its options are valid
 	compressed := wrap(answer)
 	_ = addPattern(s.mux, pattern, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // Load has tried it
-		if direct(r) {
+		if len(r.Header["Accept-Encoding"]) == 0 || direct(r) {
 			answer(w, r)
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), answerTime)
-		defer cancel()
-		compressed(w, r.WithContext(ctx))
+		compressed(w, r)
 	}))
 }
 
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	id := rand.Text()
-	w.Header().Set(requestID, id)
-	w.Header().Set("X-Content-Type-Options", "nosniff")
+	id, header := rand.Text(), w.Header()
+	header[requestID] = []string{id}
+	header["X-Content-Type-Options"] = noSniff
+	if r.Body != http.NoBody {
+		// This comes before any refusal, because net/http reads the rest of a body before it answers.
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTime)) // not every writer has deadlines
+		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
+	}
 	if m := h.mistakes.Load(); m != nil {
 		m.show(w)
 		return
 	}
 	s := h.serving.Load()
-	if err := h.admit(w, r); err != nil {
+	s.site.origins.share(header, r) // errors too
+	switch err := s.admit(r); {
+	case err != nil:
 		(&exchange{served: s, w: w, r: r, id: id}).fail(err)
-		return
+	case isPreflight(r):
+		answerPreflight(w, r)
+	default:
+		s.mux.ServeHTTP(w, r)
 	}
-	s.mux.ServeHTTP(w, r)
 }
 
-// admit refuses requests before anything is done for them, and sets limits for the body of others.
-func (h *Handler) admit(w http.ResponseWriter, r *http.Request) error {
-	if strings.ContainsFunc(r.URL.Path, unicode.IsControl) || hasDots(r.URL.Path) {
-		return refusal{http.StatusBadRequest, "the path has . or .. between slashes, or a control character"}
-	}
-	if r.Header.Get("Content-Encoding") != "" {
+// admit makes the checks that need neither a route nor the cluster.
+func (s *served) admit(r *http.Request) error {
+	switch {
+	case strings.ContainsFunc(r.URL.Path, unicode.IsControl) || hasDots(r.URL.Path):
+		return refusal{http.StatusBadRequest, `the path must not contain a control character or the segments "." and ".."`}
+	case r.Header.Get("Content-Encoding") != "":
 		return errMedia
-	}
-	if r.ContentLength > maxBody {
+	case r.ContentLength > maxBody:
 		return event.TooLarge("body in bytes", r.ContentLength, maxBody)
-	}
-	if err := h.origin.Check(r); err != nil {
-		return refusal{http.StatusForbidden, "the request comes from another site"}
-	}
-	if !h.rate.allows(r.RemoteAddr, time.Now()) {
-		return refusal{http.StatusTooManyRequests, "too many requests from this address"}
-	}
-	if r.Body != http.NoBody {
-		// A writer that has no deadlines is that of a test.
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTime))
-		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
+	case !s.site.origins.allow(r):
+		return refusal{http.StatusForbidden, "the request comes from another origin, which site.yaml does not list under cors"}
+	case isWebSocket(r):
+		return refusal{http.StatusBadRequest, "this version of edri does not support WebSocket; use an event stream"}
+	case !s.rate.allows(r.RemoteAddr):
+		return refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
 	}
 	return nil
 }
@@ -238,17 +226,4 @@ func hasDots(path string) bool {
 		}
 	}
 	return false
-}
-
-// fail answers with an error. Details that clients may not know are logged.
-func (x *exchange) fail(err error) {
-	p := problemOf(err)
-	if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
-		level := slog.LevelWarn
-		if p.Status == http.StatusInternalServerError {
-			level = slog.LevelError // a mistake of the site, a handler or edri
-		}
-		x.logger.Log(x.r.Context(), level, "request failed", "request", x.id, "route", x.r.Pattern, "status", p.Status, "error", err)
-	}
-	p.write(x.w, prefersHTML(x.r))
 }

@@ -32,6 +32,14 @@ func TestShop(t *testing.T) {
 		"live blocks of two users":            blocksOfUsers,
 		"live blocks with forms":              blocksWithForms,
 		"a page is kept for others":           keptForOthers,
+		"other origins":                       otherOrigins,
+		"no WebSocket escapes the guard":      webSockets,
+		"a trace reaches the events":          trace,
+		"sites have their own keys":           keysOfSites,
+		"a late answer without a key":         lateAnswerElsewhere,
+		"users read their own writes":         ownWrites,
+		"a live page whose key is deleted":    deletedPage,
+		"credentials stay secret":             credentials,
 		"static files":                        staticFiles,
 		"bad input never gets more than 4xx":  badInput,
 		"a body of another length":            wrongLength,
@@ -47,7 +55,7 @@ func formPlacesOrder(t *testing.T, s *shop) {
 	page := s.do(t, "GET", "/", "", browser...)
 	page.want(t, 200, "<title>Orders</title>")
 	keys := regexp.MustCompile(`name="Idempotency-Key" value="([A-Z0-9]{16,})"`)
-	first, second := keys.FindString(page.text), keys.FindString(s.do(t, "GET", "/", "").text)
+	first, second := keys.FindString(page.text), keys.FindString(s.do(t, "GET", "/", "", browser...).text)
 	if first == "" || first == second {
 		t.Errorf("two copies of the page have the keys %q and %q", first, second)
 	}

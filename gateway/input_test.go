@@ -5,9 +5,12 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/client"
 )
 
 func badInput(t *testing.T, s *shop) {
@@ -43,6 +46,10 @@ func badInput(t *testing.T, s *shop) {
 		{"POST", "/orders", strings.Repeat("a&", 1<<18) + strings.Repeat("b=1&", 1<<17), nil},
 		{"POST", "/orders", "items=tea&count=1", []string{"Sec-Fetch-Site", "cross-site"}},
 		{"POST", "/orders", "items=tea&count=1", []string{"Origin", "https://other.example"}},
+		{"POST", "/orders", `{"items":"tea","count":1,"tags":` + strings.Repeat("[", 10_000) + strings.Repeat("]", 10_000) + "}", nil},
+		{"POST", "/orders?count=1", "items=tea&count=1", nil},
+		{"POST", "/orders/" + strings.Repeat("x", 5000) + "/seen", "by=ann", nil},
+		{"POST", "/note", "about=" + strings.Repeat("<", 200_000), nil}, // six times as long in JSON
 		{"POST", "/me", "", []string{"Edri-User", "ann"}},
 		{"GET", "/_edri/answers/x/y", "", nil},
 		{"GET", "/_edri/answers/18446744073709551615/y", "", nil},
@@ -54,6 +61,15 @@ func badInput(t *testing.T, s *shop) {
 	}
 	// A forged header makes nobody a user.
 	s.do(t, "GET", "/me", "", "Edri-User", "ann").want(t, 303)
+	s.do(t, "GET", "/me", "", "Edri-User", "ann", "Cookie", "edri-user=ann; session=eve; =; \"\xff").want(t, 303)
+	s.do(t, "GET", "/", "", append(browser, "Cookie", "edri-wrote=99999999999999999999999")...).want(t, 200)
+	if id := s.do(t, "POST", "/quote", "", "Edri-Request-Id", "mine").Header.Get("Edri-Request-Id"); id == "mine" {
+		t.Error("the client has chosen the ID of its event")
+	}
+	s.listen(t, "/orders/1/events", "Last-Event-ID", "nonsense")("event: reset")
+	s.listen(t, "/ship/1", "Last-Event-ID", "nonsense")("event: reset")
+	// An error page escapes the client's text too.
+	s.do(t, "POST", "/api/orders", "%3Cb%3E=1", browser...).want(t, 422, "&lt;b&gt; is unknown")
 }
 
 // wrongLength sends bodies that are shorter and longer than their Content-Length.
@@ -83,4 +99,35 @@ func wrongLength(t *testing.T, s *shop) {
 			t.Errorf("length %s: got status %d", length, response.StatusCode)
 		}
 	}
+}
+
+// Credentials appear in no answer, event or log, whether a request succeeds or fails.
+func credentials(t *testing.T, s *shop) {
+	const secret = "open-sesame"
+	headers := []string{"Cookie", "session=bob; token=" + secret, "Authorization", "Bearer " + secret}
+	check := func(place, text string) {
+		if strings.Contains(text, secret) {
+			t.Errorf("%s has the credentials: %s", place, text)
+		}
+	}
+	for route, status := range map[string]int{
+		"GET /me": 200, "POST /mine": 202, "POST /quote": 200, "POST /staff": 403, "POST /orders": 422,
+		"GET /broken?token=" + secret: 500, "POST /nobody": 503,
+	} {
+		method, path, _ := strings.Cut(route, " ")
+		a := s.do(t, method, path, "", headers...)
+		a.want(t, status)
+		check(route, a.text)
+	}
+	for e, err := range s.cluster.Read(t.Context(), client.Query{Consistency: client.Linearizable}) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		check("an event", string(e.AppendJSON(nil))+string(e.Data))
+	}
+	logged, err := os.ReadFile(s.log)
+	if err != nil || !strings.Contains(string(logged), "GET /broken") {
+		t.Errorf("the failure is not in the log: %s, %v", logged, err)
+	}
+	check("the log", string(logged))
 }

@@ -2,7 +2,7 @@ package gateway
 
 import (
 	"bytes"
-	"compress/gzip"
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"mime"
@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 const (
@@ -20,34 +22,38 @@ const (
 	maxKept = 64 << 20
 )
 
-// keptFile is a static file in memory, as it is in a version of the site.
+// keptFile is a static file in memory. Its ETag is a digest, and so the same at every gateway. It has
+// no Last-Modified, which would not be.
 type keptFile struct {
-	media, tag string // Content-Type and ETag
-	modified   time.Time
+	media, tag []string // Content-Type and ETag
 	content    []byte
-	// compressed is made for the first client who takes it; nil: it would save too little.
+	// compressed runs for the first client that accepts gzip. It returns nil if that saves too little.
 	compressed func() []byte
 }
 
-func newKeptFile(name string, modified time.Time, content []byte) *keptFile {
-	f := &keptFile{media: mime.TypeByExtension(path.Ext(name)), modified: modified, content: content}
-	if f.media == "" {
-		f.media = http.DetectContentType(content)
-	}
+func newKeptFile(name string, content []byte) *keptFile {
 	digest := sha256.Sum256(content)
-	f.tag = fmt.Sprintf(`W/"%x"`, digest[:16])
-	f.compressed = sync.OnceValue(func() []byte { return compress(content) })
-	return f
+	return &keptFile{
+		media:      []string{cmp.Or(mime.TypeByExtension(path.Ext(name)), http.DetectContentType(content))},
+		tag:        []string{fmt.Sprintf(`W/"%x"`, digest[:16])},
+		content:    content,
+		compressed: sync.OnceValue(func() []byte { return compress(content) }),
+	}
 }
 
-// compress returns nil if that saves less than a tenth.
+// gzipWriters are reused, since each has large tables.
+var gzipWriters = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
+
+// compress returns nil if gzip saves less than a tenth.
 func compress(content []byte) []byte {
 	if len(content) < minCompressed {
 		return nil
 	}
 	var small bytes.Buffer
-	w := gzip.NewWriter(&small)
-	_, _ = w.Write(content) // a buffer takes all
+	w := gzipWriters.Get().(*gzip.Writer)
+	defer gzipWriters.Put(w)
+	w.Reset(&small)
+	_, _ = w.Write(content) // a buffer never fails
 	_ = w.Close()
 	if small.Len() > len(content)*9/10 {
 		return nil
@@ -55,32 +61,27 @@ func compress(content []byte) []byte {
 	return small.Bytes()
 }
 
-// serve sends the file. Browsers keep it, and ask each time whether it has changed.
+// serve sends the file. Browsers cache it, and ask each time whether it has changed.
 func (f *keptFile) serve(w http.ResponseWriter, r *http.Request) {
-	h := w.Header()
-	h.Set("Cache-Control", "no-cache")
-	h.Set("Content-Type", f.media)
-	h.Set("ETag", f.tag)
-	h.Set("Vary", "Accept-Encoding")
-	content := f.content
-	if r.Header.Get("Range") == "" && quality(r.Header.Get("Accept-Encoding"), "gzip") > 0 {
+	h, content := w.Header(), f.content
+	h["Cache-Control"], h["Content-Type"], h["Etag"] = noCache, f.media, f.tag
+	h.Add("Vary", "Accept-Encoding")
+	if len(r.Header["Range"]) == 0 && takesGzip(r) {
 		if small := f.compressed(); small != nil {
-			h.Set("Content-Encoding", "gzip")
-			content = small
+			h["Content-Encoding"], content = gzipped, small
 		}
 	}
 	for _, name := range conditions {
-		if r.Header.Get(name) != "" {
-			http.ServeContent(w, r, "", f.modified, bytes.NewReader(content))
+		if len(r.Header[name]) > 0 {
+			http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
 			return
 		}
 	}
-	h.Set("Last-Modified", f.modified.UTC().Format(http.TimeFormat))
-	h.Set("Content-Length", strconv.Itoa(len(content)))
+	h["Content-Length"] = []string{strconv.Itoa(len(content))}
 	if r.Method != http.MethodHead {
-		_, _ = w.Write(content) // a client who is gone needs no file
+		_, _ = w.Write(content) // fails only if the client has left
 	}
 }
 
 // conditions are the headers by which a client gets a part of a file, or nothing.
-var conditions = []string{"Range", "If-Range", "If-None-Match", "If-Match", "If-Modified-Since", "If-Unmodified-Since"}
+var conditions = []string{"Range", "If-None-Match", "If-Match"}

@@ -7,13 +7,12 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestKeptFilesAreSentAsClientsTakeThem(t *testing.T) {
 	t.Parallel()
 	text := strings.Repeat("p {color: red}\n", 1000)
-	f := newKeptFile("static/app.css", time.Now(), []byte(text))
+	f := newKeptFile("static/app.css", []byte(text))
 	for _, c := range []struct {
 		name, header, value string
 		status              int
@@ -23,7 +22,7 @@ func TestKeptFilesAreSentAsClientsTakeThem(t *testing.T) {
 		{"browsers", "Accept-Encoding", "gzip, deflate, br", 200, "gzip", text},
 		{"without gzip", "Accept-Encoding", "gzip;q=0, br", 200, "", text},
 		{"a part", "Range", "bytes=0-2", 206, "", "p {"},
-		{"again", "If-None-Match", f.tag, 304, "", ""},
+		{"again", "If-None-Match", f.tag[0], 304, "", ""},
 	} {
 		r := httptest.NewRequest(http.MethodGet, "/assets/app.css", nil)
 		r.Header.Set(c.header, c.value)

@@ -4,9 +4,12 @@ import (
 	"context"
 	"crypto/subtle"
 	"encoding/hex"
+	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -19,19 +22,30 @@ const (
 	laterPath = ownPath + "answers/"
 	// laterTime is how long such an answer may take.
 	laterTime = time.Hour
+
+	// Any gateway may have to give a late answer, so the request's event carries two more attributes.
+	attrPath = "httppath" // the escaped path
+	attrUser = "httpuser" // the digest of the event's ID and the user's name
 )
 
 // ticket is for whoever made a request by this route. Nobody can guess it, as it is made of the request's ID.
 func (rt *route) ticket(id string) string { return hex.EncodeToString(digestOf(rt.pattern(), id)) }
 
+func (x *exchange) userDigest(id string) string { return hex.EncodeToString(digestOf(id, x.user.id())) }
+
 // requestLater makes a request whose answer may come late.
 func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
-	position, err := x.client.Send(x.r.Context(), stream, e, client.CallOptions{Timeout: laterTime, Once: x.once})
+	if e.Extensions == nil {
+		e.Extensions = map[string]event.Value{}
+	}
+	e.Extensions[attrPath] = event.String(x.r.URL.EscapedPath())
+	e.Extensions[attrUser] = event.String(x.userDigest(e.ID))
+	position, err := x.client.Send(x.context(), stream, e, client.CallOptions{Timeout: laterTime, Once: x.once})
 	if err != nil {
 		return err
 	}
 	if x.once != nil { // the request may be an earlier one
-		made, err := x.client.Get(x.r.Context(), position, client.ReadOptions{MinPosition: position})
+		made, err := x.client.Get(x.context(), position, client.ReadOptions{MinPosition: position})
 		if err != nil {
 			return err
 		}
@@ -40,18 +54,18 @@ func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
 			e.ID = made.ID
 		}
 	}
-	return x.await(rt, position, e.ID)
+	return x.await(rt, position, e.ID, rt.wait)
 }
 
 // await answers as soon as there is an answer, or tells the client where it will be.
-func (x *exchange) await(rt *route, position event.Position, id string) error {
-	ctx, cancel := context.WithTimeout(x.r.Context(), rt.wait)
+func (x *exchange) await(rt *route, position event.Position, id string, wait time.Duration) error {
+	ctx, cancel := context.WithTimeout(x.context(), wait)
 	defer cancel()
 	answer, err := x.client.Attach(ctx, position)
 	switch {
 	case err == nil:
 		return x.answer(rt, &answer)
-	case ctx.Err() == nil || x.r.Context().Err() != nil:
+	case ctx.Err() == nil || x.context().Err() != nil:
 		return err
 	}
 	at := laterPath + position.String() + "/" + rt.ticket(id)
@@ -71,13 +85,13 @@ func (x *exchange) await(rt *route, position event.Position, id string) error {
 
 var errNoAnswer = event.Errorf(event.CodeNotFound, "there is no such request")
 
-// later answers a request that was made before. The guard is that of its route.
+// later answers a request that the same user made before.
 func (x *exchange) later() error {
 	position, err := strconv.ParseUint(x.r.PathValue("position"), 10, 64)
 	if err != nil || position == 0 {
 		return errNoAnswer
 	}
-	e, err := x.client.Get(x.r.Context(), event.Position(position), client.ReadOptions{Consistency: client.Linearizable})
+	e, err := x.client.Get(x.context(), event.Position(position), client.ReadOptions{Consistency: client.Linearizable})
 	if err != nil && event.CodeOf(err) != event.CodeNotFound {
 		return err
 	}
@@ -89,12 +103,35 @@ func (x *exchange) later() error {
 		return errNoAnswer
 	}
 	rt := x.site.routes[i]
+	x.r = rt.asMade(x.r, e.Extensions[attrPath].String())
 	if passed, err := x.pass(rt.open, rt.allow); err != nil || !passed {
 		return err
 	}
-	x.fields = fieldsOf(e.Data)
-	for _, name := range rt.wildcards {
-		x.r.SetPathValue(name, x.fields.text(name))
+	if x.userDigest(e.ID) != e.Extensions[attrUser].String() {
+		return errNoAnswer
 	}
-	return x.await(rt, e.Position, e.ID)
+	x.fields = rt.own(x.r, x.user)
+	maps.Copy(x.fields, fieldsOf(e.Data))
+	x.noteWrite() // the handler writes with its response, long after the first cookie
+	wait := rt.wait
+	if o, err := x.client.RequestOutcome(x.context(), e.Position); err == nil && o.State != client.RequestOpen {
+		wait = answerTime // the route's wait may be too short even to fetch the answer
+	}
+	return x.showForm(rt.form, x.await(rt, e.Position, e.ID, wait))
+}
+
+// asMade returns a copy of r with the route's method and an escaped path that the route has matched.
+// The guard and the page then see the same request as if the answer had come at once.
+func (rt *route) asMade(r *http.Request, path string) *http.Request {
+	r = r.Clone(r.Context())
+	r.Method, r.URL.RawPath, r.URL.RawQuery = rt.method, path, ""
+	r.URL.Path, _ = url.PathUnescape(path) // a gateway has escaped it
+	segments := strings.Split(rt.path, "/")
+	for i, text := range strings.SplitN(path, "/", len(segments)) {
+		if name := wildcard.FindStringSubmatch(segments[i]); name != nil {
+			value, _ := url.PathUnescape(text)
+			r.SetPathValue(name[1], value)
+		}
+	}
+	return r
 }

@@ -34,3 +34,28 @@ func TestALateAnswerOutlivesAnElection(t *testing.T) {
 		t.Errorf("got status %d, want 503: %s", w.Code, w.Body)
 	}
 }
+
+// Another gateway attaches to a request that had no idempotency key, and answers as the first would have.
+// The request's data lacks the {id} of the path.
+func lateAnswerElsewhere(t *testing.T, s *shop) {
+	other := s.twin(t)
+	ann := append([]string{"Cookie", "session=ann"}, browser...)
+	late := func(body string) answer {
+		a := s.do(t, "POST", "/ships/sea%20cow/load/deck/2", body, ann...)
+		if a.StatusCode != http.StatusAccepted {
+			t.Fatalf("got status %d, want 202: %s", a.StatusCode, a.text)
+		}
+		at := a.Header.Get("Location")
+		s.load <- struct{}{}
+		for a.StatusCode == http.StatusAccepted {
+			a = other.do(t, "GET", at, "", ann...)
+		}
+		other.do(t, "GET", at, "", "Cookie", "session=bob").want(t, 404)
+		return a
+	}
+	a := late("items=tea")
+	a.want(t, 303)
+	a.wantHeader(t, "Location", "/ship/sea%20cow?in=deck%2F2")
+	a.wantHeader(t, "Set-Cookie", "edri-wrote=1")
+	late("items=unicorn").want(t, 409, `value="unicorn"`, "<strong>there are no unicorns</strong>")
+}

@@ -3,9 +3,10 @@ package gateway
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
 	"html/template"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -42,7 +43,7 @@ func (h *Handler) following() (*live.Hub, error) {
 	}
 	if h.hub == nil {
 		h.hub = live.New(live.Config{Client: h.client, Logger: h.logger})
-		h.pages = live.NewCache[[]byte](h.hub, cacheBytes)
+		h.pages = live.NewCache[*rendered](h.hub, cacheBytes)
 	}
 	return h.hub, nil
 }
@@ -77,7 +78,7 @@ func (x *exchange) scriptFor(rt *route) (template.HTML, error) {
 	if err != nil {
 		return "", err
 	}
-	at, err := hub.Now(x.r.Context())
+	at, err := hub.Now(x.context())
 	return live.ScriptTag(scriptPath, "", at), err
 }
 
@@ -105,22 +106,36 @@ func (x *exchange) sendBlocks(rt *route) error {
 	return nil
 }
 
-// nameOf returns a name that a page has for all clients who see the same.
+// nameOf returns a name for a page. Two clients get the same name only if they see the same page.
 func (x *exchange) nameOf(rt *route, given fields) string {
-	parts := []any{x.site.version, rt.pattern()}
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		parts = append(parts, name, given[name].texts, given[name].value)
-	}
+	b := appendSized(make([]byte, 0, 256), x.site.version)
+	var user []byte
 	if rt.page.personal && x.user != nil {
-		parts = append(parts, x.user.fields)
+		user = encoded(x.user.fields)
 	}
-	return fmt.Sprintf("%s %x", rt.path, digestOf(parts...)) // cookies may be in it
+	b = appendSized(b, user)
+	for _, name := range given.names() {
+		f := given[name]
+		b = appendSized(appendSized(b, name), f.value)
+		b = binary.AppendUvarint(b, uint64(len(f.texts)))
+		for _, text := range f.texts {
+			b = appendSized(b, text)
+		}
+	}
+	digest := sha256.Sum256(b) // the name is logged, and fields may be cookies
+	return rt.path + " " + hex.EncodeToString(digest[:])
+}
+
+func appendSized[T ~string | ~[]byte](b []byte, text T) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
 }
 
 // blocks makes the live blocks of a page. All reads are linearizable, and so show the last change.
 func (x *exchange) blocks(ctx context.Context, rt *route, given fields) (map[string]string, error) {
 	now := *x
 	now.r = x.r.WithContext(ctx)
+	now.r.Header = nil // the blocks are for all clients, and belong to no client's trace
+	defer now.end()
 	dot, err := now.dot(rt, given)
 	if err != nil {
 		return nil, err

@@ -104,3 +104,16 @@ func liveResponse(t *testing.T, s *shop) {
 		await("asked ")
 	}
 }
+
+// The browser loads the page again, and so learns that it is gone.
+func deletedPage(t *testing.T, s *shop) {
+	if _, err := s.cluster.Bucket("shop").Put(t.Context(), "ships/sunk", []byte(`{"items":"gold"}`), client.PutOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	await := s.listen(t, "/needed/sunk")
+	await("gold")
+	if _, err := s.cluster.Bucket("shop").Delete(t.Context(), "ships/sunk", client.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	await("event: reset")
+}

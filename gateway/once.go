@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
@@ -38,7 +39,24 @@ func (x *exchange) takeKey(rt *route) (*client.Once, error) {
 	if len(key) > maxKey || user == "" && len(key) < minKey {
 		return nil, invalid{{pointerTo(keyField), fmt.Sprintf("must have %d to %d characters", minKey, maxKey)}}
 	}
-	return &client.Once{Key: "gateway/" + hex.EncodeToString(digestOf(x.site.name, rt.pattern(), user, key))}, nil
+	return &client.Once{Key: "gateway/" + hex.EncodeToString(digestOf(x.site.keyScope(rt), rt.pattern(), user, key))}, nil
+}
+
+// keyScope keeps the keys of a site apart from those of other sites. It must be the same at every
+// gateway, so the folder's name cannot serve. Sites without a name differ by their guards, which name
+// the users, and by the events that their routes make.
+func (s *Site) keyScope(rt *route) any {
+	if s.name != unnamed {
+		return s.name
+	}
+	scope := [3]string{cmp.Or(rt.request, rt.notify).name}
+	if rt.stream != nil {
+		scope[1] = rt.stream.text
+	}
+	if s.guard != nil {
+		scope[2] = s.guard.name
+	}
+	return scope
 }
 
 func digestOf(parts ...any) []byte {

@@ -63,3 +63,20 @@ func keys(t *testing.T, s *shop) {
 		}
 	}
 }
+
+// Sites without types.yaml get the same key at the same route. Each has two gateways, in different folders.
+func keysOfSites(t *testing.T, s *shop) {
+	for _, site := range []string{
+		"routes: {POST /: {notify: book.signed}}",
+		"routes: {POST /: {notify: poll.answered}}",
+		"routes: {POST /: {notify: book.signed, stream: other}}",
+		"routes: {POST /: {notify: book.signed}}\nname: north",
+		"routes: {POST /: {notify: book.signed}}\nname: south",
+	} {
+		for _, replayed := range []string{"", "true"} {
+			a := s.beside(t, site).do(t, "POST", "/", "by=ann", "Idempotency-Key", "the same at all sites")
+			a.want(t, 202)
+			a.wantHeader(t, "Idempotency-Replayed", replayed)
+		}
+	}
+}

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"bytes"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"html/template"
@@ -115,21 +114,14 @@ func (l *loader) pageOf(r reader, m member) *page {
 //	.Answer   the data of the answer to the route's request
 //	.Problem  why a form was refused; .Errors the reasons by the names of its fields
 func (x *exchange) show(of *route, status int, more map[string]any) error {
-	given := x.givenTo(of)
-	var html []byte
-	var err error
-	if more == nil {
-		html, err = x.pageFor(of, given)
-	} else {
-		html, err = x.makePage(of, given, more)
-	}
+	html, err := x.makePage(of, x.givenTo(of), more)
 	if err == nil {
-		x.sendPage(status, html)
+		html.send(x.w, x.r, status)
 	}
 	return err
 }
 
-func (x *exchange) makePage(of *route, given fields, more map[string]any) ([]byte, error) {
+func (x *exchange) makePage(of *route, given fields, more map[string]any) (*rendered, error) {
 	script, err := x.scriptFor(of)
 	if err != nil {
 		return nil, err
@@ -143,22 +135,7 @@ func (x *exchange) makePage(of *route, given fields, more map[string]any) ([]byt
 	if err := of.page.Execute(&page, dot); err != nil {
 		return nil, fmt.Errorf("show page: %w", err)
 	}
-	return bytes.Replace(page.Bytes(), []byte(scriptMark), []byte(script), 1), nil
-}
-
-// sendPage sends a page, with new idempotency keys in its forms.
-func (x *exchange) sendPage(status int, html []byte) {
-	h := x.w.Header()
-	h.Set("Content-Type", contentHTML)
-	h.Set("Cache-Control", "private, no-cache")
-	x.w.WriteHeader(status)
-	for part := range bytes.SplitAfterSeq(html, []byte(keyMark)) {
-		part, cut := bytes.CutSuffix(part, []byte(keyMark))
-		_, _ = x.w.Write(part) // a client who is gone needs no page
-		if cut {
-			_, _ = x.w.Write([]byte(rand.Text()))
-		}
-	}
+	return newRendered(bytes.Replace(page.Bytes(), []byte(scriptMark), []byte(script), 1)), nil
 }
 
 // givenTo returns the fields of the request as the page of a route takes them.
@@ -188,8 +165,12 @@ func (x *exchange) dot(of *route, given fields) (map[string]any, error) {
 	return dot, nil
 }
 
-// showForm sends the page of a form again, with why it was refused. Other errors are returned.
+// showForm sends a browser the page of its form again, if err is a refusal of that form. Otherwise it
+// returns err. Both arguments may be nil.
 func (x *exchange) showForm(of *route, err error) error {
+	if err == nil || of == nil || !prefersHTML(x.r) {
+		return err
+	}
 	p := problemOf(err)
 	if p.Status != http.StatusUnprocessableEntity && (p.Status >= 500 || !errors.As(err, new(*client.Problem))) {
 		return err

@@ -3,7 +3,6 @@ package gateway
 import (
 	"encoding/json"
 	"errors"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -28,7 +27,17 @@ func (f fields) has(name string) bool {
 	return ok
 }
 
-// text returns a field as text, empty if it has none, as an array.
+// names returns the names of the fields, sorted.
+func (f fields) names() []string {
+	names := make([]string, 0, len(f))
+	for name := range f {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// text returns a field as text. It is empty for a missing field, and for an array or object in JSON.
 func (f fields) text(name string) string {
 	v := f[name]
 	if len(v.texts) > 0 {
@@ -38,12 +47,12 @@ func (f fields) text(name string) string {
 }
 
 func textOf(value json.RawMessage) string {
+	if len(value) == 0 || value[0] == '{' || value[0] == '[' {
+		return ""
+	}
 	var text string
 	if json.Unmarshal(value, &text) == nil {
 		return text
-	}
-	if len(value) == 0 || value[0] == '{' || value[0] == '[' {
-		return ""
 	}
 	return string(value) // a number, true or false
 }
@@ -102,7 +111,7 @@ func pointerTo(name string) string { return "/" + pointerEscapes.Replace(name) }
 // that the type need not have. An error is invalid: wrong, and all other fields that do not fit.
 func (f fields) dataOf(t *eventType, spare []string, wrong invalid) (json.RawMessage, error) {
 	data := make(map[string]json.RawMessage, len(f))
-	for _, name := range slices.Sorted(maps.Keys(f)) {
+	for _, name := range f.names() {
 		value, schema := f[name].value, t.properties[name]
 		switch {
 		case len(wrong) >= maxWrong:
@@ -223,6 +232,11 @@ func parseSources(r reader, of member) []source {
 		list = append(list, s)
 	}
 	return list
+}
+
+// isCredential reports whether the source is a header that carries credentials.
+func (s source) isCredential() bool {
+	return s.kind == "header" && slices.Contains([]string{"Authorization", "Proxy-Authorization", "Cookie"}, http.CanonicalHeaderKey(s.name))
 }
 
 func isOwnHeader(name string) bool {

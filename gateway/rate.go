@@ -20,13 +20,13 @@ type rate struct {
 func newRate(most int) *rate { return &rate{most: most, counts: map[netip.Addr]int{}} }
 
 // allows counts a request, and reports whether it may be served.
-func (l *rate) allows(address string, now time.Time) bool {
+func (l *rate) allows(address string) bool {
 	if l.most == 0 {
 		return true
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if second := now.Unix(); second != l.second {
+	if second := time.Now().Unix(); second != l.second {
 		l.second = second
 		clear(l.counts)
 	}

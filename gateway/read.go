@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"crypto/rand"
 	"slices"
 	"strings"
 
@@ -87,7 +88,7 @@ func (x *exchange) read(r read, given fields) (any, error) {
 	switch c := x.client; r.kind {
 	case "key":
 		var entry client.KeyEntry
-		entry, err = c.Bucket(r.bucket).Get(x.r.Context(), at, client.KeyReadOptions{})
+		entry, err = c.Bucket(r.bucket).Get(x.context(), at, client.KeyReadOptions{})
 		v = valueOf(entry.ContentType, entry.Value)
 	case "keys":
 		v, err = x.readKeys(r.bucket, at)
@@ -115,7 +116,7 @@ type Entry struct {
 
 // readKeys returns the first keys that begin with a prefix: none if there is no such bucket yet.
 func (x *exchange) readKeys(bucket, prefix string) ([]Entry, error) {
-	page, err := x.client.Bucket(bucket).Page(x.r.Context(), prefix, "", maxList, client.KeyReadOptions{})
+	page, err := x.client.Bucket(bucket).Page(x.context(), prefix, "", maxList, client.KeyReadOptions{})
 	if err != nil && event.CodeOf(err) != event.CodeNotFound {
 		return nil, err
 	}
@@ -136,7 +137,7 @@ type Happened struct {
 func (x *exchange) readEvents(stream string) ([]Happened, error) {
 	var list []Happened
 	q := client.Query{Stream: stream, Reverse: true, Limit: maxList, Consistency: client.Linearizable}
-	for e, err := range x.client.Read(x.r.Context(), q) {
+	for e, err := range x.client.Read(x.context(), q) {
 		if err != nil {
 			return nil, err
 		}
@@ -153,7 +154,7 @@ type ShownRun struct {
 }
 
 func (x *exchange) readRun(id string) (ShownRun, error) {
-	run, err := x.client.Run(x.r.Context(), client.RunID{ID: id}, client.Linearizable)
+	run, err := x.client.Run(x.context(), client.RunID{ID: id}, client.Linearizable)
 	return ShownRun{run, valueOf(contentJSON, run.Result)}, err
 }
 
@@ -169,6 +170,6 @@ func (x *exchange) ask(t *eventType, given fields) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer, err := x.call(x.r.Context(), t, "", x.event(t, data))
+	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, data))
 	return valueOf(answer.DataContentType, answer.Data), err
 }

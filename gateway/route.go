@@ -180,6 +180,9 @@ func (r *route) typeFaults() (faults []string) {
 	known := slices.Clone(r.wildcards)
 	for _, s := range r.from {
 		known = append(known, s.field)
+		if s.isCredential() && t != nil && !t.isUnrecorded() {
+			faults = append(faults, fmt.Sprintf("the header %s would put credentials into the history; let a guard read it", s.name))
+		}
 	}
 	for _, name := range used {
 		if !slices.Contains(known, name) && (t == nil || !t.takes(name)) {

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -36,12 +35,13 @@ func (x *exchange) follow(rt *route) error {
 	case rt.isEndless(x.r):
 		return x.sendBlocks(rt)
 	default:
-		return x.show(rt, http.StatusOK, nil)
+		html, err := x.pageFor(rt, x.fields)
+		if err == nil {
+			html.send(x.w, x.r, http.StatusOK)
+		}
+		return err
 	}
-	if err != nil && rt.form != nil && prefersHTML(x.r) {
-		return x.showForm(rt.form, err)
-	}
-	return err
+	return x.showForm(rt.form, err)
 }
 
 // send makes an event of the fields, and passes it on with its stream.
@@ -56,17 +56,18 @@ func (x *exchange) send(rt *route, t *eventType, wrong invalid, by func(*route, 
 			return err
 		}
 	}
-	e := x.event(t, data)
-	e.ID = x.id
-	if !t.isUnrecorded() {
+	if rt.method != http.MethodGet { // the handler of an unrecorded request may write by a client of its own
 		x.noteWrite()
 	}
-	return by(rt, stream, e)
+	return by(rt, stream, x.event(x.id, t, data))
 }
 
-// event returns an event with a new ID.
-func (x *exchange) event(t *eventType, data json.RawMessage) event.Event {
-	return event.Event{ID: rand.Text(), Source: "/" + url.PathEscape(x.site.name), Type: t.name, DataContentType: contentJSON, Data: data}
+// event returns an event that belongs to the client's trace.
+func (x *exchange) event(id string, t *eventType, data json.RawMessage) event.Event {
+	return event.Event{
+		ID: id, Source: "/" + url.PathEscape(x.site.name), Type: t.name,
+		DataContentType: contentJSON, Data: data, Extensions: traceOf(x.r.Header),
+	}
 }
 
 // call makes a request that is not recorded, and returns its response.
@@ -101,7 +102,7 @@ func (x *exchange) notify(rt *route, stream string, e event.Event) error {
 		x.once.Digest = digestOf(e.Type, stream, e.Data)
 		ops = slices.Insert(ops, 0, client.OnceOp(*x.once))
 	}
-	_, err := x.client.Commit(x.r.Context(), ops...)
+	_, err := x.client.Commit(x.context(), ops...)
 	if _, used := client.UsedAt(err); used {
 		x.w.Header().Set(replayed, "true")
 	} else if err != nil {
@@ -118,7 +119,7 @@ func (x *exchange) notify(rt *route, stream string, e event.Event) error {
 func (x *exchange) request(rt *route, stream string, e event.Event) error {
 	switch {
 	case rt.request.isUnrecorded():
-		answer, err := x.call(x.r.Context(), rt.request, stream, e)
+		answer, err := x.call(x.context(), rt.request, stream, e)
 		if err != nil {
 			return err
 		}
@@ -126,7 +127,7 @@ func (x *exchange) request(rt *route, stream string, e event.Event) error {
 	case rt.wait > 0:
 		return x.requestLater(rt, stream, e)
 	}
-	outcome, err := x.client.CallOutcome(x.r.Context(), stream, e, client.CallOptions{Timeout: answerTime, Once: x.once})
+	outcome, err := x.client.CallOutcome(x.context(), stream, e, client.CallOptions{Timeout: answerTime, Once: x.once})
 	if err != nil {
 		return err
 	}

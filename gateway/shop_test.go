@@ -29,6 +29,8 @@ type shop struct {
 	cluster *client.Client
 	handler *gateway.Handler
 	proceed chan struct{} // lets a slow request be answered
+	load    chan struct{} // lets one ship be loaded
+	log     string        // the file with the gateway's log
 	asked   atomic.Int64  // for costs
 }
 
@@ -42,7 +44,7 @@ func openShop(t testing.TB) *shop {
 	if _, err := c.EnsureBucket(t.Context(), "shop", client.BucketConfig{}); err != nil {
 		t.Fatal(err)
 	}
-	s := &shop{dir: folderOf(t, "shop.txtar"), cluster: c, proceed: make(chan struct{})}
+	s := &shop{dir: folderOf(t, "shop.txtar"), cluster: c, proceed: make(chan struct{}), load: make(chan struct{})}
 	types, err := os.ReadFile(filepath.Join(s.dir, "types.yaml"))
 	if err == nil {
 		known := regexp.MustCompile(`.* # the cluster lacks it\n`).ReplaceAll(types, nil)
@@ -52,7 +54,14 @@ func openShop(t testing.TB) *shop {
 		t.Fatal(err)
 	}
 	s.handle(t)
-	h, err := gateway.Open(c, s.dir, gateway.Options{Logger: slog.New(slog.NewTextHandler(t.Output(), nil))})
+	s.log = filepath.Join(t.TempDir(), "log")
+	file, err := os.Create(s.log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = file.Close() })
+	logger := slog.New(slog.NewTextHandler(io.MultiWriter(file, t.Output()), &slog.HandlerOptions{Level: slog.LevelDebug}))
+	h, err := gateway.Open(c, s.dir, gateway.Options{Logger: logger})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +83,7 @@ func (s *shop) handle(t testing.TB) {
 	}
 	managers.Handle(m, "order.place", s.place)
 	managers.Handle(m, "order.quote", func(context.Context, managers.Delivery) (e managers.Effects, _ error) {
-		e.RespondHTTP(map[string]any{"total": 1000000.5}, managers.Reply{Headers: map[string]string{"X-Shop": "yes", "Content-Length": "3"}, Cookies: []string{"seen=1"}})
+		e.RespondHTTP(map[string]any{"total": 1000000.5}, managers.Reply{Headers: map[string]string{"X-Shop": "yes", "Set-Cookie": "own=1", "Content-Length": "3"}, Cookies: []string{"seen=1"}})
 		return e, nil
 	})
 	managers.Handle(m, "order.slow", func(context.Context, managers.Delivery) (e managers.Effects, _ error) {
@@ -84,6 +93,22 @@ func (s *shop) handle(t testing.TB) {
 	})
 	managers.Handle(m, "order.cost", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
 		e.Respond(map[string]any{"total": "for " + string(d.Data), "asked": s.asked.Add(1)})
+		return e, nil
+	})
+	managers.Handle(m, "ship.load", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
+		select {
+		case <-s.load:
+		case <-t.Context().Done():
+		}
+		if e.Respond(nil); strings.Contains(string(d.Data), "unicorn") {
+			e.RespondProblem(http.StatusConflict, "Sold out", "there are no unicorns")
+		}
+		return e, nil
+	})
+	managers.Handle(m, "path.check", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
+		if e.Respond(nil); !strings.Contains(string(d.Data), `"method":"POST","path":"/ships/`) {
+			e.RespondProblem(http.StatusForbidden, "Ships only", "")
+		}
 		return e, nil
 	})
 	managers.Handle(m, "session.check", checkSession)
@@ -183,4 +208,28 @@ func (a answer) want(t testing.TB, status int, texts ...string) {
 			t.Errorf("%s %s: %q is not in %s", a.Request.Method, a.Request.URL, text, a.text)
 		}
 	}
+}
+
+// wantHeader checks that a header contains a text. An empty text means that the header must be missing.
+func (a answer) wantHeader(t testing.TB, name, text string) {
+	t.Helper()
+	if got := strings.Join(a.Header.Values(name), ", "); !strings.Contains(got, text) || text == "" && got != "" {
+		t.Errorf("%s %s: header %s is %q, want %q", a.Request.Method, a.Request.URL, name, got, text)
+	}
+}
+
+// beside opens another site on the shop's cluster.
+func (s *shop) beside(t *testing.T, siteYAML string) *shop {
+	t.Helper()
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "site.yaml"), siteYAML)
+	url, _ := openGateway(t, s.cluster, dir)
+	return &shop{url: url}
+}
+
+// twin opens another gateway for the shop.
+func (s *shop) twin(t *testing.T) *shop {
+	t.Helper()
+	url, _ := openGateway(t, s.cluster, s.dir)
+	return &shop{url: url}
 }

@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/edri-io/edri/event"
 )
 
 // Parts of a site's folder.
@@ -22,6 +24,9 @@ const (
 	typesFile  = "types.yaml"
 	pageFolder = "pages"
 )
+
+// unnamed is the name of a site whose files give it none.
+const unnamed = "site"
 
 // ownPath begins the paths that the gateway itself answers.
 const ownPath = "/_edri/"
@@ -35,18 +40,19 @@ type Site struct {
 	version string
 	root    *os.Root // closed by the garbage collector, as a site may still serve when another has its place
 
-	types  map[string]*eventType
-	pages  map[string]*page
-	guard  *eventType // nil: everybody may do everything
-	docs   bool       // the site describes its routes
-	routes []*route
-	assets []*assets
+	types   map[string]*eventType
+	pages   map[string]*page
+	guard   *eventType // nil: everybody may do everything
+	docs    bool       // the site describes its routes
+	origins origins
+	routes  []*route
+	assets  []*assets
 
 	typesText []byte   // types.yaml
 	workers   []worker // while the site is developed
 }
 
-// Name returns the name of the site: that of the set in its types.yaml, "site" if it has none.
+// Name returns the name in site.yaml. The default is the name of the set in types.yaml, or else "site".
 func (s *Site) Name() string { return s.name }
 
 // Version returns the digest of the site's files.
@@ -58,12 +64,21 @@ func Load(dir string) (*Site, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open site: %w", err)
 	}
-	l := &loader{site: &Site{name: "site", root: root}, files: root.FS(), digest: sha256.New()}
+	site, err := load(root.FS())
+	if err != nil {
+		_ = root.Close() // it was only read
+		return nil, err
+	}
+	site.root = root
+	return site, nil
+}
+
+func load(files fs.FS) (*Site, error) {
+	l := &loader{site: &Site{name: unnamed, origins: newOrigins()}, files: files, digest: sha256.New()}
 	l.loadTypes()
 	l.loadPages()
 	l.loadSite()
 	if err := l.faults.err(); err != nil {
-		_ = root.Close() // it was only read
 		return nil, err
 	}
 	l.site.version = hex.EncodeToString(l.digest.Sum(nil))
@@ -107,11 +122,18 @@ func (l *loader) loadSite() {
 	}
 	r := reader{siteFile, &l.faults}
 	top := map[string]*yaml.Node{}
-	for _, m := range r.members(r.parse(text), "guard", "docs", "routes", "static", "workers") {
+	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "workers") {
 		top[m.name] = m.value
 		switch m.name {
 		case "guard":
 			l.site.guard = l.question(r, m.line, r.text(m))
+		case "name":
+			l.site.name = r.text(m)
+			if err := event.CheckName("name", l.site.name); err != nil && l.site.name != "" {
+				r.fault(m.line, "%s", event.AsError(err).Message)
+			}
+		case "cors":
+			l.site.origins.parse(r, m)
 		case "docs":
 			l.site.docs = r.flag(m)
 		}

@@ -86,7 +86,7 @@ func (l *loader) readStatic(name string) (*keptFile, error) {
 	l.kept += info.Size()
 	content, err := io.ReadAll(f)
 	l.digest.Write(content)
-	return newKeptFile(name, info.ModTime(), content), err
+	return newKeptFile(name, content), err
 }
 
 func (a *assets) isKept(r *http.Request) bool {

@@ -2,6 +2,7 @@ package live
 
 import (
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/client"
 )
@@ -51,6 +52,20 @@ func TestCachedAnswersEndWithAChange(t *testing.T) {
 	check("/1", true)
 	if changed, upTo := s.hub.Changed(noted, Key("shop", "orders/1")); changed || upTo.Position < noted.Position {
 		t.Errorf("a key that is the same has changed: %v, up to %v", changed, upTo)
+	}
+
+	// A hub whose tail hangs misses a write. After FreshTime its cache serves nothing.
+	stuck := newHub(Config{Client: s.client})
+	defer stuck.Close()
+	at := stuck.begin(put("orders/4"))
+	cache = NewCache[string](stuck, 10*itemBytes)
+	cache.Put("/1", "1", 1, at, Key("shop", "orders/1"))
+	check("/1", true)
+	put("orders/1")
+	stuck.fresh.Store(new(time.Now().Add(-FreshTime)))
+	check("/1", false)
+	if ctx.Err() != nil {
+		t.Error("the cache waited for the hub without a limit")
 	}
 }
 

@@ -7,16 +7,18 @@ import (
 	"github.com/edri-io/edri/client"
 )
 
-// freshTime is how old the end of the journal may be to which the hub has followed, where
-// something from a cache is served.
-const freshTime = 2 * time.Second
+// FreshTime is the longest time for which a Cache serves a value after a write has changed its data.
+const FreshTime = 2 * time.Second
 
 // Fresh returns once the hub has followed the journal to an end that was true less than 2 s
-// ago. Most calls cost nothing: one of them asks the cluster for all.
+// ago. Most calls cost nothing: one of them asks the cluster for all. It fails if the hub does
+// not catch up within FreshTime.
 func (h *Hub) Fresh(ctx context.Context) error {
 	if h.isFresh() {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, FreshTime)
+	defer cancel()
 	free, err := h.asking.take(ctx)
 	if err != nil {
 		return err
@@ -39,7 +41,7 @@ func (h *Hub) Fresh(ctx context.Context) error {
 
 func (h *Hub) isFresh() bool {
 	at := h.fresh.Load()
-	return at != nil && time.Since(*at) < freshTime
+	return at != nil && time.Since(*at) < FreshTime
 }
 
 // lastEvent asks the cluster for the place of the last event that was acknowledged to anyone.

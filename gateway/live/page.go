@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/sse"
 )
 
 const (
@@ -24,7 +25,8 @@ type Page struct {
 	// Channels have every event that can change a block.
 	Channels []Channel
 	// Render returns the HTML of the page's blocks by their names, from data that was read with
-	// MinPosition at or later. It may be called after the client's request is over.
+	// MinPosition at or later. It may be called after the client's request is over. The error
+	// not_found sends clients a reset. After other errors, Render is called again.
 	Render func(ctx context.Context, at event.Position) (map[string]string, error)
 }
 
@@ -124,14 +126,16 @@ func (p *page) renderOnce() error {
 		return err
 	}
 	blocks, err := p.render(p.hub.ctx, at.Position)
-	if err == nil {
-		p.publish(at, blocks)
+	gone := event.CodeOf(err) == event.CodeNotFound
+	if err != nil && !gone {
+		return err
 	}
-	return err
+	p.publish(at, blocks, gone)
+	return nil
 }
 
-// publish gives a rendering to the viewers.
-func (p *page) publish(at ID, blocks map[string]string) {
+// publish gives a rendering to the viewers, or a reset if the page is gone.
+func (p *page) publish(at ID, blocks map[string]string, gone bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	changed := map[string]string{}
@@ -142,6 +146,10 @@ func (p *page) publish(at ID, blocks map[string]string) {
 	}
 	p.before, p.at, p.blocks = p.at, at, blocks
 	p.all, p.news = appendBlocks(nil, at, blocks), appendBlocks(nil, at, changed)
+	if gone {
+		p.all = sse.AppendReset(nil, sse.ID(at), event.CodeNotFound)
+		p.news = p.all
+	}
 	p.each(func(v *viewer) bool {
 		switch {
 		case v.socket == nil:

@@ -180,6 +180,8 @@ func TestAClientOutlivesARestartOfTheNode(t *testing.T) {
 			r.t = inner
 			r.wantNumbers(10*n+1, 10*n+10)
 			follow(inner, s.url+"/?stream=orders", start.String()).wantNumbers(11, 10*n+10)
+			restarted := siteOn(inner, s.node, Config{}) // a gateway with an empty memory
+			follow(inner, restarted.url+"/?stream=orders", start.String()).wantNumbers(11, 10*n+10)
 		})
 	}
 }

@@ -1,0 +1,65 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+
+	"github.com/edri-io/edri/client"
+)
+
+// Values of headers that many answers share. Nobody may change their elements. They are assigned by
+// the header's canonical name, which saves the allocation of Header.Set.
+var (
+	noSniff        = []string{"nosniff"}
+	noStore        = []string{"no-store"}
+	noCache        = []string{"no-cache"}
+	privateNoCache = []string{"private, no-cache"}
+	typeHTML       = []string{contentHTML}
+	typeJSON       = []string{contentJSON}
+	gzipped        = []string{"gzip"}
+)
+
+// exchange is a client's request and its answer. It belongs to one goroutine.
+type exchange struct {
+	*served
+	w      http.ResponseWriter
+	r      *http.Request
+	id     string
+	user   *User // nil: anonymous
+	fields fields
+	once   *client.Once // nil: the client sent no idempotency key
+
+	ctx    context.Context // see context
+	cancel context.CancelFunc
+}
+
+// context returns the context for calls to the cluster. It ends answerTime after its first use, or
+// when the client leaves. Answers from memory never call it, and so need no timer.
+func (x *exchange) context() context.Context {
+	if x.ctx == nil {
+		x.ctx, x.cancel = context.WithTimeout(x.r.Context(), answerTime)
+	}
+	return x.ctx
+}
+
+// end releases the context.
+func (x *exchange) end() {
+	if x.cancel != nil {
+		x.cancel()
+	}
+}
+
+// fail answers with an error. It logs the details that clients must not see.
+func (x *exchange) fail(err error) {
+	p := problemOf(err)
+	if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
+		level := slog.LevelWarn
+		if p.Status == http.StatusInternalServerError {
+			level = slog.LevelError // a mistake of the site, a handler or edri
+		}
+		x.logger.Log(x.r.Context(), level, "request failed", "request", x.id, "route", x.r.Pattern, "status", p.Status, "error", err)
+	}
+	p.write(x.w, prefersHTML(x.r))
+}

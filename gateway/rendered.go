@@ -1,0 +1,46 @@
+package gateway
+
+import (
+	"bytes"
+	"crypto/rand"
+	"net/http"
+	"strconv"
+)
+
+// rendered is a page that is ready to send, except for the idempotency keys of its forms.
+type rendered struct {
+	parts [][]byte // a new key goes between each two
+	size  int      // of all parts
+	// compressed is the whole page in gzip. Only cached pages without keys have it.
+	compressed []byte
+}
+
+func newRendered(html []byte) *rendered {
+	parts := bytes.Split(html, []byte(keyMark))
+	return &rendered{parts: parts, size: len(html) - (len(parts)-1)*len(keyMark)}
+}
+
+// precompress prepares a page that many clients will get. Call it before sharing the page.
+func (p *rendered) precompress() {
+	if len(p.parts) == 1 {
+		p.compressed = compress(p.parts[0])
+	}
+}
+
+func (p *rendered) send(w http.ResponseWriter, r *http.Request, status int) {
+	h, body := w.Header(), p.parts[0]
+	switch {
+	case p.compressed != nil && takesGzip(r):
+		h["Content-Encoding"], body = gzipped, p.compressed
+	case len(p.parts) > 1:
+		body = append(make([]byte, 0, p.size+len(p.parts)*len(keyMark)), body...)
+		for _, part := range p.parts[1:] {
+			body = append(append(body, rand.Text()...), part...)
+		}
+	}
+	h["Content-Type"] = typeHTML
+	h["Cache-Control"] = privateNoCache
+	h["Content-Length"] = []string{strconv.Itoa(len(body))}
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // fails only if the client has left
+}
