@@ -87,6 +87,7 @@ func FuzzCheckCommit(f *testing.F) {
 func FuzzDecodeCommit(f *testing.F) {
 	f.Add(SealCommit(nil, sampleCommit("a", "1", nil), CommitInfo{fingerprints: make([]byte, 24)}, math.MaxUint64))
 	f.Add((&Seal{Waiter: 1, Principal: "token/ann", Editions: Editions{5}, Unseen: true}).Append(nil, sampleCommit("a", "1", nil), CommitInfo{}))
+	f.Add((&Seal{Refused: []Refusal{{why: "does not fit"}}}).Append(nil, sampleCommit("a", "1", nil), CommitInfo{}))
 	f.Add(SettingCommit(SettingWindow, 5, 1))
 	f.Add(ExpireSessionsCommit([]IdleSession{{ID: 1, Used: 2}}, 1))
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -119,3 +119,23 @@ func TestOnlyJSONIsChecked(t *testing.T) {
 		t.Error("missing data passes")
 	}
 }
+
+// Every node must be able to decode the types of a file that one node has accepted.
+func FuzzParse(f *testing.F) {
+	f.Add(shop)
+	f.Add("set: a\ntypes: &t {b: {data: {enum: [1.0, .inf, *t]}}}")
+	f.Fuzz(func(t *testing.T, text string) {
+		file, err := Parse("types.yaml", []byte(text))
+		if err != nil {
+			if event.CodeOf(err) == event.CodeInternal {
+				t.Errorf("got error %v", err)
+			}
+			return
+		}
+		for _, typ := range file.Types {
+			if _, err := Decode(typ.Encode()); err != nil {
+				t.Errorf("decode %s: %v", typ.Encode(), err)
+			}
+		}
+	})
+}

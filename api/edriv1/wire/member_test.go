@@ -110,6 +110,7 @@ func FuzzDeliveries(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(b)
+	f.Add(AppendCancelledCall(AppendCall(nil, 1, []byte("r")), 2))
 	f.Add([]byte{0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var d Deliveries
@@ -124,6 +125,8 @@ func FuzzDeliveries(f *testing.F) {
 			failed = errors.Join(failed, new(Held).Decode(b))
 		}
 		_ = new(RequestOutcome).Decode(b)
+		_, _, _ = SplitCalls(b)
+		_, _ = SplitCallResults(b)
 		if proto.Unmarshal(b, &edriv1.DeliverResponse{}) == nil && failed != nil {
 			t.Errorf("the generated code takes what is refused here: %v", failed)
 		}
