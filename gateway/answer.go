@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// answer sends the answer to a request: as a page, or its data, with another path if the route has one.
+// answer sends a response to the client: as a page, a redirect or plain data.
 func (x *exchange) answer(rt *route, a *event.Recorded) error {
 	reply, err := replyOf(a)
 	if err != nil {
@@ -29,8 +29,8 @@ func (x *exchange) answer(rt *route, a *event.Recorded) error {
 	return nil
 }
 
-// goOn names the path at which the client goes on, with names of the answer and of the request. If one
-// is missing, the client gets the answer alone: the request has taken effect.
+// goOn sets the Location of a redirect from the fields of the response and the request. If a field is
+// missing it returns false. That is not an error for the client, because the request has taken effect.
 func (x *exchange) goOn(rt *route, answer fields) bool {
 	at, err := rt.then.fill(func(name string) (string, error) {
 		from := answer
@@ -39,12 +39,12 @@ func (x *exchange) goOn(rt *route, answer fields) bool {
 		}
 		text, err := from.part(name)
 		if _, query, _ := strings.Cut(rt.then.text, "?"); strings.Contains(query, "{"+name+"}") && from.has(name) {
-			text, err = from.text(name), nil // which leads nowhere else there
+			text, err = from.text(name), nil // any value is safe in the query
 		}
 		return strings.ReplaceAll(url.QueryEscape(text), "+", "%20"), err
 	})
 	if err != nil {
-		x.logger.Error("the client cannot go on: then names a field that the answer does not have", "request", x.id, "then", rt.then.text, "error", err)
+		x.logger.Error("no redirect: a field that then needs is missing or invalid", "request", x.id, "then", rt.then.text, "error", err)
 		return false
 	}
 	x.w.Header().Set("Location", at)
@@ -60,15 +60,15 @@ func replyOf(a *event.Recorded) (managers.Reply, error) {
 	var reply managers.Reply
 	err := json.Unmarshal([]byte(v.String()), &reply)
 	if err == nil && reply.Status != 0 && (reply.Status < http.StatusOK || reply.Status > 599) {
-		err = fmt.Errorf("status %d is none of HTTP", reply.Status)
+		err = fmt.Errorf("status %d must be 200 to 599", reply.Status)
 	}
 	if err != nil {
-		return reply, event.Errorf(event.CodeInternal, "the response has the attribute %s, which cannot be read: %v", managers.ReplyAttribute, err)
+		return reply, event.Errorf(event.CodeInternal, "the response's attribute %s is invalid: %v", managers.ReplyAttribute, err)
 	}
 	return reply, nil
 }
 
-// framing are headers that say where an answer ends. They are not for handlers.
+// framing lists the headers that delimit an answer. Handlers cannot set them.
 var framing = []string{"Connection", "Content-Length", "Transfer-Encoding", "Trailer", "Upgrade"}
 
 func (x *exchange) setHeaders(reply managers.Reply) {
@@ -110,6 +110,6 @@ func (x *exchange) reply(reply managers.Reply, a *event.Recorded) {
 	}
 	x.w.WriteHeader(status)
 	if status != http.StatusNoContent && status != http.StatusNotModified {
-		_, _ = x.w.Write(a.Data) // a client who is gone needs no answer
+		_, _ = x.w.Write(a.Data) // fails only if the client has left
 	}
 }

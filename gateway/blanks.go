@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// blanks is a text with names in braces, in whose place values are put: orders/{id}.
+// blanks is a text with placeholders, such as orders/{id}.
 type blanks struct {
 	text  string
 	texts []string // before, between and after the names
@@ -28,7 +28,7 @@ func parseBlanks(text string) (blanks, error) {
 	}
 	b.texts = append(b.texts, text[from:])
 	if strings.ContainsAny(strings.Join(b.texts, ""), "{}") {
-		return b, fmt.Errorf("%q has a brace that belongs to no name such as {id}", text)
+		return b, fmt.Errorf("%q has a stray brace; write a placeholder as {id}", text)
 	}
 	return b, nil
 }
@@ -47,18 +47,18 @@ func (b blanks) fill(value func(name string) (string, error)) (string, error) {
 	return filled.String(), nil
 }
 
-// reasonNoPart says why a client's value may not be a part of a path or of the name of a key, stream or
-// run: it could then lead to another one. Empty: it may.
+// reasonNoPart returns why a client's value is unsafe in a path or in the name of a key, stream or run. It
+// returns "" for a safe value.
 func reasonNoPart(value string) string {
 	switch {
 	case value == "":
 		return "is missing"
 	case strings.Contains(value, "/"), strings.Contains(value, ".."), value == ".":
-		return "must have neither a slash nor two points, as it is part of a name"
+		return "must not be a dot or contain a slash or two dots in a row, because it becomes part of a name"
 	case !utf8.ValidString(value):
 		return "is not UTF-8"
 	case strings.ContainsFunc(value, unicode.IsControl):
-		return "must have no control characters"
+		return "must not contain control characters"
 	}
 	return ""
 }

@@ -22,7 +22,7 @@ import (
 const (
 	// maxFields is how many fields a request may have.
 	maxFields = 1000
-	// maxWrong is how many wrong fields a client is told of.
+	// maxWrong limits the wrong fields that one answer reports.
 	maxWrong = 20
 )
 
@@ -33,7 +33,7 @@ type received struct {
 	wrong  invalid
 }
 
-// refuse notes a wrong field, if the client is not told of enough others.
+// refuse records a wrong field, up to maxWrong.
 func (g *received) refuse(pointer, detail string) {
 	if len(g.wrong) < maxWrong {
 		g.wrong = append(g.wrong, wrongField{pointer, detail})
@@ -71,7 +71,7 @@ func (g *received) addAll(values url.Values) {
 	}
 }
 
-// ownNames are the names that a client cannot fill but by the path.
+// ownNames returns the fields that the query and the body must not set: those of the path and of from.
 func (rt *route) ownNames() []string {
 	names := slices.Clone(rt.wildcards)
 	for _, s := range rt.from {
@@ -164,7 +164,7 @@ func (g *received) addParts(parts *multipart.Reader) error {
 			return event.Errorf(event.CodeInvalid, "form: %v", err)
 		}
 		if part.FileName() != "" {
-			g.refuse(pointerTo(part.FormName()), "is a file, and this version of edri takes none")
+			g.refuse(pointerTo(part.FormName()), "is a file, but this version of edri does not support uploads")
 			continue
 		}
 		values.Add(part.FormName(), string(text))
@@ -178,7 +178,7 @@ func (g *received) addJSON(body []byte) error {
 	}
 	d := json.NewDecoder(bytes.NewReader(body))
 	if begin, err := d.Token(); err != nil || begin != json.Delim('{') {
-		return event.Errorf(event.CodeInvalid, "the body must be an object in JSON")
+		return event.Errorf(event.CodeInvalid, "the body must be a JSON object")
 	}
 	for d.More() {
 		name, err := d.Token()
@@ -187,12 +187,12 @@ func (g *received) addJSON(body []byte) error {
 			err = d.Decode(&value)
 		}
 		if err != nil {
-			return event.Errorf(event.CodeInvalid, "the body is no JSON: %v", err)
+			return event.Errorf(event.CodeInvalid, "the body is not valid JSON: %v", err)
 		}
 		g.add(name.(string), field{value: value}) // the name of a member
 	}
 	if _, err := d.Token(); err != nil {
-		return event.Errorf(event.CodeInvalid, "the body is no JSON: %v", err)
+		return event.Errorf(event.CodeInvalid, "the body is not valid JSON: %v", err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return event.Errorf(event.CodeInvalid, "the body has more than one value")

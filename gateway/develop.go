@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// mistakes are why the newest version of a site is not served, for who develops it.
+// mistakes tell a developer why the newest version of the site is not served.
 type mistakes struct{ err error }
 
 var mistakesPage = template.Must(template.New("mistakes").Parse(`<!doctype html>
@@ -21,7 +21,7 @@ var mistakesPage = template.Must(template.New("mistakes").Parse(`<!doctype html>
 <style>body{font:16px/1.5 system-ui;margin:2em} code{background:#eee;padding:.2em .4em}</style>
 <h1>The site has mistakes</h1>
 <ul>{{range .}}<li>{{if .File}}<code>{{.File}}{{if .Line}}:{{.Line}}{{end}}</code> {{end}}{{.Text}}</li>{{end}}</ul>
-<p>This page goes on by itself once they are mended.</p>
+<p>This page reloads when you have fixed them.</p>
 `))
 
 // show answers every request with the mistakes.
@@ -33,10 +33,10 @@ func (m *mistakes) show(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(http.StatusInternalServerError)
-	_ = mistakesPage.Execute(w, faults) // a client who is gone needs no page
+	_ = mistakesPage.Execute(w, faults) // fails only if the client has left
 }
 
-// applyTypes applies types.yaml, also if programs break by that: they are being written.
+// applyTypes applies types.yaml. Breaking changes are allowed during development.
 func (h *Handler) applyTypes(ctx context.Context, file []byte) error {
 	_, err := h.client.ApplyTypes(ctx, file, client.ApplyTypesOptions{Name: typesFile, Break: "the site is being developed"})
 	if event.CodeOf(err) != event.CodeInvalid {
@@ -47,8 +47,8 @@ func (h *Handler) applyTypes(ctx context.Context, file []byte) error {
 	return faults
 }
 
-// develop has cluster, workers and browsers follow a version of the site. loaded is why it cannot be
-// read.
+// develop updates the cluster, the workers and the browsers to a version of the site. loaded is the error
+// of Load.
 func (h *Handler) develop(ctx context.Context, d *development, site *Site, loaded error) {
 	err := loaded
 	if err == nil {

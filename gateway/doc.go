@@ -1,28 +1,33 @@
-// Package gateway serves web applications on a cluster.
+// Package gateway serves web applications on a cluster. docs/gateway.md is the user's manual.
 //
-// A site is a folder. site.yaml says which requests of HTTP become events, requests and pages:
+// A site is a folder that maps HTTP requests to events, requests and pages:
 //
-//	site.yaml    routes, the guard, folders of static files
-//	types.yaml   the event types, as 'edri types apply' takes them
-//	pages/       templates of html/template
-//	static/      files that are served as they are
+//	site.yaml    routes, the guard, allowed origins, folders of static files
+//	types.yaml   event types, in the format of 'edri types apply'
+//	pages/       templates for html/template
+//	static/      files that are served unchanged
 //
-// Load reads and checks all of it, and returns every mistake with its file and line. A Handler
-// serves a site. It keeps no state of its own, so any number of gateways can serve one site.
+// [Load] checks the whole folder and reports every mistake with its file and line. A [Handler] serves a
+// site. It has caches but no other state, so any number of gateways can serve one site.
 //
-//	limits ─▶ origin ─▶ rate ─▶ guard ─▶ fields ─▶ event, request ─▶ page ─▶ compression
-//	handler.go         rate.go  guard.go body.go   answer.go        page.go
-//	                                     params.go later.go         read.go, live.go, cache.go
+// A request takes these steps:
+//
+//	limits, origin, rate   handler.go, origin.go, rate.go
+//	guard                  guard.go
+//	fields                 body.go, params.go
+//	event or request       send.go, once.go, trace.go
+//	answer                 answer.go, later.go, problem.go
+//	page                   cache.go, read.go, page.go, live.go
 //
 // # Data
 //
-// Fields of the path, the query, a form or a JSON body become the data of an event. The schema of its
-// type says how a text is read, and then checks the data by package schema/check. So a client gets
-// the same errors as from the cluster, all at once and before anything is sent.
+// The fields of the path, the query and the body become the data of an event. The type's schema converts
+// them, and package schema/check validates the result. So a client gets all errors at once, before the
+// gateway sends anything to the cluster.
 //
 // # Names that clients choose
 //
-// A client names keys, streams and runs only by values within the names that site.yaml gives. Such a
-// value has no slash, no two points and no control characters, so it never leads elsewhere. Methods
-// that browsers send across sites, GET and HEAD, only read.
+// A client can only fill in the placeholders of the key, stream and run names in site.yaml. Its values
+// cannot contain a slash, ".." or a control character, so they cannot reach other names. GET and HEAD
+// only read, because any site can make a browser send them.
 package gateway

@@ -16,7 +16,7 @@ type Fault struct {
 	Text string
 }
 
-// String returns the fault as compilers write theirs.
+// String returns the fault as FILE:LINE: TEXT.
 func (f Fault) String() string {
 	if f.Line == 0 {
 		return f.File + ": " + f.Text

@@ -22,7 +22,7 @@ const (
 	maxAnswers = 10_000
 )
 
-// User is who the guard says that a client is: a name, and fields for routes and pages.
+// User is a client that the guard has identified. It has a name, and fields for routes and pages.
 type User struct {
 	name   string
 	fields map[string]json.RawMessage // user is the name
@@ -34,7 +34,7 @@ func newUser(data []byte) (*User, error) {
 		return u, nil
 	}
 	if err := json.Unmarshal(data, &u.fields); err != nil {
-		return nil, event.Errorf(event.CodeInternal, "the guard has answered with data that is no object: %v", err)
+		return nil, event.Errorf(event.CodeInternal, "the guard's response must be a JSON object: %v", err)
 	}
 	u.name = textOf(u.fields["user"])
 	return u, nil
@@ -82,7 +82,7 @@ type question struct {
 	Method  string            `json:"method"`
 	Path    string            `json:"path"`
 	Query   string            `json:"query,omitempty"`
-	Headers map[string]string `json:"headers"` // in small letters, without cookies
+	Headers map[string]string `json:"headers"` // in lowercase, without cookies
 	Cookies map[string]string `json:"cookies"`
 	User    json.RawMessage   `json:"user,omitempty"` // the answer of the guard, for allow
 }
@@ -151,7 +151,7 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 	return known, err == nil, err
 }
 
-// answers are those of the guard, by the digests of all that it was told.
+// answers caches the guard's admissions by the digest of the question.
 type answers struct {
 	mu    *sync.Mutex
 	known map[[sha256.Size]byte]answer

@@ -34,26 +34,26 @@ const (
 // has the same ID.
 const requestID = "Edri-Request-Id"
 
-// Options are those of a Handler. The zero value is the default.
+// Options configure a Handler. The zero value is the default.
 type Options struct {
-	// Logger gets the errors of which clients learn no more than that there was one. Default: none.
+	// Logger gets the details of errors, which clients do not see. Default: none.
 	Logger *slog.Logger
-	// Rate is how many requests a second are taken from one address, or from one /64 network of IPv6;
-	// 0: any number. Behind a proxy all clients have its address.
+	// Rate limits the requests per second from one address, or from one IPv6 /64 network. 0 means no limit.
+	// Behind a proxy, all clients share the proxy's address.
 	Rate int
-	// Develop is for who writes the site. Follow then also applies types.yaml, runs the workers of site.yaml
-	// and has browsers load their pages again after each change. Mistakes are shown to browsers.
+	// Develop turns on development mode. After each change, Follow also applies types.yaml, restarts the
+	// workers of site.yaml and reloads live pages. Browsers see the site's mistakes.
 	Develop bool
 }
 
-// Handler serves the site in a folder. Any number of goroutines may use it. Close it.
+// Handler serves the site in a folder. It is safe for concurrent use. Call Close when done.
 type Handler struct {
 	dir     string
 	client  *client.Client
 	logger  *slog.Logger
 	rate    *rate
 	serving atomic.Pointer[served]
-	// mistakes stand in the place of the whole site, while it is developed.
+	// mistakes replace the whole site in development mode.
 	mistakes atomic.Pointer[mistakes]
 	develops bool
 
@@ -73,8 +73,8 @@ type served struct {
 	applied sync.Map
 }
 
-// Open returns a handler for the site in a folder, which serves it by way of a client. That stays the
-// caller's, who closes it after the handler. If files have mistakes, the error is Faults.
+// Open returns a handler for the site in a folder. The caller owns the client, and closes it after the
+// handler. If files have mistakes, the error is Faults.
 func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	site, err := Load(dir)
 	if err != nil && !o.Develop {
@@ -95,7 +95,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 // Site returns the version of the site that is served.
 func (h *Handler) Site() *Site { return h.serving.Load().site }
 
-// serve has later requests served by a version of the site.
+// serve switches new requests to a version of the site.
 func (h *Handler) serve(site *Site) {
 	s := &served{Handler: h, site: site, mux: http.NewServeMux(), guards: newAnswers()}
 	for _, rt := range site.routes {
@@ -132,7 +132,7 @@ func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Allow", strings.Join(allowed, ", "))
-	x.fail(refusal{http.StatusMethodNotAllowed, "this path takes " + strings.Join(allowed, ", ")})
+	x.fail(refusal{http.StatusMethodNotAllowed, "this path allows only " + strings.Join(allowed, ", ")})
 }
 
 // Close ends the streams of events that browsers have open. Other requests are served as before.

@@ -28,7 +28,7 @@ const (
 	attrUser = "httpuser" // the digest of the event's ID and the user's name
 )
 
-// ticket is for whoever made a request by this route. Nobody can guess it, as it is made of the request's ID.
+// ticket is the secret part of a late answer's URL. It depends on the request's random ID.
 func (rt *route) ticket(id string) string { return hex.EncodeToString(digestOf(rt.pattern(), id)) }
 
 func (x *exchange) userDigest(id string) string { return hex.EncodeToString(digestOf(id, x.user.id())) }
@@ -78,7 +78,7 @@ func (x *exchange) await(rt *route, position event.Position, id string, wait tim
 	}
 	x.w.WriteHeader(http.StatusAccepted)
 	if prefersHTML(x.r) {
-		_, _ = x.w.Write([]byte("<!doctype html>\n<title>Please wait</title>\n<p>Please wait: this takes a little longer.</p>\n")) // or nobody reads it
+		_, _ = x.w.Write([]byte("<!doctype html>\n<title>Please wait</title>\n<p>Please wait: this takes a little longer.</p>\n")) // fails only if the client has left
 	}
 	return nil
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/edri-io/edri/gateway/live"
 )
 
-// scriptPath is where browsers get the script that keeps the blocks of pages true.
+// scriptPath is the URL of the script that updates live blocks.
 const scriptPath = ownPath + "edri.js"
 
-// scriptMark stands in a page until its script is known. Nobody else can write it.
+// scriptMark is the placeholder for the script's element. It is random, so users cannot forge it.
 var scriptMark = "edri:" + rand.Text()
 
 // isEndless reports whether the answer to a request is a stream of events: of a route with events, or of
@@ -28,13 +28,12 @@ func (rt *route) isEndless(r *http.Request) bool {
 		rt.isLive() && strings.HasPrefix(r.Header.Get("Accept"), "text/event-stream")
 }
 
-// isLive reports whether the route's page has blocks that browsers keep true. The answer to a request is
-// shown as it came.
+// isLive reports whether the route's page has live blocks. A page that answers a request is never live.
 func (rt *route) isLive() bool {
 	return rt.method == http.MethodGet && rt.request == nil && rt.page != nil && rt.page.blocks.Any()
 }
 
-// following returns the hub that tells clients of events, which begins with the first of them.
+// following returns the hub, and starts it on first use.
 func (h *Handler) following() (*live.Hub, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -48,7 +47,7 @@ func (h *Handler) following() (*live.Hub, error) {
 	return h.hub, nil
 }
 
-// streamOptions let clients come back each minute if a guard has to know them still.
+// streamOptions makes clients reconnect each minute if a guard must check them again.
 func (s *served) streamOptions(rt *route) live.Options {
 	if s.site.guard == nil && rt.allow == nil {
 		return live.Options{}
@@ -147,7 +146,7 @@ func (x *exchange) blocks(ctx context.Context, rt *route, given fields) (map[str
 	return blocks, err
 }
 
-// channels are those of all that a page shows, or depends on.
+// channels returns the channels on which the route's page depends.
 func (rt *route) channels(given fields) ([]live.Channel, error) {
 	var list []live.Channel
 	for _, r := range slices.Concat(rt.with, rt.changes) {

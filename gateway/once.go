@@ -14,14 +14,14 @@ import (
 const (
 	// keyField is the field of a form, and the header, that has an idempotency key.
 	keyField = "Idempotency-Key"
-	// replayed is the header of an answer that the first request with its key has got.
+	// replayed is the header that marks the answer to a retry.
 	replayed = "Idempotency-Replayed"
-	// minKey is the length of a key of somebody whom the guard does not know, so that nobody guesses it.
+	// minKey is the shortest key of an anonymous user. Others could guess a shorter one.
 	minKey = 16
 	maxKey = 255
 )
 
-// keyMark stands in a form until its page is sent. Nobody else can write it.
+// keyMark is the placeholder for a form's key. It is random, so users cannot forge it.
 var keyMark = "key:" + rand.Text()
 
 // takeKey takes the idempotency key from the request. Each site, route and user has keys of its own. nil:

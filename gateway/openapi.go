@@ -26,7 +26,7 @@ func (s *served) handleDocs() {
 		s.handle("GET "+ownPath+path, false, nil, never, func(x *exchange) error {
 			x.w.Header().Set("Content-Type", of.media)
 			x.w.Header().Set("Cache-Control", "no-cache")
-			_, _ = x.w.Write(of.text) // a client who is gone needs no description
+			_, _ = x.w.Write(of.text) // fails only if the client has left
 			return nil
 		})
 	}
@@ -148,7 +148,7 @@ func (rt *route) responses() object {
 	case rt.events != nil:
 		all["200"] = answer("events as they happen", "text/event-stream", nil)
 	case rt.then != nil:
-		all["303"] = object{"description": "goes on at " + rt.then.text}
+		all["303"] = object{"description": "redirects to " + rt.then.text}
 	case rt.notify != nil:
 		all["202"] = object{"description": "the event is recorded"}
 	case rt.request != nil:

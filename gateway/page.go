@@ -64,7 +64,7 @@ func (l *loader) loadPages() {
 // page is a template with the facts that its text gives.
 type page struct {
 	*template.Template
-	blocks live.Blocks // which browsers keep true
+	blocks live.Blocks // that update themselves
 	// personal: the page may show the user.
 	personal bool
 }
@@ -142,7 +142,7 @@ func (x *exchange) makePage(of *route, given fields, more map[string]any) (*rend
 func (x *exchange) givenTo(of *route) fields {
 	given := maps.Clone(x.fields)
 	for _, name := range of.ownNames() {
-		delete(given, name) // of another route, whose clients may fill it
+		delete(given, name) // the client of another route may have set it
 	}
 	maps.Copy(given, of.own(x.r, x.user))
 	return given

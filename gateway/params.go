@@ -107,8 +107,8 @@ var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
 func pointerTo(name string) string { return "/" + pointerEscapes.Replace(name) }
 
-// dataOf returns the data of an event of a type, made of the fields that a request has. spare are fields
-// that the type need not have. An error is invalid: wrong, and all other fields that do not fit.
+// dataOf builds an event's data from the fields. It drops those in spare if the type lacks them. An error
+// of type invalid lists wrong and all other fields that do not fit.
 func (f fields) dataOf(t *eventType, spare []string, wrong invalid) (json.RawMessage, error) {
 	data := make(map[string]json.RawMessage, len(f))
 	for _, name := range f.names() {
@@ -141,8 +141,8 @@ func (f fields) dataOf(t *eventType, spare []string, wrong invalid) (json.RawMes
 	return encoded, wrong.err()
 }
 
-// with adds the places where data does not fit its schema, but for fields that are wrong already.
-// Another error is returned.
+// with adds the failures of a schema check, except for fields that e has already. It returns any other
+// error.
 func (e invalid) with(err error) (invalid, error) {
 	if err == nil {
 		return e, nil
@@ -167,8 +167,8 @@ func (e invalid) err() error {
 	return e
 }
 
-// convert returns texts as the JSON that a schema asks for. A text that cannot be converted stays one,
-// and the check of the data then says how it must be. nil: the field is left empty.
+// convert returns texts as the JSON that a schema asks for, or nil for an empty field. A text that cannot
+// be converted stays a string, and the schema check reports it.
 func (t *eventType) convert(schema any, texts []string) json.RawMessage {
 	if !t.allows(schema, "array") || len(texts) == 1 && t.allows(schema, "string") {
 		return t.convertText(schema, texts[0])
@@ -207,7 +207,7 @@ func encoded(v any) json.RawMessage {
 	return b
 }
 
-// source says from where a field comes that the client does not fill.
+// source is an entry of from: a field that the gateway fills in.
 type source struct {
 	field      string
 	kind, name string // header NAME, cookie NAME, user or user FIELD
@@ -227,7 +227,7 @@ func parseSources(r reader, of member) []source {
 			r.fault(m.line, "from: %s must be header NAME, cookie NAME, user or user FIELD", m.name)
 		}
 		if s.kind == "header" && isOwnHeader(s.name) {
-			r.fault(m.line, "from: %s: headers that begin with Edri- are not taken from clients", m.name)
+			r.fault(m.line, "from: %s: the gateway ignores request headers that begin with Edri-", m.name)
 		}
 		list = append(list, s)
 	}

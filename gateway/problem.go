@@ -18,8 +18,8 @@ const (
 	errorPrefix    = "urn:edri:error:" // before the code of an error
 )
 
-// statuses are the statuses of HTTP for the codes of errors: those of the cluster's own API, but for two.
-// After no_responder a client can only come again, and id_conflict is about an idempotency key.
+// statuses maps error codes to HTTP statuses. Two differ from the cluster's API: no_responder tells the
+// client to retry, and id_conflict is about an idempotency key.
 var statuses = map[event.Code]int{
 	event.CodeInvalid:          http.StatusBadRequest,
 	event.CodeNotFound:         http.StatusNotFound,
@@ -87,7 +87,7 @@ func problemOf(err error) problem {
 	p := problem{Type: errorPrefix + string(code), Title: strings.ReplaceAll(string(code), "_", " "), Status: status}
 	switch {
 	case code == event.CodeIDConflict:
-		p.Detail = "the idempotency key was used with other data"
+		p.Detail = "the idempotency key was used with other data; use a new key for a new request"
 	case status < http.StatusInternalServerError:
 		p.Detail = event.AsError(err).Message
 	}
@@ -135,7 +135,7 @@ func (p problem) write(w http.ResponseWriter, html bool) {
 	if html {
 		h.Set("Content-Type", contentHTML)
 		w.WriteHeader(p.Status)
-		_ = problemPage.Execute(w, p) // a client who is gone needs no page
+		_ = problemPage.Execute(w, p) // fails only if the client has left
 		return
 	}
 	body := p.body
@@ -144,5 +144,5 @@ func (p problem) write(w http.ResponseWriter, html bool) {
 	}
 	h.Set("Content-Type", contentProblem)
 	w.WriteHeader(p.Status)
-	_, _ = w.Write(append(body, '\n')) // nor an answer
+	_, _ = w.Write(append(body, '\n')) // fails only if the client has left
 }

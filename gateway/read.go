@@ -32,25 +32,25 @@ func (l *loader) parseReads(r reader, of member) []read {
 			made.optional, text = true, rest
 		}
 		if first := m.name[:min(1, len(m.name))]; strings.ToLower(first) != first || !blank.MatchString("{"+m.name+"}") {
-			r.fault(m.line, "with: %s must be letters, digits and _, and begin with a small letter", m.name)
+			r.fault(m.line, "with: %s must be letters, digits and _, and begin with a lowercase letter", m.name)
 		}
-		if l.parseRead(r, m.line, "with: "+m.name, text, &made, "keys BUCKET/BEGINNING, key BUCKET/KEY, events STREAM, run ID or request TYPE, perhaps after optional") {
+		if l.parseRead(r, m.line, "with: "+m.name, text, &made, "keys BUCKET/PREFIX, key BUCKET/KEY, events STREAM, run ID or request TYPE; the word optional may come first") {
 			list = append(list, made)
 		}
 	}
 	return list
 }
 
-// parseChanges reads of which changes the answers to a page's requests depend, such as [keys shop/prices/].
+// parseChanges reads the data on which a page's requests depend, such as [keys shop/prices/].
 func (l *loader) parseChanges(r reader, of member) []read {
 	var list []read
 	for _, text := range r.texts(of) {
 		var made read
-		if !l.parseRead(r, of.line, "changes", text, &made, "keys BUCKET/BEGINNING, key BUCKET/KEY, events STREAM or run ID") {
+		if !l.parseRead(r, of.line, "changes", text, &made, "keys BUCKET/PREFIX, key BUCKET/KEY, events STREAM or run ID") {
 			continue
 		}
 		if made.kind == "request" {
-			r.fault(of.line, "changes: a request tells of no changes")
+			r.fault(of.line, "changes: a request is not allowed here; list the keys, streams or runs that it depends on")
 		}
 		list = append(list, made)
 	}
@@ -71,7 +71,7 @@ func (l *loader) parseRead(r reader, line int, name, text string, made *read, fo
 	case "key", "keys":
 		var found bool
 		if made.bucket, text, found = strings.Cut(text, "/"); !found || strings.Contains(made.bucket, "{") {
-			r.fault(line, "%s must name a bucket, a slash, and a key or its beginning", name)
+			r.fault(line, "%s must name a bucket, a slash, and a key or prefix", name)
 		}
 	}
 	made.at = r.parseBlanks(member{name: name, line: line}, text)
@@ -110,7 +110,7 @@ func (x *exchange) read(r read, given fields) (any, error) {
 
 // Entry is a key as a page shows it.
 type Entry struct {
-	Key   string // without the beginning that site.yaml names
+	Key   string // without the prefix that site.yaml names
 	Value any
 }
 

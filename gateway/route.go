@@ -32,12 +32,12 @@ type route struct {
 
 	stream *blanks       // to which the event goes
 	from   []source      // of fields that the client does not fill
-	then   *blanks       // a path to go on at
+	then   *blanks       // the path of a redirect
 	wait   time.Duration // for an answer; 0: as long as the client is served
 	form   *route        // whose page has the form; nil: none
 	formAt string        // its path, as in site.yaml
 
-	open  bool       // for those whom the guard refuses too
+	open  bool       // exempt from the guard
 	allow *eventType // asked after the guard; nil: nobody
 }
 
@@ -58,7 +58,7 @@ var (
 func (l *loader) parseRoute(r reader, m member) *route {
 	method, path, _ := strings.Cut(m.name, " ")
 	if !slices.Contains(methods, method) || !strings.HasPrefix(path, "/") {
-		r.fault(m.line, "%q is no route such as GET /orders/{id}; methods are %s", m.name, strings.Join(methods, ", "))
+		r.fault(m.line, "%q must be a method and a path, such as GET /orders/{id}; the methods are %s", m.name, strings.Join(methods, ", "))
 		return nil
 	}
 	if strings.HasPrefix(path, ownPath) {
@@ -97,10 +97,10 @@ var routeOptions = map[string]func(*loader, reader, *route, member){
 	"open":    func(_ *loader, r reader, made *route, m member) { made.open = r.flag(m) },
 	"allow":   func(l *loader, r reader, made *route, m member) { made.allow = l.question(r, m.line, r.text(m)) },
 	"tunnel": func(_ *loader, r reader, _ *route, m member) {
-		r.fault(m.line, "tunnel: this version of edri has no tunnels")
+		r.fault(m.line, "tunnel: this version of edri does not support tunnels")
 	},
 	"max_body": func(_ *loader, r reader, _ *route, m member) {
-		r.fault(m.line, "max_body: this version of edri takes no files, and other bodies have at most %s", event.FormatSize(maxBody))
+		r.fault(m.line, "max_body: this version of edri does not support file uploads; a body is limited to %s", event.FormatSize(maxBody))
 	},
 }
 
@@ -131,13 +131,13 @@ func (r *route) faults(options []member) (faults []string) {
 	}
 	switch {
 	case len(actions) > 1:
-		fault("has %s, and can have one of them", strings.Join(actions, " and "))
+		fault("has %s; choose one", strings.Join(actions, " and "))
 	case len(actions) == 0 && !given["page"]:
 		fault("needs a page, a request, a notify or events")
 	case len(actions) == 0 && r.method != "GET":
-		fault("a page alone is for GET")
+		fault("a page without a request needs the method GET")
 	case r.events != nil && r.method != "GET":
-		fault("events are for GET")
+		fault("events needs the method GET")
 	case r.method == "GET" && r.notify != nil, r.method == "GET" && r.request != nil && !r.request.isUnrecorded():
 		fault("GET must change nothing, since other sites can make browsers send it: use POST, or a request with recorded: false")
 	}
@@ -146,16 +146,16 @@ func (r *route) faults(options []member) (faults []string) {
 		"wait": {"request"}, "form": {"request", "notify"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {
-			fault("%s goes with %s", name, strings.Join(of, " or "))
+			fault("%s needs %s", name, strings.Join(of, " or "))
 		}
 	}
 	if r.then != nil && !strings.HasPrefix(r.then.text, "/") || r.then != nil && len(r.then.text) > 1 && strings.ContainsAny(r.then.text[1:2], `/\\`) {
 		fault("then must be a path of this site")
 	}
 	if given["page"] && given["then"] || given["page"] && given["notify"] {
-		fault("a client gets either a page or another path")
+		fault("page cannot be combined with then or notify")
 	}
-	slices.Sort(faults) // those of a map
+	slices.Sort(faults) // they came in map order
 	return append(faults, r.typeFaults()...)
 }
 
@@ -186,7 +186,7 @@ func (r *route) typeFaults() (faults []string) {
 	}
 	for _, name := range used {
 		if !slices.Contains(known, name) && (t == nil || !t.takes(name)) {
-			faults = append(faults, fmt.Sprintf("{%s} is no part of the path", name))
+			faults = append(faults, fmt.Sprintf("{%s} must be in the path or under from", name))
 		}
 	}
 	for _, name := range known {
@@ -197,8 +197,8 @@ func (r *route) typeFaults() (faults []string) {
 	return faults
 }
 
-// findForm finds the page that has the form of a route: the one at the path that the route names, else
-// at its own. Whoever sends a wrong form gets the page, and so must be let in there too.
+// findForm finds the page with a route's form: at the path under form, or else at the route's own. A
+// client that sends a wrong form gets this page, so the page must admit all users of the route.
 func (l *loader) findForm(r reader, of *route) {
 	path := cmp.Or(of.formAt, of.path)
 	i := slices.IndexFunc(l.site.routes, func(other *route) bool {
@@ -206,11 +206,11 @@ func (l *loader) findForm(r reader, of *route) {
 	})
 	reason := ""
 	if i < 0 || of.method == "GET" {
-		reason = "there is no such route with a page for this one"
+		reason = "the form must be on the page of a GET route, and be sent by another method"
 	} else if form := l.site.routes[i]; slices.ContainsFunc(form.wildcards, func(name string) bool { return !slices.Contains(of.wildcards, name) }) {
-		reason = "its path has parts that the path of this route does not have"
+		reason = "its path has placeholders that this route's path lacks"
 	} else if of.open && !form.open && l.site.guard != nil || form.allow != nil && form.allow != of.allow {
-		reason = "it is open to fewer people than this route"
+		reason = "it admits fewer users than this route; give both the same open and allow"
 	} else {
 		of.form = form
 	}

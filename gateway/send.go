@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/schema/check"
 )
 
-// follow does for a request what its route says.
+// follow carries out a route's action.
 func (x *exchange) follow(rt *route) error {
 	var wrong invalid
 	var err error
@@ -78,8 +78,8 @@ func (s *served) call(ctx context.Context, t *eventType, stream string, e event.
 	return s.client.Call(ctx, stream, e, client.CallOptions{Timeout: answerTime})
 }
 
-// checkApplied returns an error unless the cluster has a type with recorded: false too. Else the cookies
-// that a guard gets would enter the history, and so would whatever GET asks for.
+// checkApplied returns an error unless the cluster also has the type with recorded: false. Otherwise a
+// guard's cookies and the requests of GET routes would enter the history.
 func (s *served) checkApplied(ctx context.Context, t *eventType) error {
 	if at, ok := s.applied.Load(t.name); ok && time.Since(at.(time.Time)) < keepAnswer {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/client"
 )
 
-// stopTime is how long a gateway that ends finishes requests.
+// stopTime is how long a stopping gateway waits for its requests.
 const stopTime = 10 * time.Second
 
 // Service says which site a gateway serves, and where.
@@ -25,12 +25,12 @@ type Service struct {
 	// again each minute.
 	Cert, Key string
 	Options
-	// Ready is told the gateway's URL before the first request. Default: nobody is.
+	// Ready, if set, is called with the gateway's URL before the first request.
 	Ready func(h *Handler, url string) error
 }
 
-// Serve serves a site, and each new version of it, until ctx ends; then it finishes requests. The error
-// is that of ctx, or says why it cannot serve. If files have mistakes at the start, it is Faults.
+// Serve serves the site, and each new version of it, until ctx ends. It then finishes open requests and
+// returns the cause of ctx. If files have mistakes at the start, the error is Faults.
 func (s Service) Serve(ctx context.Context, c *client.Client) error {
 	if s.Logger == nil {
 		s.Logger = slog.New(slog.DiscardHandler)
@@ -82,7 +82,7 @@ func (s Service) Serve(ctx context.Context, c *client.Client) error {
 	return context.Cause(ctx)
 }
 
-// Server returns an HTTP server with the limits for clients from everywhere.
+// Server returns an HTTP server with size limits and timeouts for untrusted clients.
 func Server(h http.Handler, logger *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler: h, MaxHeaderBytes: maxHeader, ReadHeaderTimeout: headerTime, WriteTimeout: sendTime, IdleTimeout: idleTime,

@@ -170,7 +170,7 @@ func (l *loader) register(r reader, mux *http.ServeMux, line int, pattern string
 		pair := http.NewServeMux()
 		if isValid && earlier.line < line && addPattern(pair, earlier.pattern(), http.NotFoundHandler()) == nil &&
 			addPattern(pair, pattern, http.NotFoundHandler()) != nil {
-			r.fault(line, "%s is in conflict with %s in line %d: a path can match both, and neither is more exact", pattern, earlier.pattern(), earlier.line)
+			r.fault(line, "%s conflicts with %s on line %d: a path can match both, and neither is more specific", pattern, earlier.pattern(), earlier.line)
 			return
 		}
 	}

@@ -17,7 +17,7 @@ type assets struct {
 	path  string               // of URLs, with a slash at its end
 	files fs.FS                // which does not lead out of the site's folder, by symbolic links either
 	kept  map[string]*keptFile // small ones by their names
-	open  bool                 // for those whom the guard refuses too
+	open  bool                 // exempt from the guard
 }
 
 func (a *assets) pattern() string { return "GET " + a.path }
@@ -42,7 +42,7 @@ func (l *loader) parseAssets(r reader, m member) *assets {
 		return nil
 	}
 	if name == "." || name == pageFolder || !fs.ValidPath(name) {
-		r.fault(m.line, "static: %q must be a folder of its own within the site", name)
+		r.fault(m.line, "static: %q must be a subfolder of the site, other than pages", name)
 		return nil
 	}
 	if info, err := fs.Stat(l.files, name); err != nil || !info.IsDir() {

@@ -23,7 +23,7 @@ type eventType struct {
 	schemas    map[string]any // to which they may refer
 }
 
-// loadTypes reads types.yaml, which a site need not have. It returns the types and the name of their set.
+// loadTypes reads types.yaml, if the site has one.
 func (l *loader) loadTypes() {
 	l.site.types = map[string]*eventType{}
 	text, err := l.read(typesFile)

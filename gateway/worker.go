@@ -13,8 +13,7 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// worker is a program that handles events of the site while it is developed. In service, others run it:
-// nodes, 'edri worker run' or a service of its own.
+// worker is a program that handles the site's events. The gateway runs it only in development mode.
 type worker struct {
 	name    string
 	command []string

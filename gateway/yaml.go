@@ -32,7 +32,7 @@ func (r reader) parse(text []byte) *yaml.Node {
 		return nil
 	}
 	if len(documents) > 1 {
-		r.fault(documents[1].Line, "a second YAML document begins")
+		r.fault(documents[1].Line, "the file must have only one YAML document")
 	}
 	if len(documents) == 0 {
 		return nil
@@ -49,7 +49,7 @@ func (r reader) members(n *yaml.Node, names ...string) []member {
 		return nil
 	}
 	if n.Kind != yaml.MappingNode {
-		r.fault(n.Line, "here must be names with their values")
+		r.fault(n.Line, "expected a mapping, such as {name: value}")
 		return nil
 	}
 	var list []member
@@ -58,9 +58,9 @@ func (r reader) members(n *yaml.Node, names ...string) []member {
 		m := member{n.Content[i].Value, n.Content[i].Line, n.Content[i+1]}
 		switch {
 		case lines[m.name] > 0:
-			r.fault(m.line, "%s is there twice, first in line %d", m.name, lines[m.name])
+			r.fault(m.line, "%s appears twice, first on line %d", m.name, lines[m.name])
 		case len(names) > 0 && !slices.Contains(names, m.name):
-			r.fault(m.line, "%s is unknown; there are %s", m.name, strings.Join(names, ", "))
+			r.fault(m.line, "%s is unknown; use one of %s", m.name, strings.Join(names, ", "))
 		default:
 			list = append(list, m)
 		}
@@ -72,7 +72,7 @@ func (r reader) members(n *yaml.Node, names ...string) []member {
 // text returns a text that is not empty.
 func (r reader) text(m member) string {
 	if m.value.Kind != yaml.ScalarNode || m.value.Value == "" || m.value.ShortTag() == "!!null" {
-		r.fault(m.line, "%s must be a text", m.name)
+		r.fault(m.line, "%s must be a non-empty string", m.name)
 		return ""
 	}
 	return m.value.Value
@@ -89,7 +89,7 @@ func (r reader) flag(m member) bool {
 func (r reader) duration(m member, most time.Duration) time.Duration {
 	d, err := event.ParseDuration(r.text(m))
 	if err != nil || d <= 0 || d > most {
-		r.fault(m.line, "%s must be a time up to %s, such as 2s", m.name, event.FormatDays(most))
+		r.fault(m.line, "%s must be a duration of at most %s, such as 2s", m.name, event.FormatDays(most))
 		return 0
 	}
 	return d

@@ -10,8 +10,8 @@ import (
 // itemBytes is about how much memory an item takes beside its value.
 const itemBytes = 1 << 10
 
-// Cache keeps answers in memory while nothing that they show has changed. Where it is full, the
-// answers go that were not asked for longest.
+// Cache keeps answers in memory until their data changes. When it is full, it evicts the least recently
+// used ones.
 type Cache[V any] struct {
 	hub  *Hub
 	most int
@@ -32,14 +32,14 @@ type item[V any] struct {
 
 func (i *item[V]) changed(*entry) { i.stale.Store(true) }
 
-// NewCache returns a cache of so many bytes.
+// NewCache returns a cache with a size limit in bytes.
 func NewCache[V any](hub *Hub, bytes int) *Cache[V] {
 	return &Cache[V]{hub: hub, most: bytes, items: map[string]*list.Element{}}
 }
 
-// Put keeps a value of so many bytes, which was made from the channels' events or keys. since is what
-// Hub.Now returned before the first read for it. False: something has changed since, or the value is
-// too large, so that it is not kept.
+// Put stores a value that was made from the channels' events or keys. since is the result of Hub.Now
+// before the first read. Put returns false, and stores nothing, if the value is too large or already
+// stale.
 func (c *Cache[V]) Put(key string, value V, bytes int, since ID, channels ...Channel) bool {
 	made := &item[V]{key: key, value: value, bytes: itemBytes + len(key) + bytes, channels: channels}
 	if made.bytes > c.most || !c.hub.watch(made, since, channels) {
@@ -57,8 +57,8 @@ func (c *Cache[V]) Put(key string, value V, bytes int, since ID, channels ...Cha
 	return true
 }
 
-// Get returns the value of a key if it shows all that was acknowledged up to 2 s ago. To show a user's
-// own write too, wait for its place before, by Hub.Reach.
+// Get returns the value of a key if it includes every write that is older than FreshTime. To include a
+// newer write, call Hub.Reach first.
 func (c *Cache[V]) Get(ctx context.Context, key string) (value V, ok bool) {
 	c.mu.Lock()
 	_, ok = c.items[key]

@@ -23,7 +23,7 @@ const attrKey = "kvkey"
 // Stream selects the events of a stream. That of a workflow run is "run/" and its id.
 func Stream(name string) Channel { return Channel{name + end} }
 
-// Streams selects the events of all streams that begin so; "": all events.
+// Streams selects the events of all streams with a prefix, which may be empty.
 func Streams(prefix string) Channel { return Channel{prefix} }
 
 // Key selects the changes of a key.
@@ -31,7 +31,7 @@ func Key(bucket, key string) Channel {
 	return Channel{event.KeyStreamPrefix + bucket + end + key + end}
 }
 
-// Keys selects the changes of all keys that begin so; "": all of the bucket.
+// Keys selects the changes of a bucket's keys with a prefix, which may be empty.
 func Keys(bucket, prefix string) Channel {
 	return Channel{event.KeyStreamPrefix + bucket + end + prefix}
 }

@@ -21,7 +21,7 @@ const (
 	maxRenders = 64
 )
 
-// Config says whose events a hub follows.
+// Config configures a Hub.
 type Config struct {
 	// Client reaches the cluster. Close the hub before it.
 	Client *client.Client
@@ -98,8 +98,8 @@ func newHub(cfg Config) *Hub {
 	return h
 }
 
-// Close ends all connections, each after a whole message, and waits for all that the hub does. A
-// client that takes nothing can delay it by 10 s.
+// Close ends each connection after a complete message, and waits for the hub's goroutines. A client that
+// does not read can delay it by 10 s.
 func (h *Hub) Close() {
 	h.mu.Lock()
 	h.closed = true
@@ -114,7 +114,7 @@ func (h *Hub) Close() {
 	}
 }
 
-// begun counts a request among the tasks, of which tasks.Done takes it out; false: the hub is closed.
+// begun adds a request to tasks; the caller must call tasks.Done. It returns false if the hub is closed.
 func (h *Hub) begun() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -163,8 +163,8 @@ func (h *Hub) Reach(ctx context.Context, at ID) error {
 	}
 }
 
-// Now returns up to where the hub has followed the journal. Note it before a page reads its data,
-// and read with this position as MinPosition: then the page misses no change after it.
+// Now returns the hub's place in the journal. Call it before a page reads its data, and read with this
+// position as MinPosition. The page then misses no later change.
 func (h *Hub) Now(ctx context.Context) (ID, error) {
 	if err := h.Reach(ctx, ID{}); err != nil {
 		return ID{}, err
@@ -174,8 +174,8 @@ func (h *Hub) Now(ctx context.Context) (ID, error) {
 	return h.now(), nil
 }
 
-// Changed reports whether an event of the channels came after a place, and up to where the hub
-// has looked. It is true too if the hub's memory does not reach back.
+// Changed reports whether the channels had an event after since, and returns the hub's place. It also
+// reports true if the hub's memory does not reach back that far.
 func (h *Hub) Changed(since ID, channels ...Channel) (changed bool, upTo ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -19,7 +19,7 @@ type host interface {
 	base() *room
 }
 
-// room has the viewers who follow the same.
+// room holds the viewers that get the same messages.
 type room struct {
 	hub      *Hub
 	name     string

@@ -12,10 +12,10 @@ import (
 // startPatience is how long a client waits for a hub that does not know the cluster yet.
 const startPatience = 5 * time.Second
 
-// Options are of one connection.
+// Options configure one connection.
 type Options struct {
-	// Lasts is after how long the client must connect again, and so passes the checks before the
-	// handler again. It misses nothing. 0: no such limit.
+	// Lasts limits the life of the connection. The client then reconnects, is authorized again, and misses
+	// nothing. 0 means no limit.
 	Lasts time.Duration
 }
 
@@ -24,10 +24,9 @@ type Options struct {
 //	id: EPOCH-POSITION
 //	data: the event in the JSON of CloudEvents, with edristream and edriposition
 //
-// A client that names the last id that it got, in the header Last-Event-ID or the parameter last,
-// gets all events after it; others get those from now on. If some of them cannot be had, an event
-// reset with the reason comes first, and the stream goes on from its id: the client must read again
-// whatever it has made of earlier events.
+// A client resumes by sending its last id in the header Last-Event-ID or the parameter last. Other clients
+// get events from now on. If events may be missing, the stream begins with an event reset that has the
+// reason. The client must then reload its data.
 func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, o Options, channels ...Channel) {
 	name := "events " + nameOf(channels)
 	h.serve(w, r, o, func(*viewer, bool) host {

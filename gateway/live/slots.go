@@ -2,7 +2,7 @@ package live
 
 import "context"
 
-// slots bounds how often something is done at a time: a value for each that is under way.
+// slots is a semaphore.
 type slots chan struct{}
 
 // take waits for a slot, which free gives back.

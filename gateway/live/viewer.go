@@ -21,8 +21,8 @@ const (
 	comeBack = "retry: 50\n\n"
 )
 
-// viewer is a client's connection. 10,000 of them are idle most of the time, so that it is small.
-// It belongs to the room in which it is, and to one goroutine while it is in none.
+// viewer is a client's connection. It must stay small, because a gateway has many idle ones. It belongs to
+// its room, or to one goroutine while it is outside.
 type viewer struct {
 	room host
 	out  output
