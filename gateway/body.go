@@ -176,26 +176,39 @@ func (g *received) addJSON(body []byte) error {
 	if !utf8.Valid(body) {
 		return event.Errorf(event.CodeInvalid, "the body is not UTF-8")
 	}
-	d := json.NewDecoder(bytes.NewReader(body))
-	if begin, err := d.Token(); err != nil || begin != json.Delim('{') {
+	if !json.Valid(body) {
+		return event.Errorf(event.CodeInvalid, "the body is not valid JSON: %v", json.Unmarshal(body, new(any)))
+	}
+	if body = bytes.TrimSpace(body); body[0] != '{' {
 		return event.Errorf(event.CodeInvalid, "the body must be a JSON object")
 	}
-	for d.More() {
-		name, err := d.Token()
-		var value json.RawMessage
-		if err == nil {
-			err = d.Decode(&value)
-		}
-		if err != nil {
-			return event.Errorf(event.CodeInvalid, "the body is not valid JSON: %v", err)
-		}
-		g.add(name.(string), field{value: value}) // the name of a member
-	}
-	if _, err := d.Token(); err != nil {
-		return event.Errorf(event.CodeInvalid, "the body is not valid JSON: %v", err)
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return event.Errorf(event.CodeInvalid, "the body has more than one value")
-	}
+	eachMember(body, func(name string, value []byte) { g.add(name, field{value: value}) })
 	return nil
+}
+
+// eachMember calls visit for each member of an object, which must be valid JSON. json.Unmarshal would
+// hide a name that appears twice, and json.Decoder allocates ten times for each member.
+func eachMember(object []byte, visit func(name string, value []byte)) {
+	depth, start, colon := 0, 1, 0
+	for i := 1; i < len(object); i++ {
+		switch c := object[i]; {
+		case c == '"':
+			for i++; object[i] != '"'; i++ {
+				if object[i] == '\\' {
+					i++
+				}
+			}
+		case c == '{' || c == '[':
+			depth++
+		case depth > 0:
+			if c == '}' || c == ']' {
+				depth--
+			}
+		case c == ':':
+			colon = i
+		case (c == ',' || c == '}') && colon > start:
+			visit(textOf(bytes.TrimSpace(object[start:colon])), bytes.TrimSpace(object[colon+1:i]))
+			start = i + 1
+		}
+	}
 }

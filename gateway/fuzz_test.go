@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/fstest"
+	"unicode/utf8"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -97,6 +99,23 @@ func FuzzSite(f *testing.F) {
 		new(Handler).serve(site)
 		if _, err := json.Marshal(site.openAPI()); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// eachMember agrees with the standard library.
+func FuzzMembers(f *testing.F) {
+	f.Add(`{ }`)
+	f.Add(`{ "a\"" : [1, {"b": "}\\"}] , "":null,"\u00e4:":"," ,"":{}}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		var want map[string]json.RawMessage
+		if json.Unmarshal([]byte(text), &want) != nil || text[0] != '{' || !utf8.ValidString(text) {
+			return
+		}
+		got := map[string]json.RawMessage{}
+		eachMember([]byte(text), func(name string, value []byte) { got[name] = value })
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	})
 }

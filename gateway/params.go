@@ -50,6 +50,9 @@ func textOf(value json.RawMessage) string {
 	if len(value) == 0 || value[0] == '{' || value[0] == '[' {
 		return ""
 	}
+	if value[0] == '"' && !slices.Contains(value, '\\') {
+		return string(value[1 : len(value)-1])
+	}
 	var text string
 	if json.Unmarshal(value, &text) == nil {
 		return text

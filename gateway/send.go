@@ -127,7 +127,8 @@ func (x *exchange) request(rt *route, stream string, e event.Event) error {
 	case rt.wait > 0:
 		return x.requestLater(rt, stream, e)
 	}
-	outcome, err := x.client.CallOutcome(x.context(), stream, e, client.CallOptions{Timeout: answerTime, Once: x.once})
+	// The call has its own timer.
+	outcome, err := x.client.CallOutcome(x.r.Context(), stream, e, client.CallOptions{Timeout: answerTime, Once: x.once})
 	if err != nil {
 		return err
 	}

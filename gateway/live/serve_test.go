@@ -133,7 +133,7 @@ func (s *site) awaitRooms(want int) {
 func TestConnectionsEnd(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, Config{Beat: 10 * time.Millisecond})
-	s.append("orders", 1, 1)
+	s.append("others", 1, 1) // waits for the node; a hub that lags would send an order to the clients below
 	gone := follow(t, s.url+"/?stream=orders", "")
 	gone.beginning()
 	s.awaitRooms(1)
