@@ -11,12 +11,19 @@ import (
 	"github.com/edri-io/edri/client"
 )
 
+const maxSSEClients = 1<<16 - 1
+
 // GatewayConfig has the settings of Gateway. The zero value of a field stands for its default.
 type GatewayConfig struct {
 	// Cluster says how to reach the cluster. Servers are required; GiveUpAfter is 10 s by default.
 	Cluster client.Config
-	// Clients are the numbers k of closed-loop clients to measure, each 1 to 65536. Default 1, 64.
+	// Clients are the numbers k of closed-loop clients to measure, each 1 to 65536. Default 1, 64, 256.
 	Clients []int
+	// SSEClients is how many clients follow one event stream, at most 65535. Default 0: SSE is not measured.
+	SSEClients int
+	// SSECommand is a program, with its arguments, that calls SSEClients. The clients run there, so their
+	// memory and open files do not count against the gateway.
+	SSECommand []string
 	// Rounds is how often each k is measured. Default 3.
 	Rounds int
 	// Duration is how long each measurement lasts, after Warmup. Default 3 s and 500 ms.
@@ -30,13 +37,19 @@ func (c GatewayConfig) normalize() (GatewayConfig, error) {
 		return c, err
 	}
 	if len(c.Clients) == 0 {
-		c.Clients = []int{1, 64}
+		c.Clients = []int{1, 64, 256}
 	}
 	if err := checkLevels("clients", c.Clients); err != nil {
 		return c, err
 	}
 	if c.Rounds < 0 || c.Duration < 0 || c.Warmup < 0 || c.Cluster.GiveUpAfter < 0 {
 		return c, errors.New("a count or a time is negative")
+	}
+	if c.SSEClients < 0 || c.SSEClients > maxSSEClients {
+		return c, fmt.Errorf("%d SSE clients: must be 0 to %d", c.SSEClients, maxSSEClients)
+	}
+	if c.SSEClients > 0 && len(c.SSECommand) == 0 {
+		return c, errors.New("SSEClients needs SSECommand")
 	}
 	setDefault(&c.Rounds, defaultRounds)
 	setDefault(&c.Duration, defaultDuration)
@@ -48,6 +61,19 @@ func (c GatewayConfig) normalize() (GatewayConfig, error) {
 type GatewayReport struct {
 	Rounds int           `json:"rounds"`
 	Ways   []GatewayWays `json:"levels"`
+	SSE    *GatewaySSE   `json:"sse,omitempty"`
+}
+
+// GatewaySSE is the cost of many clients that follow one event stream over HTTP/1.1.
+type GatewaySSE struct {
+	Clients int `json:"clients"`
+	// Memory is how many bytes the idle clients take in the gateway: the highest of the rounds.
+	Memory int64 `json:"memory_bytes"`
+	// Time runs from the start of an append until all clients have the event. Floor is the time of a loop
+	// that writes as many bytes to as many sockets. Both, and their Ratio, are medians of the rounds.
+	Time  time.Duration `json:"time_ns"`
+	Floor time.Duration `json:"floor_ns"`
+	Ratio float64       `json:"time_ratio"`
 }
 
 // GatewayWays has the medians of the rounds at one number of clients.
@@ -82,6 +108,10 @@ func (r GatewayReport) WriteText(w io.Writer) error {
 				fmt.Fprintf(tw, "%s\t%.2f\t%.2f\t%d\n", way.Floor, way.Rate, way.Time, way.Errors)
 			}
 		}
+	}
+	if s := r.SSE; s != nil {
+		fmt.Fprintf(tw, "%d idle SSE clients: %.1f MiB\n", s.Clients, float64(s.Memory)/(1<<20))
+		fmt.Fprintf(tw, "one event to all of them: %s, plain loop %s, ratio %.2f\n", short(s.Time), short(s.Floor), s.Ratio)
 	}
 	return tw.Flush()
 }

@@ -5,55 +5,41 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/managers"
 )
 
-// gatewaySite has two types of requests, of which one is not recorded, and a static file.
-var gatewaySite = map[string]string{
-	"types.yaml": `
-set: edri-bench
-types:
-  bench.recorded: {kind: request}
-  bench.unrecorded: {kind: request, recorded: false}
-`,
-	"site.yaml": `
-routes:
-  POST /recorded: {request: bench.recorded}
-  GET /page: {page: page.html}
-static: {/assets/: static}
-`,
-	"pages/page.html": "<!doctype html><title>Bench</title><p>" + strings.Repeat("A page. ", 500),
-	"static/file.txt": strings.Repeat("A file.\n", 500),
-}
-
 const (
-	wayAppend     = "append"
-	wayCall       = "call"
-	wayUnrecorded = "unrecorded call"
-	wayHTTP       = "request over HTTP"
-	wayPage       = "page"
-	wayStatic     = "static file"
-	wayFloor      = "net/http"
+	wayAppend       = "append"
+	wayUnregistered = "unregistered type, 256 B"
+	wayRegistered   = "registered type, 256 B"
+	wayCall         = "call"
+	wayUnrecorded   = "unrecorded call"
+	wayHTTP         = "request over HTTP"
+	wayPage         = "cached page"
+	wayStatic       = "static file"
+	wayFloor        = "net/http"
+
+	typedEventBytes = 256
 )
 
 // gatewayWay is a way that Gateway measures, and the name of its floor.
 type gatewayWay struct {
 	name, floor string
-	do          operation
+	open        opener
 }
 
-// Gateway measures requests and pages beside their floors. Gateway, handlers and clients are in this
-// process. The error is for failures that prevent measuring. The events stay, and so do the two types.
+// opener prepares one measurement with k clients. done releases its resources.
+type opener func(k int) (do operation, done func(), err error)
+
+// Gateway measures typed appends, requests, pages and event streams beside their floors. The gateway,
+// the handlers and the clients run in this process, except for the clients of event streams. The error is
+// for failures that prevent measuring. The events and the event type set edri-bench stay in the cluster.
 func Gateway(ctx context.Context, cfg GatewayConfig) (report GatewayReport, err error) {
 	cfg, err = cfg.normalize()
 	if err != nil {
@@ -64,67 +50,34 @@ func Gateway(ctx context.Context, cfg GatewayConfig) (report GatewayReport, err 
 		return report, fmt.Errorf("open client: %w", err)
 	}
 	defer c.Close()
-	url, closeSite, err := serveBench(ctx, c)
+	dir, err := os.MkdirTemp("", "edri-bench-*")
 	if err != nil {
-		return report, fmt.Errorf("serve a site: %w", err)
+		return report, err
 	}
-	defer func() { err = errors.Join(err, closeSite()) }()
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	s := site{c, dir}
+	if err := s.install(ctx); err != nil {
+		return report, fmt.Errorf("install a site: %w", err)
+	}
+	report.Rounds = cfg.Rounds
+	if cfg.SSEClients > 0 { // first, while the heap has no gaps that could hide their memory
+		if report.SSE, err = measureSSE(ctx, cfg, s); err != nil {
+			return report, fmt.Errorf("measure %d SSE clients: %w", cfg.SSEClients, err)
+		}
+	}
 	stop, err := answer(ctx, c, cfg)
 	if err != nil {
 		return report, err
 	}
 	defer stop()
-	report.Rounds = cfg.Rounds
 	for _, k := range cfg.Clients {
-		ways, err := measureWays(ctx, cfg, k, waysOf(c, url, k))
+		ways, err := measureWays(ctx, cfg, k, s.ways())
 		if err != nil {
 			return report, err
 		}
 		report.Ways = append(report.Ways, GatewayWays{k, ways})
 	}
 	return report, nil
-}
-
-// serveBench serves the site, and the bytes of its file at /floor by net/http alone.
-func serveBench(ctx context.Context, c *client.Client) (url string, closeSite func() error, err error) {
-	dir, err := os.MkdirTemp("", "edri-bench-*")
-	if err != nil {
-		return "", nil, err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.RemoveAll(dir))
-		}
-	}()
-	for name, text := range gatewaySite {
-		path := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-			return "", nil, err
-		}
-	}
-	if _, err := c.ApplyTypes(ctx, []byte(gatewaySite["types.yaml"]), client.ApplyTypesOptions{}); err != nil {
-		return "", nil, err
-	}
-	site, err := gateway.Open(c, dir, gateway.Options{})
-	if err != nil {
-		return "", nil, err
-	}
-	port, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		site.Close()
-		return "", nil, err
-	}
-	mux := http.NewServeMux()
-	mux.Handle("/", site)
-	mux.HandleFunc("GET /floor", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, gatewaySite["static/file.txt"]) // a client that is gone needs none
-	})
-	serving := &http.Server{Handler: mux}
-	go func() { _ = serving.Serve(port) }() // until it is closed
-	return "http://" + port.Addr().String(), func() error {
-		site.Close()
-		return errors.Join(serving.Close(), os.RemoveAll(dir))
-	}, nil
 }
 
 // answer handles both requests until stop is called.
@@ -160,21 +113,55 @@ func answer(ctx context.Context, c *client.Client, cfg GatewayConfig) (stop func
 	}
 }
 
-func waysOf(c *client.Client, url string, k int) []gatewayWay {
-	call := func(typ string) operation {
-		return func(ctx context.Context, _, _ int) error {
-			_, err := c.Call(ctx, "", event.Event{Source: "/bench", Type: typ}, client.CallOptions{})
+// ways lists each way after its floor.
+func (s site) ways() []gatewayWay {
+	return []gatewayWay{
+		{wayUnregistered, "", s.appends("bench.unregistered", typedEventBytes)},
+		{wayRegistered, wayUnregistered, s.appends("bench.registered", typedEventBytes)},
+		{wayAppend, "", always(func(ctx context.Context, _, _ int) error {
+			_, err := s.client.Append(ctx, "bench", event.ExpectAny, event.Event{Source: "/bench", Type: "bench.append"})
 			return err
-		}
+		})},
+		{wayCall, wayAppend, s.calls("bench.recorded")},
+		{wayUnrecorded, wayCall, s.calls("bench.unrecorded")},
+		{wayHTTP, wayCall, overHTTP(s.serve, "POST", "/recorded")},
+		{wayFloor, "", overHTTP(serveFloor, "GET", "/floor")},
+		{wayPage, wayFloor, overHTTP(s.serve, "GET", "/page")},
+		{wayStatic, wayFloor, overHTTP(s.serve, "GET", "/assets/file.txt")},
 	}
-	browser := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: k, DisableCompression: true}}
-	over := func(method, path string) operation {
+}
+
+func always(do operation) opener {
+	return func(int) (operation, func(), error) { return do, func() {}, nil }
+}
+
+func (s site) appends(typ string, eventBytes int) opener {
+	l := newLoad(eventBytes)
+	l.client, l.eventType = s.client, typ
+	return func(k int) (operation, func(), error) { return l.operation(k), func() {}, nil }
+}
+
+func (s site) calls(typ string) opener {
+	return always(func(ctx context.Context, _, _ int) error {
+		_, err := s.client.Call(ctx, "", event.Event{Source: "/bench", Type: typ}, client.CallOptions{})
+		return err
+	})
+}
+
+// overHTTP starts a server for each measurement. A gateway that has cached a page follows the journal,
+// and would slow down the floors.
+func overHTTP(serve func() (address string, stop func(), err error), method, path string) opener {
+	header := http.Header{"Accept": {"text/html"}} // only browsers get cached pages
+	return func(k int) (operation, func(), error) {
+		address, stop, err := serve()
+		url, browser := "http://"+address+path, &http.Transport{MaxIdleConnsPerHost: k, DisableCompression: true}
 		return func(ctx context.Context, _, _ int) error {
-			r, err := http.NewRequestWithContext(ctx, method, url+path, nil)
+			r, err := http.NewRequestWithContext(ctx, method, url, nil)
 			if err != nil {
 				return err
 			}
-			answer, err := browser.Do(r)
+			r.Header = header
+			answer, err := browser.RoundTrip(r)
 			if err != nil {
 				return err
 			}
@@ -184,19 +171,7 @@ func waysOf(c *client.Client, url string, k int) []gatewayWay {
 			}
 			_, err = io.Copy(io.Discard, answer.Body)
 			return err
-		}
-	}
-	return []gatewayWay{
-		{wayAppend, "", func(ctx context.Context, _, _ int) error {
-			_, err := c.Append(ctx, "bench", event.ExpectAny, event.Event{Source: "/bench", Type: "bench.append"})
-			return err
-		}},
-		{wayCall, wayAppend, call("bench.recorded")},
-		{wayUnrecorded, wayCall, call("bench.unrecorded")},
-		{wayHTTP, wayCall, over("POST", "/recorded")},
-		{wayFloor, "", over("GET", "/floor")},
-		{wayPage, wayFloor, over("GET", "/page")},
-		{wayStatic, wayFloor, over("GET", "/assets/file.txt")},
+		}, stop, err
 	}
 }
 
@@ -207,7 +182,12 @@ func measureWays(ctx context.Context, cfg GatewayConfig, k int, ways []gatewayWa
 	for round := range cfg.Rounds {
 		byName := map[string]Figure{}
 		for i, way := range ways {
-			o := closedLoop(ctx, k, cfg.Warmup, cfg.Duration, way.do)
+			do, done, err := way.open(k)
+			if err != nil {
+				return nil, fmt.Errorf("prepare %s: %w", way.name, err)
+			}
+			o := closedLoop(ctx, k, cfg.Warmup, cfg.Duration, do)
+			done()
 			if err := context.Cause(ctx); err != nil {
 				return nil, fmt.Errorf("measure %d clients: %w", k, err)
 			}

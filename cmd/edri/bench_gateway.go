@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,19 +13,33 @@ import (
 
 func (a *app) benchGatewayCommand() *cobra.Command {
 	var cfg bench.GatewayConfig
+	var isCrowd bool
 	cmd := &cobra.Command{
 		Use:   "gateway",
-		Short: "Measure the requests and pages of a gateway",
-		Long: `Measure the requests and pages of a gateway. Each client waits for its answer before it
-asks again. Requests are compared with appends, and pages with plain net/http serving
-the same bytes.
+		Short: "Measure typed appends, requests, pages and event streams",
+		Long: `Measure each of these beside a floor, in turn:
 
-The gateway and the handlers run in this process. The events stay in the cluster, and so
-do the event types bench.recorded and bench.unrecorded.`,
+  appends of a registered type     appends of an unregistered type
+  calls                            appends
+  unrecorded calls, HTTP requests  calls
+  cached pages, static files       net/http with the same bytes
+  one event to many SSE clients    a loop that writes to as many sockets
+
+The report also gives the memory of the idle SSE clients. The gateway and the handlers
+run in this process, and the SSE clients in a second one. Both need an open file for each
+SSE client. The events and the event type set edri-bench stay in the cluster.`,
 		Example: `  edri bench gateway
-  edri bench gateway --clients 64 --duration 5s`,
+  edri bench gateway --clients 64 --duration 5s --sse-clients 0`,
 		Args: cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
+			if isCrowd {
+				return bench.SSEClients(ctx, a.stdin, a.stdout)
+			}
+			self, err := os.Executable()
+			if err != nil {
+				return fmt.Errorf("find this program: %w", err)
+			}
+			cfg.SSECommand = []string{self, "bench", "gateway", "--as-sse-clients"}
 			if err := a.prepareBench(&cfg.Cluster, &cfg.Progress); err != nil {
 				return err
 			}
@@ -35,7 +51,10 @@ do the event types bench.recorded and bench.unrecorded.`,
 		}),
 	}
 	flags := cmd.Flags()
-	flags.IntSliceVar(&cfg.Clients, "clients", []int{1, 64}, "numbers of clients to measure")
+	flags.IntSliceVar(&cfg.Clients, "clients", []int{1, 64, 256}, "numbers of clients to measure")
+	flags.IntVar(&cfg.SSEClients, "sse-clients", 10_000, "number of clients that follow one event stream; 0 skips this part")
+	flags.BoolVar(&isCrowd, "as-sse-clients", false, "run as the second process")
+	_ = flags.MarkHidden("as-sse-clients") // the flag exists
 	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of rounds; the median is reported")
 	durationVar(flags, &cfg.Duration, "duration", 3*time.Second, "length of each measurement")
 	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement")
