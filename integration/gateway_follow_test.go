@@ -13,18 +13,19 @@ import (
 	"time"
 )
 
-// follower follows the stream of orders as a browser does, at another gateway after each broken
-// connection.
+// follower follows the stream of orders, or a live page, as a browser does. After a broken connection
+// it tries another gateway.
 type follower struct {
 	begun chan struct{} // closed once it has a place from which it goes on
 
 	mu     sync.Mutex
 	last   string // the id of the last message
 	orders []int
+	block  string // of the page
 }
 
 // followOrders returns followers that have begun. They end with ctx.
-func followOrders(ctx context.Context, t *testing.T, gateways []gateway, n int) []*follower {
+func followOrders(ctx context.Context, t *testing.T, gateways []gateway, path string, n int) []*follower {
 	t.Helper()
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
@@ -35,7 +36,7 @@ func followOrders(ctx context.Context, t *testing.T, gateways []gateway, n int) 
 		all = append(all, f)
 		running.Go(func() {
 			for at := i; ctx.Err() == nil; at++ {
-				if err := f.listen(ctx, gateways[at%len(gateways)].url); err != nil {
+				if err := f.listen(ctx, gateways[at%len(gateways)].url+path); err != nil {
 					t.Errorf("follower %d: %v", i, err)
 					return
 				}
@@ -53,7 +54,7 @@ func followOrders(ctx context.Context, t *testing.T, gateways []gateway, n int) 
 
 // listen takes messages until the connection breaks. The error says that events are missing.
 func (f *follower) listen(ctx context.Context, url string) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/orders/events", nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (f *follower) listen(ctx context.Context, url string) error {
 	defer response.Body.Close()
 	message := map[string]string{}
 	for lines := bufio.NewScanner(response.Body); lines.Scan(); {
-		if name, value, ok := strings.Cut(lines.Text(), ": "); ok {
+		if name, value, _ := strings.Cut(lines.Text(), ": "); lines.Text() != "" {
 			message[name] = value
 			continue
 		}
@@ -84,7 +85,10 @@ func (f *follower) listen(ctx context.Context, url string) error {
 }
 
 func (f *follower) take(id, data string) error {
-	var e struct{ Data struct{ N int } }
+	var e struct {
+		Data  struct{ N int }
+		Block string
+	}
 	if data != "" {
 		if err := json.Unmarshal([]byte(data), &e); err != nil {
 			return fmt.Errorf("read %s: %w", data, err)
@@ -99,7 +103,7 @@ func (f *follower) take(id, data string) error {
 		f.last = id
 	}
 	if data != "" {
-		f.orders = append(f.orders, e.Data.N)
+		f.orders, f.block = append(f.orders, e.Data.N), e.Block
 	}
 	return nil
 }
@@ -117,4 +121,14 @@ func (f *follower) hasAll(ctx context.Context, t *testing.T, want []int) {
 	if !slices.Equal(got, want) {
 		t.Errorf("a follower has seen %d orders in another order than the stream has its %d: %v, want %v", len(got), len(want), got, want)
 	}
+}
+
+// shows waits until the follower's page shows an order.
+func (f *follower) shows(ctx context.Context, t *testing.T, order int) {
+	t.Helper()
+	waitUntil(t, ctx, func() bool {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		return f.block == fmt.Sprint(order) || t.Failed()
+	})
 }

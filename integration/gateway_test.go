@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -21,9 +22,9 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Clients place orders at two gateways and repeat whatever broke, while gateways, leaders and the
-// handler are killed. Each idempotency key has one order and one answer, and who follows the orders sees each
-// once, in order.
+// Clients place orders at two gateways and retry after errors, while gateways, leaders, the handler and
+// all nodes at once are killed. Each idempotency key has one order and one answer. Followers see each
+// order once and in order, and live pages show the last one.
 func TestOrdersOverHTTPHappenOnce(t *testing.T) {
 	t.Parallel()
 	c := start(t, 3)
@@ -31,31 +32,45 @@ func TestOrdersOverHTTPHappenOnce(t *testing.T) {
 	sdk, err := client.New(client.Config{Servers: c.URLs()})
 	must(t, err)
 	t.Cleanup(func() { _ = sdk.Close() })
+	_, err = sdk.EnsureBucket(ctx, "orders", client.BucketConfig{})
+	must(t, err)
 	gateways := startGateways(t, c, 2)
 	restart := handleOrders(t, sdk)
-	followers := followOrders(ctx, t, gateways, 4)
+	followers := followOrders(ctx, t, gateways, "/orders/events", 4)
+	pages := followOrders(ctx, t, gateways, "/orders/last", 2)
 
 	var placing sync.WaitGroup
 	var over atomic.Bool
+	var count atomic.Int64
 	answers := sync.Map{} // of each order, by its number
 	for i := range 8 {
 		placing.Go(func() {
 			for n := i; !over.Load() && ctx.Err() == nil; n += 8 {
 				answers.Store(n, place(ctx, t, gateways, n))
+				count.Add(1)
 			}
 		})
 	}
-	for round := range 3 {
-		time.Sleep(time.Second) // orders are placed
+	// awaitOrders returns at a random moment while orders are in flight.
+	awaitOrders := func() {
+		goal := count.Load() + 20 + rand.Int64N(100)
+		waitUntil(t, ctx, func() bool { return count.Load() >= goal })
+	}
+	for round := range 2 {
+		awaitOrders()
 		leader, err := c.Leader(ctx)
 		must(t, err)
 		must(t, leader.Kill())
-		must(t, gateways[round%2].Kill())
+		must(t, gateways[round].Kill())
 		restart()
-		must(t, gateways[round%2].Start())
+		must(t, gateways[round].Start())
 		must(t, leader.Start())
 		must(t, leader.WaitReady(ctx))
 	}
+	awaitOrders()
+	must(t, c.KillAll()) // the gateways and their streams stay
+	must(t, c.StartAll(ctx))
+	awaitOrders()
 	over.Store(true)
 	placing.Wait()
 
@@ -70,6 +85,9 @@ func TestOrdersOverHTTPHappenOnce(t *testing.T) {
 	}
 	for _, f := range followers {
 		f.hasAll(ctx, t, inOrder)
+	}
+	for _, f := range pages {
+		f.shows(ctx, t, inOrder[len(inOrder)-1])
 	}
 	answered := 0
 	for n, answer := range answers.Range {
@@ -96,7 +114,12 @@ type gateway struct {
 func startGateways(t *testing.T, c *cluster.Cluster, n int) []gateway {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "site.yaml"), []byte("routes: {POST /orders: {request: order.place}, GET /orders/events: {events: orders}}"), 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, "site.yaml"), []byte(`routes:
+  POST /orders: {request: order.place}
+  GET /orders/events: {events: orders}
+  GET /orders/last: {page: last.html, with: {last: optional key orders/last}}`), 0o600))
+	must(t, os.Mkdir(filepath.Join(dir, "pages"), 0o700))
+	must(t, os.WriteFile(filepath.Join(dir, "pages", "last.html"), []byte(`<p data-live="block">{{block "block" .}}{{.last.n}}{{end}}</p>{{edri}}`), 0o600))
 	addresses, err := cluster.FreeAddresses(n)
 	must(t, err)
 	var all []gateway
@@ -123,6 +146,7 @@ func handleOrders(t *testing.T, c *client.Client) (restart func()) {
 		must(t, err)
 		managers.Handle(m, "order.place", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
 			e.Emit("orders", "order.placed", json.RawMessage(d.Data))
+			e.Put("orders", "last", d.Data)
 			e.Respond(map[string]string{"id": d.ID})
 			return e, nil
 		})

@@ -12,8 +12,8 @@ import (
 
 var keyOfForm = regexp.MustCompile(`name="Idempotency-Key" value="(\w+)"`)
 
-// Without JavaScript the form orders once too, and the order's page is true whenever it is loaded.
-func TestWithoutJavaScript(t *testing.T) {
+// For a plain HTTP client the form orders once too, and the order's page is true whenever it is loaded.
+func TestWithoutABrowser(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
 	jar, err := cookiejar.New(nil)

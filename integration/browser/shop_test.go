@@ -42,10 +42,11 @@ type shop struct {
 	worker   *os.Process // handles the orders
 }
 
-func openShop(t *testing.T) *shop {
+// openShop starts a copy of the shop, with more lines in its site.yaml.
+func openShop(t *testing.T, more ...string) *shop {
 	t.Helper()
 	s := &shop{}
-	node := program("edri-server", "dev", "--data-dir", t.TempDir(), "--site", "../../examples/shop",
+	node := program("edri-server", "dev", "--data-dir", t.TempDir(), "--site", copyShop(t, more),
 		"--listen", "127.0.0.1:0", "--raft-listen", "127.0.0.1:0", "--gateway-listen", "127.0.0.1:0")
 	output, err := node.StdoutPipe()
 	if err != nil {
@@ -57,7 +58,7 @@ func openShop(t *testing.T) *shop {
 		if _, url, ok := strings.Cut(lines.Text(), "  API "); ok {
 			s.api = strings.TrimSpace(url)
 		}
-		if _, url, ok := strings.Cut(lines.Text(), "examples/shop is at "); ok {
+		if _, url, ok := strings.Cut(lines.Text(), "shop is at "); ok {
 			s.url = url
 		}
 	}
@@ -76,6 +77,23 @@ func openShop(t *testing.T) *shop {
 		return answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
 	})
 	return s
+}
+
+func copyShop(t *testing.T, more []string) string {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "shop")
+	if err := os.CopyFS(dir, os.DirFS("../../examples/shop")); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(dir, "site.yaml")
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(file, append(text, strings.Join(more, "\n")...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
 
 func program(name string, args ...string) *exec.Cmd {
