@@ -3,6 +3,7 @@ package router
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -84,7 +85,12 @@ func parseUsed(row []byte) (usedRow, error) {
 }
 
 // usedKey is the key of the row. It is short, however long the names are.
+// All nodes share their keys, because a browser may retry at the gateway of another node.
 func usedKey(principal string, key []byte) []byte {
+	const nodes = "node/"
+	if strings.HasPrefix(principal, nodes) {
+		principal = nodes
+	}
 	sum := sha256.Sum256(appendText(appendText(nil, principal), key))
 	return append([]byte{kindUsed}, sum[:16]...)
 }

@@ -61,6 +61,8 @@ func TestACommitTakesEffectOncePerKey(t *testing.T) {
 	if last := h.core.Meta().Mark.Last; last != 4 {
 		t.Errorf("%d events, want 4", last)
 	}
+	want("a node", h.by(core.Seal{Principal: "node/n1"}, onceOf("k", "d"), add("e")), "")
+	want("another node", h.by(core.Seal{Principal: "node/n2"}, onceOf("k", "d"), add("f")), "exists by 5")
 	h.pass(time.Hour - 1)
 	want("within the hour", h.do(onceOf("k", "d"), add("d")), "exists by 2")
 	h.pass(1)
