@@ -51,6 +51,7 @@ func TestExampleWorkers(t *testing.T) {
 				t.Errorf("response %s, %v", got, err)
 			}
 			o.untilLogged("worker=" + name)
+			// The handlers print this to standard output, where it would end the process.
 			o.untilLogged("attempt 1 of billing/1/")
 		})
 	}

@@ -2,10 +2,14 @@
 //
 //     edri worker run --subscription billing -- node worker.mjs
 //
-// Standard output is for the protocol (docs/worker-protocol.md), so people are
-// written to on standard error: console.error, not console.log. Handlers may wait for
-// others, so it takes several events at a time.
+// docs/worker-protocol.md describes the messages. Handlers may wait for other systems, so
+// the worker takes several events at a time.
 import { createInterface } from "node:readline";
+
+// Keep standard output for the protocol. console.log and process.stdout.write go to standard
+// error, which is edri's log. If a library prints while it loads, import() it below this.
+const writeProtocol = process.stdout.write.bind(process.stdout);
+process.stdout.write = process.stderr.write.bind(process.stderr);
 
 class Reject extends Error {} // trying again is of no use
 
@@ -13,14 +17,14 @@ class Reject extends Error {} // trying again is of no use
 async function handle(event, delivery) {
   const total = event.data?.total;
   if (!Number.isInteger(total) || total < 0) throw new Reject(`total ${total} is no amount`);
-  console.error(`attempt ${delivery.attempt} of ${delivery.effectId}`);
+  console.log(`attempt ${delivery.attempt} of ${delivery.effectId}`);
   const bill = { order: event.id, total, tax: Math.floor(total / 5) };
   if (event.edrikind === "request") return { respond: { data: bill } };
   return { append: [{ stream: "bill/" + event.id, event: { type: "bill.made", data: bill } }] };
 }
 
 function say(message) {
-  process.stdout.write(JSON.stringify(message) + "\n");
+  writeProtocol(JSON.stringify(message) + "\n");
 }
 
 async function deliver(delivery) {
@@ -32,7 +36,7 @@ async function deliver(delivery) {
   }
 }
 
-say({ hello: { protocol: 1, name: "node-billing", concurrency: 8, heartbeatMs: 10000 } });
+say({ hello: { protocol: 1, name: "node-billing", concurrency: 16, heartbeatMs: 10000 } });
 for await (const line of createInterface({ input: process.stdin })) {
   const message = JSON.parse(line);
   if (message.stop) break;

@@ -3,11 +3,17 @@
 
     edri worker run --subscription billing -- python3 worker.py
 
-Standard output is for the protocol (docs/worker-protocol.md), so people are
-written to on standard error.
+docs/worker-protocol.md describes the messages.
 """
 import json
+import os
 import sys
+
+# Keep standard output for the protocol. All other output goes to standard error, which is
+# edri's log: that of print, of libraries and of child processes. Import libraries below this.
+protocol = os.fdopen(os.dup(1), "w")
+os.dup2(2, 1)
+sys.stdout = sys.stderr
 
 
 class Reject(Exception):
@@ -19,7 +25,7 @@ def handle(event, delivery):
     total = event.get("data", {}).get("total")
     if not isinstance(total, int) or total < 0:
         raise Reject(f"total {total!r} is no amount")
-    print(f"attempt {delivery['attempt']} of {delivery['effectId']}", file=sys.stderr)
+    print(f"attempt {delivery['attempt']} of {delivery['effectId']}")
     bill = {"order": event["id"], "total": total, "tax": total // 5}
     if event.get("edrikind") == "request":
         return {"respond": {"data": bill}}
@@ -27,7 +33,7 @@ def handle(event, delivery):
 
 
 def say(message):
-    print(json.dumps(message), flush=True)
+    print(json.dumps(message), file=protocol, flush=True)
 
 
 def main():

@@ -4,9 +4,12 @@
 #
 #     edri worker run --subscription billing -- sh worker.sh
 #
-# Standard output is for the protocol (docs/worker-protocol.md), so people are written
-# to on standard error.
+# docs/worker-protocol.md describes the messages.
 set -eu
+
+# Keep standard output for the protocol, as descriptor 3. The output of echo and of all other
+# commands goes to standard error, which is edri's log.
+exec 3>&1 1>&2
 
 # handle reads a delivery and writes its answer.
 handle='
@@ -22,12 +25,12 @@ handle='
     end
   end'
 
-echo '{"hello":{"protocol":1,"name":"shell-billing"}}'
+echo '{"hello":{"protocol":1,"name":"shell-billing"}}' >&3
 while IFS= read -r line; do
   case $line in
     '{"deliver":'*)
-      printf '%s\n' "$line" | jq -r '"attempt \(.deliver.attempt) of \(.deliver.effectId)"' >&2
-      printf '%s\n' "$line" | jq -c "$handle"
+      printf '%s\n' "$line" | jq -r '"attempt \(.deliver.attempt) of \(.deliver.effectId)"'
+      printf '%s\n' "$line" | jq -c "$handle" >&3
       ;;
     '{"stop":'*) exit 0 ;;
   esac
