@@ -18,8 +18,9 @@ import (
 // shell is one bash in a folder of its own that has the binaries, in ./bin and on
 // the path, and the examples. Its processes end with the test.
 type shell struct {
-	dir string
-	env []string
+	dir   string
+	env   []string
+	limit time.Duration // for all commands of a run
 }
 
 func newShell(t *testing.T) *shell {
@@ -32,7 +33,7 @@ func newShell(t *testing.T) *shell {
 	}
 	root, err := filepath.Abs("..")
 	must(t, err)
-	s := &shell{dir: t.TempDir()}
+	s := &shell{dir: t.TempDir(), limit: time.Minute}
 	must(t, os.Symlink(binaries, filepath.Join(s.dir, "bin")))
 	must(t, os.Symlink(filepath.Join(root, "examples"), filepath.Join(s.dir, "examples")))
 	s.env = append(os.Environ(), "PATH="+binaries+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -55,7 +56,7 @@ func (s *shell) run(t *testing.T, commands []string) {
 	output, err := os.Create(log)
 	must(t, err)
 	defer output.Close()
-	cmd := exec.CommandContext(within(t, time.Minute), "bash", "commands.sh")
+	cmd := exec.CommandContext(within(t, s.limit), "bash", "commands.sh")
 	cmd.Dir, cmd.Env = s.dir, s.env
 	cmd.Stdout, cmd.Stderr = output, output // no pipes, which background processes would keep open
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -1,0 +1,189 @@
+package integration
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"io"
+	"maps"
+	"net/http"
+	"strings"
+	"sync"
+
+	"github.com/edri-io/edri/integration/cluster"
+)
+
+// sdkProxy stands between an SDK and a cluster, and causes the faults that the SDK's tests ask for.
+//
+//	/servers                 returns the nodes' URLs, the leader's first
+//	/kill-leader             kills the leader, the first time only
+//	/faults?path=P&plan=A,B  plans faults for the next requests whose path ends in P, and returns
+//	                         the unused faults of the last plan
+//
+// The faults:
+//
+//	pass        none
+//	drop        the request is lost
+//	outage      this and all later requests are lost
+//	hang        the request gets no answer
+//	empty       the proxy answers 200 without a body
+//	lose        the request is executed, and its answer is lost
+//	502         the request is executed, and the proxy answers in the node's place
+//	deny        the request arrives with a wrong token
+//	expire      the commit's session has ended
+//	cut-event   a read breaks after its first event
+//	cut-cursor  a read breaks after its first cursor
+type sdkProxy struct {
+	cluster *cluster.Cluster
+	nodes   http.RoundTripper
+	kill    sync.Once
+
+	mu   sync.Mutex
+	path string
+	plan []string
+}
+
+func (p *sdkProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var err error
+	switch r.URL.Path {
+	case "/faults":
+		_, err = io.WriteString(w, p.replan(r.FormValue("path"), r.FormValue("plan")))
+	case "/servers", "/kill-leader":
+		err = p.serveLeader(w, r)
+	default:
+		err = p.forward(w, r, p.nextFault(r.URL.Path))
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadGateway)
+	}
+}
+
+func (p *sdkProxy) serveLeader(w io.Writer, r *http.Request) error {
+	leader, err := p.cluster.Leader(r.Context())
+	if err != nil {
+		return err
+	}
+	if r.URL.Path == "/kill-leader" {
+		p.kill.Do(func() { err = leader.Kill() })
+		return err
+	}
+	urls := leader.URL()
+	for _, n := range p.cluster.Followers(leader) {
+		urls += "," + n.URL()
+	}
+	_, err = io.WriteString(w, urls)
+	return err
+}
+
+func (p *sdkProxy) replan(path, plan string) (unused string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	unused = strings.TrimPrefix(strings.Join(p.plan, ","), "outage")
+	p.path, p.plan = path, strings.Split(plan, ",")
+	return unused
+}
+
+func (p *sdkProxy) nextFault(path string) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.plan) == 0 || !strings.HasSuffix(path, p.path) {
+		return "pass"
+	}
+	fault := p.plan[0]
+	if fault != "outage" {
+		p.plan = p.plan[1:]
+	}
+	return fault
+}
+
+func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string) error {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return err
+	}
+	switch fault {
+	case "drop", "outage":
+		panic(http.ErrAbortHandler)
+	case "hang":
+		<-r.Context().Done()
+		return nil
+	case "empty":
+		return nil
+	case "deny":
+		r.Header.Set("Authorization", "Bearer wrong")
+	case "expire":
+		if err := p.endSession(r, body); err != nil {
+			return err
+		}
+	}
+	response, err := p.send(r, body)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	switch fault {
+	case "lose":
+		panic(http.ErrAbortHandler)
+	case "502":
+		return io.ErrUnexpectedEOF
+	case "cut-event":
+		cutAfter(w, response.Body, `"specversion"`)
+	case "cut-cursor":
+		cutAfter(w, response.Body, `"cursor"`)
+	}
+	maps.Copy(w.Header(), response.Header)
+	w.WriteHeader(response.StatusCode)
+	_, err = io.Copy(w, response.Body)
+	return err
+}
+
+// endSession closes the session of a commit, whether the commit has used its sequence or not.
+func (p *sdkProxy) endSession(r *http.Request, body []byte) error {
+	var commit struct {
+		Session  string          `json:"session"`
+		Sequence int             `json:"sequence"`
+		Ops      json.RawMessage `json:"ops"`
+	}
+	if err := json.Unmarshal(body, &commit); err != nil {
+		return err
+	}
+	commit.Ops = json.RawMessage(`[{"closeSession":{}}]`)
+	for range 2 {
+		closing, err := json.Marshal(commit)
+		if err != nil {
+			return err
+		}
+		response, err := p.send(r, closing)
+		if err != nil {
+			return err
+		}
+		response.Body.Close()
+		commit.Sequence++
+	}
+	return nil
+}
+
+func (p *sdkProxy) send(r *http.Request, body []byte) (*http.Response, error) {
+	node := p.cluster.Nodes()[0]
+	if !node.Running() {
+		node = p.cluster.Nodes()[1]
+	}
+	request, err := http.NewRequestWithContext(r.Context(), r.Method, node.URL()+r.URL.RequestURI(), bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header = r.Header
+	return p.nodes.RoundTrip(request)
+}
+
+// cutAfter copies lines up to the first that has the text, and breaks the connection.
+func cutAfter(w http.ResponseWriter, body io.Reader, text string) {
+	for lines := bufio.NewReader(body); ; {
+		line, err := lines.ReadString('\n')
+		_, _ = io.WriteString(w, line) // the connection breaks anyway
+		if err != nil || strings.Contains(line, text) {
+			_ = http.NewResponseController(w).Flush()
+			panic(http.ErrAbortHandler)
+		}
+	}
+}

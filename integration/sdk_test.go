@@ -1,0 +1,188 @@
+package integration
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/workflows"
+)
+
+// Each SDK is installed and used as its page says. Then its own tests run against three nodes.
+func TestSDK(t *testing.T) {
+	t.Parallel()
+	t.Run("python", func(t *testing.T) {
+		t.Parallel()
+		skipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
+		s, dir := checkOutSDK(t, "python")
+		typeSDKPage(t, s, "python", "billing.py")
+		runSDKTests(t, dir, "python3", "-m", "unittest", "discover", "-v", "-s", "tests")
+	})
+	t.Run("typescript", func(t *testing.T) {
+		t.Parallel()
+		skipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
+		s, dir := checkOutSDK(t, "typescript")
+		skipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
+		s.limit = 3 * time.Minute              // the page compiles twice
+		s.setenv("npm_config_offline", "true") // npm's cache has the compiler now
+		typeSDKPage(t, s, "typescript", "billing.ts")
+		runSDKTests(t, dir, "node", "--test-reporter=spec", "dist/test/all.js")
+	})
+}
+
+// skipUnless skips the test if a command fails.
+func skipUnless(t *testing.T, need, program string, args ...string) {
+	t.Helper()
+	if out, err := exec.CommandContext(within(t, time.Minute), program, args...).CombinedOutput(); err != nil {
+		t.Skipf("needs %s: %v\n%s", need, err, out)
+	}
+}
+
+// checkOutSDK returns a shell with a copy of an SDK's sources, and the folder of that copy.
+func checkOutSDK(t *testing.T, language string) (*shell, string) {
+	t.Helper()
+	s := newShell(t)
+	from, to := filepath.Join("..", "sdk", language), filepath.Join(s.dir, "sdk", language)
+	must(t, os.MkdirAll(to, 0o700))
+	entries, err := os.ReadDir(from)
+	must(t, err)
+	for _, e := range entries {
+		switch name := e.Name(); {
+		case !e.IsDir():
+			copySDKFile(t, filepath.Join(from, name), filepath.Join(to, name))
+		case slices.Contains([]string{"edri", "src", "test", "tests", "examples"}, name):
+			must(t, os.CopyFS(filepath.Join(to, name), os.DirFS(filepath.Join(from, name))))
+		}
+	}
+	return s, to
+}
+
+func copySDKFile(t *testing.T, from, to string) {
+	t.Helper()
+	text, err := os.ReadFile(from)
+	must(t, err)
+	must(t, os.WriteFile(to, text, 0o600))
+}
+
+var namesFile = regexp.MustCompile(`^(?:#|//) (\w+\.\w+)$`)
+
+// typeSDKPage types the commands of a page. A block of code is the SDK's example, or names its file in its
+// first line. A block of text is the output of the command before it.
+func typeSDKPage(t *testing.T, s *shell, language, example string) {
+	t.Helper()
+	chapters, err := guide.Read("../docs/" + language + ".md")
+	must(t, err)
+	exampleCode, err := os.ReadFile(filepath.Join("..", "sdk", language, "examples", example))
+	must(t, err)
+	var commands []string
+	for _, chapter := range chapters {
+		for _, b := range chapter.Blocks {
+			text := strings.Join(b.Lines, "\n") + "\n"
+			switch file := namesFile.FindStringSubmatch(b.Lines[0]); {
+			case b.Language == "sh":
+				commands = append(commands, (&guide.Chapter{Blocks: []guide.Block{b}}).Commands()...)
+			case b.Language == "text":
+				commands[len(commands)-1] += " >printed && diff - printed <<'END'\n" + text + "END"
+			case file != nil:
+				commands = append(commands, "cat >"+file[1]+" <<'END'\n"+text+"END")
+			case text != string(exampleCode):
+				t.Errorf("the code at line %d names no file, and differs from %s", b.Line, example)
+			}
+		}
+	}
+	free, err := cluster.FreeAddresses(2)
+	must(t, err)
+	s.setenv("EDRI_LISTEN", free[0])
+	s.setenv("EDRI_RAFT_LISTEN", free[1])
+	s.setenv("EDRI_URL", "http://"+free[0])
+	s.run(t, slices.DeleteFunc(commands, func(c string) bool { return c == "make build" || strings.HasPrefix(c, "go build ") })) // TestMain did
+}
+
+// runSDKTests runs a command beside three nodes with TLS, a worker of the workflow divide, and an sdkProxy.
+func runSDKTests(t *testing.T, dir, program string, args ...string) {
+	t.Helper()
+	ctx := within(t, 3*time.Minute)
+	certs, foreign, own := filepath.Join(t.TempDir(), "certs"), filepath.Join(t.TempDir(), "ca"), t.TempDir()
+	admin, tokenFile := filepath.Join(certs, "admin"), filepath.Join(own, "token")
+	c := startWithTLS(t, ctx, certs)
+	servers := strings.Join(c.URLs(), ",")
+	makeCerts(t, "authority", "--out", foreign)
+	copySDKFile(t, filepath.Join(admin, "ca.crt"), filepath.Join(own, "ca.crt"))
+	must(t, os.WriteFile(tokenFile, []byte(edri(t, servers, nil, "--tls", admin, "tokens", "create", "sdk").stdout), 0o600))
+	command(t, c.Nodes()[0], admin, "roles", "bind", "token/sdk", "worker")
+	serveDivide(t, ctx, c)
+
+	config, err := c.Nodes()[0].TLS()
+	must(t, err)
+	proxy := httptest.NewServer(&sdkProxy{cluster: c, nodes: &http.Transport{TLSClientConfig: config}})
+	defer proxy.Close()
+
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "EDRI_URL="+servers, "EDRI_TLS="+own, "EDRI_TOKEN=", "EDRI_TOKEN_FILE="+tokenFile,
+		"EDRI_TEST_PROXY="+proxy.Listener.Addr().String(), "EDRI_TEST_ADMIN="+admin, "EDRI_TEST_FOREIGN="+foreign)
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s", out)
+	must(t, err)
+	if !slices.ContainsFunc(c.Nodes(), func(n *cluster.Node) bool { return !n.Running() }) {
+		t.Error("no test killed the leader")
+	}
+}
+
+// startWithTLS makes certificates in a folder, and starts three nodes with them.
+func startWithTLS(t *testing.T, ctx context.Context, certs string) *cluster.Cluster {
+	t.Helper()
+	makeCerts(t, "create", "--out", certs, "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1")
+	admin, err := client.TLSFolder(filepath.Join(certs, "admin"))
+	must(t, err)
+	c := prepare(t, 3)
+	for _, n := range c.Nodes() {
+		n.TLS = admin
+		n.SetArgs(func(args []string) []string { return append(args, "--tls", filepath.Join(certs, n.Name)) })
+	}
+	must(t, c.StartAll(ctx))
+	must(t, c.WaitReady(ctx))
+	return c
+}
+
+// serveDivide runs a workflow that divides its input by the signal "by", until the test ends.
+func serveDivide(t *testing.T, ctx context.Context, c *cluster.Cluster) {
+	t.Helper()
+	divide := workflows.Define("divide", 1, func(ctx workflows.Context, n int) (int, error) {
+		by, err := workflows.Signals[int](ctx, "by").Receive(ctx)
+		if err != nil {
+			return 0, err
+		}
+		if by == 0 {
+			return 0, workflows.NewError("zero", "cannot divide by 0", nil)
+		}
+		return n / by, nil
+	})
+	caller, err := client.New(client.Config{Servers: c.URLs(), TLS: c.Nodes()[0].TLS})
+	must(t, err)
+	t.Cleanup(func() { caller.Close() })
+	_, err = divide.Start(ctx, caller, 0) // defines the workflow before any test needs it
+	must(t, err)
+	runner, err := workflows.NewRunner(workflows.Config{Logger: slog.New(slog.DiscardHandler)}, divide)
+	must(t, err)
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() {
+		if err := runner.Run(ctx, caller); ctx.Err() == nil {
+			t.Errorf("the worker ended: %v", err)
+		}
+	})
+}

@@ -1,0 +1,52 @@
+"""The exceptions that calls raise."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+class Error(Exception):
+    """A call failed. If it was a commit, it had no effect and never will."""
+
+    def __init__(self, code: str, message: str, violations: dict[int, Error] | None = None) -> None:
+        super().__init__(code, message)
+        self.code = code
+        """edri's error code, such as "revision_conflict"."""
+        self.message = message
+        self.violations = violations or {}
+        """For "check_failed": the error of each failed operation, by its index in the commit."""
+
+    def __str__(self) -> str:
+        causes = "".join(f"; operation {i}: {e}" for i, e in self.violations.items())
+        return f"{self.code}: {self.message}{causes}"
+
+
+class OutcomeUnknown(Exception):
+    """A write may have taken effect, or may do so later.
+
+    This is not an Error, so that `except Error` never takes it for a failure.
+    """
+
+
+class Problem(Exception):
+    """A negative answer to a request (RFC 9457). A handler raises it, and so does the caller's call."""
+
+    def __init__(self, status: int, title: str, detail: str = "", type: str = "about:blank") -> None:
+        super().__init__(status, title, detail, type)
+        self.status, self.title, self.detail, self.type = status, title, detail, type
+
+    def __str__(self) -> str:
+        return f"{self.status} {self.title}" + (f": {self.detail}" if self.detail else "")
+
+
+class RunFailed(Exception):
+    """A run ended without a result."""
+
+    def __init__(self, status: str, type: str, message: str, details: Any = None) -> None:
+        super().__init__(status, type, message, details)
+        self.status = status
+        """One of "failed", "canceled", "terminated" and "timed_out"."""
+        self.type, self.message, self.details = type, message, details
+
+    def __str__(self) -> str:
+        return f"run {self.status}: {self.message}"

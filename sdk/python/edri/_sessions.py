@@ -1,0 +1,105 @@
+"""Commits that take effect once, however often they are sent.
+
+The cluster executes each sequence of a session once, and answers a repeat with the kept result.
+A session here carries one commit at a time, so concurrent callers use several sessions.
+
+An error does not say whether the commit used its sequence: a node may refuse a retry although the
+first attempt took effect. So a fence follows, an empty commit with the same sequence. If the commit
+was executed, the fence gets its result. Otherwise the fence uses the sequence, and the commit can
+never be executed.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from contextlib import suppress
+from dataclasses import dataclass
+
+from ._errors import Error, OutcomeUnknown
+from ._transport import Transport, Tries
+from ._values import Message
+
+_SESSION_ENDED = {"session_expired", "epoch_changed"}
+
+# Nothing in an empty commit can cause these. If a fence gets one, it is the commit's kept result.
+_RESULTS = {
+    "revision_conflict",
+    "id_conflict",
+    "check_failed",
+    "exists",
+    "not_found",
+    "run_ended",
+    "invalid",
+    "too_large",
+    "quota_exceeded",
+}
+
+
+@dataclass
+class _Session:
+    epoch: str  # a cluster that was restored from a backup gives the same ids to other sessions
+    id: str
+    done: int = 0  # the last sequence that is known to be used
+
+
+class Sessions:
+    """A pool of sessions. One whose sequence is uncertain is dropped, and expires in the cluster."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._idle: deque[_Session] = deque()
+
+    def commit(self, ops: list[Message]) -> Message:
+        """Returns the edri.v1.CommitResult of one or more operations."""
+        tries = Tries(self._transport.timeout)
+        while True:
+            session = self._take(tries)
+            try:
+                result = self._send(session, ops, tries)
+            except Error as error:
+                if error.code in _SESSION_ENDED and not tries.in_doubt and tries.left() > 0:
+                    continue
+                return self._fence(session, error, tries)
+            self._release(session)
+            return result
+
+    def close(self) -> None:
+        tries = Tries(1)
+        with suppress(Error, IndexError):  # the remaining sessions expire
+            while True:
+                self._send(self._idle.pop(), [{"closeSession": {}}], tries)
+
+    def _fence(self, session: _Session, error: Error, tries: Tries) -> Message:
+        in_doubt = tries.in_doubt  # a lost answer to the fence adds no doubt about the commit
+        try:
+            result = self._send(session, [], tries)
+        except Error as answer:
+            if answer.code in _RESULTS:
+                self._release(session)
+                raise answer from None
+            if in_doubt:
+                raise OutcomeUnknown(f"the commit was sent and may take effect: {error}") from error
+            raise error from None
+        self._release(session)
+        if not result.get("results"):
+            raise error
+        return result
+
+    def _take(self, tries: Tries) -> _Session:
+        with suppress(IndexError):
+            return self._idle.pop()
+        opening = Tries(tries.left())  # an unused session does no harm, so its doubt does not count
+        # The epoch comes first: a session must never be paired with a later epoch than its own.
+        while not (epoch := self._transport.call("Cluster/Status", {}, opening).get("epoch")):
+            self._transport.fail_over()
+            opening.back_off(Error("unavailable", "the node has not joined a cluster"))
+        result = self._transport.call("Events/Commit", {"epoch": epoch, "ops": [{"openSession": {}}]}, opening)
+        return _Session(epoch, result["results"][0]["sessionOpened"]["session"])
+
+    def _send(self, session: _Session, ops: list[Message], tries: Tries) -> Message:
+        turn = {"session": session.id, "sequence": session.done + 1, "ackedThrough": session.done}
+        return self._transport.call("Events/Commit", {"epoch": session.epoch, **turn, "ops": ops}, tries)
+
+    def _release(self, session: _Session) -> None:
+        session.done += 1
+        self._idle.append(session)

@@ -1,0 +1,145 @@
+"""Events, keys and runs, and their JSON forms."""
+
+from __future__ import annotations
+
+import base64
+import json
+import uuid
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
+from typing import Any, Union
+
+Message = dict[str, Any]
+Attribute = Union[str, int, bool]
+
+PROBLEM_TYPE = "application/problem+json"
+
+
+@dataclass(frozen=True)
+class Event:
+    """A CloudEvent to write. Its data is sent as JSON, unless it is bytes."""
+
+    type: str
+    data: Any = None
+    id: str = ""
+    """By default a new one. The cluster stores an event with the same source and id only once."""
+    source: str = ""
+    """By default the client's, or in a handler's effects the subscription's."""
+    attributes: Mapping[str, Attribute] = field(default_factory=dict)
+    """Such as subject, time (RFC 3339), datacontenttype, correlationid and your own."""
+
+
+@dataclass(frozen=True)
+class Recorded:
+    """An event in the history. Its data is decoded JSON, text or bytes, as its content type says."""
+
+    type: str
+    data: Any
+    id: str
+    source: str
+    attributes: Mapping[str, Attribute]
+    stream: str
+    revision: int
+    position: int
+    stamp: datetime
+    """The time of its commit."""
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A key with its value: decoded JSON, text or bytes."""
+
+    key: str
+    value: Any
+    revision: int
+
+
+@dataclass(frozen=True)
+class Run:
+    """Names a run of a workflow. Number 0 means the last run with this id."""
+
+    id: str
+    number: int = 0
+
+
+def to_json(value: Any) -> str:
+    return json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
+
+
+def nanoseconds(seconds: float | None) -> str | None:
+    return None if seconds is None else str(round(seconds * 1e9))
+
+
+def media_type(content_type: Attribute) -> str:
+    return str(content_type).partition(";")[0].strip().lower()
+
+
+def encode_data(data: Any, content_type: str) -> tuple[str, str]:
+    """Returns the data in base64, and its content type."""
+    if isinstance(data, (bytes, bytearray)):
+        return base64.b64encode(data).decode(), content_type or "application/octet-stream"
+    content_type = content_type or "application/json"
+    text = data if isinstance(data, str) and not _is_json(content_type) else to_json(data)
+    return base64.b64encode(text.encode()).decode(), content_type
+
+
+def decode_data(data: bytes, content_type: Attribute) -> Any:
+    """Data that does not fit its content type stays bytes: one bad event must not stop a reader."""
+    with suppress(ValueError, RecursionError):
+        if _is_json(content_type):
+            return json.loads(data)
+        if media_type(content_type).startswith("text/") or media_type(content_type).endswith(("/xml", "+xml")):
+            return data.decode()
+    return data
+
+
+def encode_event(event: Event, source: str) -> Message:
+    message: Message = {
+        "specVersion": "1.0",
+        "type": event.type,
+        "id": event.id or str(uuid.uuid4()),
+        "source": event.source or source,
+    }
+    attributes = dict(event.attributes)
+    if event.data is not None:
+        content_type = str(attributes.get("datacontenttype", ""))
+        message["binaryData"], attributes["datacontenttype"] = encode_data(event.data, content_type)
+    message["attributes"] = {name: {_attribute_kind(name, value): value} for name, value in attributes.items()}
+    return message
+
+
+def decode_recorded(message: Message) -> Recorded:
+    """Decodes an edri.v1.RecordedEvent."""
+    event = message["event"]
+    attributes = {name: value for name, typed in event.get("attributes", {}).items() for value in typed.values()}
+    attributes.update({"edri" + name: message[name] for name in ("actor", "cause") if name in message})
+    data = event.get("textData", "").encode() or base64.b64decode(event.get("binaryData", ""))
+    has_data = "textData" in event or "binaryData" in event
+    return Recorded(
+        type=event["type"],
+        data=decode_data(data, attributes.get("datacontenttype", "application/json")) if has_data else None,
+        id=event["id"],
+        source=event["source"],
+        attributes=attributes,
+        stream=message.get("stream", ""),
+        revision=int(message.get("revision", 0)),
+        position=int(message.get("position", 0)),
+        stamp=datetime.fromtimestamp(0, timezone.utc) + timedelta(microseconds=int(message.get("stamp", 0)) // 1000),
+    )
+
+
+def decode_entry(message: Message) -> Entry:
+    value = decode_data(base64.b64decode(message.get("value", "")), message.get("contentType", "text/plain"))
+    return Entry(message["key"], value, int(message["revision"]))
+
+
+def _is_json(content_type: Attribute) -> bool:
+    return media_type(content_type).endswith(("/json", "+json"))
+
+
+def _attribute_kind(name: str, value: Attribute) -> str:
+    if isinstance(value, int):
+        return "ceBoolean" if isinstance(value, bool) else "ceInteger"
+    return {"time": "ceTimestamp", "dataschema": "ceUri"}.get(name, "ceString")

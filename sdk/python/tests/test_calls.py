@@ -1,0 +1,95 @@
+import os
+from unittest.mock import patch
+
+from harness import Case
+
+import edri
+
+
+class Events(Case):
+    def test_data_and_attributes_come_back(self):
+        values = [{"ü": [1, None]}, "text", 0, b"\xff\x00", None]
+        attributes = {"subject": "s", "time": "2026-01-02T03:04:05Z", "count": 0, "urgent": False}
+        for revision, data in enumerate(values):
+            done = self.client.append(self.name, self.event(data, attributes=attributes), expected=revision)
+        events = list(self.client.read(self.name))
+        self.assertEqual([e.data for e in events], values)
+        self.assertEqual(events[-1].attributes, {**attributes, "edriactor": "token/sdk"})
+        self.assertEqual((events[-1].position, events[-1].revision), (done.position, 5))
+        self.assertEqual(list(self.client.read(types=self.name, reverse=True, limit=2)), events[:2:-1])
+        self.assertEqual(list(self.client.read(stream_prefix=self.name, start=done.position)), events[4:])
+
+    def test_an_id_is_stored_once(self):
+        first, second = (self.client.append(self.name, self.event(id=self.name)) for _ in range(2))
+        self.assertEqual(second, edri.Appended(first.position, 0, True))
+
+    def test_a_commit_is_all_or_nothing(self):
+        with self.fails("check_failed") as caught:
+            self.client.commit(edri.Put(self.name, 1), edri.Append(self.name, self.event(), expected=3))
+        self.assertEqual({i: e.code for i, e in caught.exception.violations.items()}, {1: "revision_conflict"})
+        self.assertIsNone(self.client.get(self.name))
+
+    def test_writes_go_on_after_refusals(self):
+        with self.fails("invalid"):
+            self.client.append(self.name, edri.Event(""))
+        for size in (2 << 20, 12 << 20):
+            with self.fails("too_large"):
+                self.client.append(self.name, self.event(bytes(size)))
+        self.assertEqual(self.client.append(self.name, self.event()).revision, 1)
+
+
+class Keys(Case):
+    def test_put_get_delete(self):
+        revision = 0
+        for value in ({"a": 1}, "7", "", b"\xff", None):
+            revision = self.client.put(self.name, value, expected=revision, ttl=3600)
+            self.assertEqual(self.client.get(self.name), edri.Entry(self.name, value, revision))
+        with self.fails("revision_conflict"):
+            self.client.put(self.name, 1, expected=0)
+        self.assertEqual([self.client.delete(self.name) for _ in range(2)], [True, False])
+
+    def test_entries_span_pages(self):
+        puts = [edri.Put(f"{self.name}/{i:04}", i) for i in range(1001)]
+        self.client.commit(*puts[:500])
+        self.client.commit(*puts[500:])
+        self.assertEqual([e.value for e in self.client.entries(self.name)], list(range(1001)))
+
+
+class Runs(Case):
+    def test_start_signal_wait(self):
+        run = self.client.start("divide", 12, id=self.name)
+        with self.fails("exists"):
+            self.client.start("divide", 12, id=self.name)
+        with self.assertRaises(TimeoutError):
+            self.client.wait(run, timeout=0)
+        self.client.signal(self.name, "by", 4)
+        self.assertEqual(self.client.wait(run), 3)
+
+    def test_a_failed_run_raises(self):
+        run = self.client.start("divide", 12)
+        self.client.signal(run, "by", 0)
+        with self.assertRaises(edri.RunFailed) as caught:
+            self.client.wait(run)
+        self.assertEqual((caught.exception.status, caught.exception.type), ("failed", "zero"))
+
+
+class Credentials(Case):
+    def test_a_certificate_names_the_caller(self):
+        with patch.dict(os.environ, EDRI_TOKEN_FILE=""):
+            self.connect(tls=os.environ["EDRI_TEST_ADMIN"]).append(self.name, self.event())
+        self.assertEqual(self.first(1, self.name)[0].attributes["edriactor"], "client/admin")
+
+    def test_a_wrong_token_is_refused(self):
+        client = self.connect(token=lambda: "wrong")
+        with self.fails("unauthenticated"):
+            client.put(self.name, 1)
+        with self.fails("unauthenticated"):
+            next(client.follow())
+
+    def test_nodes_of_another_authority_are_not_trusted(self):
+        with self.fails("unavailable"):
+            self.connect(tls=os.environ["EDRI_TEST_FOREIGN"], timeout=0.3).put(self.name, 1)
+
+    def test_a_token_needs_tls(self):
+        with self.assertRaisesRegex(ValueError, "plain text"):
+            edri.Client("http://edri.invalid")  # the constructor does not connect

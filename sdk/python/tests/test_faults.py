@@ -1,0 +1,68 @@
+"""integration/sdk_proxy_test.go explains the faults."""
+
+import os
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from itertools import islice
+
+from harness import Case, control
+
+import edri
+
+
+class Faults(Case):
+    def test_a_retried_write_takes_effect_once(self):
+        for plan in ("lose,lose", "drop", "502", "expire", "lose,deny"):
+            with self.subTest(plan):
+                revision = self.faulty("Commit", plan).put(self.name + plan, 1, expected=0)
+                self.assertEqual(self.client.get(self.name + plan).revision, revision)
+
+    def test_an_unknown_outcome_is_no_failure(self):
+        for plan in ("lose,deny,deny", "502,deny,deny", "lose,expire"):
+            with self.subTest(plan):
+                client = self.faulty("Commit", plan)
+                with self.assertRaises(edri.OutcomeUnknown):
+                    client.put(self.name, plan)
+                self.assertEqual(client.get(self.name).value, plan)
+                client.put(self.name, "next")
+                self.assertEqual(client.get(self.name).value, "next")
+
+    def test_a_timeout_is_an_unknown_outcome(self):
+        with self.assertRaises(edri.OutcomeUnknown):
+            self.faulty("Commit", "outage", timeout=0.3).put(self.name, 1)
+
+    def test_a_failure_is_certain_after_a_lost_answer(self):
+        with self.fails("revision_conflict"):
+            self.faulty("Commit", "lose").put(self.name, 1, expected=1)
+        with self.fails("unauthenticated"):
+            self.faulty("Commit", "drop,deny").put(self.name, 1)
+        self.assertIsNone(self.client.get(self.name))
+
+    def test_a_silent_node_is_left(self):
+        client = self.faulty("Get", "hang", *os.environ["EDRI_URL"].split(","), timeout=4)
+        self.assertIsNone(client.get(self.name))
+
+    def test_a_broken_read_resumes(self):
+        self.client.commit(*(edri.Append(self.name, self.event("x" * 50_000)) for _ in range(20)))
+        events = self.faulty("events", "cut-event,cut-cursor,cut-event").read(self.name, limit=19)
+        self.assertEqual([e.revision for e in events], list(range(1, 20)))
+        self.assertEqual(next(self.faulty("events", "empty,cut-cursor").follow(self.name)).revision, 1)
+
+    def test_the_leader_is_killed(self):
+        def handle(d):
+            if d.event.data == 10:
+                control("/kill-leader")
+            return [edri.Append(self.name + "/out", edri.Event("done", d.event.data))]
+
+        def write():
+            for i in range(60):
+                client.append(self.name, self.event(i), expected=i)
+
+        client = self.connect(*control("/servers").split(","))
+        self.consume(handle, client, ack_wait=2, concurrency=4)
+        with ThreadPoolExecutor() as threads, closing(client.follow(self.name + "/out")) as events:
+            writing = threads.submit(write)
+            followed = list(islice(events, 60))
+            writing.result()
+        self.assertEqual(sorted(e.data for e in followed), list(range(60)))
+        self.assertEqual(list(client.read(self.name + "/out")), followed)

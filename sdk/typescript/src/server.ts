@@ -1,0 +1,146 @@
+// One node: its address, the credentials for it, and single requests to it.
+
+import { existsSync, readFileSync } from "node:fs";
+import * as http from "node:http";
+import * as https from "node:https";
+import { EdriError } from "./errors.js";
+import type { Certificates, ClientOptions } from "./types.js";
+import type { Message } from "./wire.js";
+
+// Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
+const maxIdleMs = 15_000;
+// Node fires a timer at once if it is longer than this.
+const maxTimerMs = 2 ** 31 - 1;
+
+const doubtful = ["outcome_unknown", "deadline_exceeded", "internal"];
+
+// For answers without edri's code, which come from a proxy or from a node that lacks the call.
+const codeOfStatus: Record<number, string> = {
+  400: "internal",
+  401: "unauthenticated",
+  403: "denied",
+  404: "internal",
+  413: "internal",
+};
+
+export interface Exchange {
+  path: string;
+  /** Without a body, the request is a GET. */
+  body?: string;
+  /** How long the node may be silent. */
+  silenceMs: number;
+  signal?: AbortSignal;
+  /** Called before a failure if the node may have executed the request. */
+  onDoubt(): void;
+}
+
+export class Server {
+  readonly #url: string;
+  readonly #protocol: typeof http;
+  readonly #agent: http.Agent;
+  readonly #certificates: () => Certificates | undefined;
+  readonly #token: ClientOptions["token"];
+
+  constructor(address: string, tls: ClientOptions["tls"], token: ClientOptions["token"]) {
+    const port = /:\d+$/.test(address) ? "" : ":7420";
+    const url = new URL(address.includes("://") ? address : `${tls ? "https" : "http"}://${address}${port}`);
+    if (!/^https?:$/.test(url.protocol))
+      throw new TypeError(`server ${address}: use HOST:PORT, or a URL with http or https`);
+    if (token && url.protocol === "http:" && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname)) {
+      throw new TypeError(`server ${address}: a token is not sent in plain text; use https`);
+    }
+    this.#url = url.href.replace(/\/$/, "");
+    this.#protocol = url.protocol === "https:" ? https : http;
+    this.#agent = new this.#protocol.Agent({ keepAlive: true, timeout: maxIdleMs });
+    this.#certificates = typeof tls === "string" ? rereading(() => readFolder(tls)) : () => tls;
+    this.#token = token;
+  }
+
+  /** Yields the response's text in pieces. Every failure is an EdriError, unless the signal aborts. */
+  async *exchange({ path, body, silenceMs, signal, onDoubt }: Exchange): AsyncGenerator<string> {
+    const headers = { "Content-Type": "application/json", ...(await this.#authorization()) };
+    let request: http.ClientRequest | undefined;
+    let connected = false;
+    const watch = () =>
+      setTimeout(() => request?.destroy(new Error("no answer in time")), Math.min(silenceMs, maxTimerMs));
+    let timer = watch();
+    try {
+      const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+        const options = { method: body ? "POST" : "GET", headers, agent: this.#agent, signal, ...this.#certificates() };
+        request = this.#protocol
+          .request(this.#url + path, options)
+          .on("response", resolve)
+          .on("error", reject);
+        request.on("socket", (socket) => {
+          if (request?.reusedSocket) connected = true;
+          else socket.once(this.#protocol === https ? "secureConnect" : "connect", () => (connected = true));
+        });
+        request.end(body);
+      });
+      response.setEncoding("utf8");
+      if (response.statusCode !== 200) throw await refusal(response, onDoubt);
+      for await (const text of response) {
+        clearTimeout(timer); // a slow reader is not a silent node
+        yield text;
+        timer = watch();
+      }
+    } catch (error) {
+      if (error instanceof EdriError) throw error;
+      if (connected) onDoubt();
+      signal?.throwIfAborted();
+      throw new EdriError("unavailable", `${this.#url}: ${error}`);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+
+  async #authorization(): Promise<Record<string, string>> {
+    if (!this.#token) return {};
+    try {
+      const token = (typeof this.#token === "string" ? this.#token : await this.#token()).trim();
+      if (!/^[!-~]+$/.test(token)) throw new Error("the token is empty or has characters that a header cannot carry");
+      return { Authorization: "Bearer " + token };
+    } catch (error) {
+      throw new EdriError("unauthenticated", `get the token: ${error}`);
+    }
+  }
+}
+
+export async function join(pieces: AsyncIterable<string>): Promise<string> {
+  let text = "";
+  for await (const piece of pieces) text += piece;
+  return text;
+}
+
+/** Reads now, and then at most once a second. So renewed credentials need no restart. */
+export function rereading<T>(read: () => T): () => T {
+  let [value, since] = [read(), performance.now()];
+  return () => {
+    if (performance.now() - since > 1000) [value, since] = [read(), performance.now()];
+    return value;
+  };
+}
+
+function readFolder(folder: string): Certificates {
+  const read = (name: string) => readFileSync(`${folder}/${name}`, "utf8");
+  const ca = read("ca.crt");
+  return existsSync(`${folder}/client.crt`) ? { ca, cert: read("client.crt"), key: read("client.key") } : { ca };
+}
+
+async function refusal(response: http.IncomingMessage, onDoubt: () => void): Promise<EdriError> {
+  const [body, status, code] = [await join(response), response.statusCode, response.headers["edri-error-code"]];
+  if (!code || doubtful.includes(code)) onDoubt();
+  if (!code)
+    return new EdriError(codeOfStatus[status] ?? "unavailable", `HTTP ${status}: ${body.slice(0, 200).trim()}`);
+  const answer = JSON.parse(body);
+  const detail = answer.details?.find((d: Message) => d.type === "edri.v1.Error")?.debug;
+  return decodeError(detail ?? { code, message: answer.detail ?? answer.message });
+}
+
+function decodeError({ code, message = "", violations = [] }: Message): EdriError {
+  return new EdriError(code, message, new Map(violations.map((v: Message) => [v.op ?? 0, decodeError(v.error)])));
+}

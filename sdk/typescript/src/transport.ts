@@ -1,0 +1,112 @@
+// Calls with retries and failover. Any node takes any call.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { EdriError, hasCode } from "./errors.js";
+import { join, type Server } from "./server.js";
+import type { Message } from "./wire.js";
+
+// How long a node may take to answer before the next one is asked.
+const patienceMs = 5000;
+// No node reads a larger request, and its refusal could be lost while the client still writes.
+const maxRequestBytes = (8 << 20) + (64 << 10);
+
+const retryable = ["unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"];
+
+/** The attempts of one call. */
+export class Tries {
+  /** An attempt may have been executed, although no result came. */
+  inDoubt = false;
+  failures = 0;
+  readonly #deadline: number;
+
+  /** After stop, no further attempt begins. */
+  constructor(
+    timeoutMs: number,
+    readonly stop?: AbortSignal,
+  ) {
+    this.#deadline = performance.now() + timeoutMs;
+  }
+
+  get leftMs(): number {
+    return Math.max(0, this.#deadline - performance.now());
+  }
+}
+
+interface CallOptions {
+  tries?: Tries;
+  /** How long the node may hold back its answer. */
+  waitMs?: number;
+  /** Aborts the call, also during an attempt. */
+  signal?: AbortSignal;
+}
+
+/** Stays with one node until that one fails. */
+export class Transport {
+  #current = 0;
+
+  constructor(
+    private readonly servers: Server[],
+    readonly timeoutMs: number,
+    readonly warn: (message: string, error: unknown) => void,
+  ) {}
+
+  /** Calls a procedure that is safe to repeat. */
+  async call(procedure: string, request: Message, options: CallOptions = {}): Promise<Message> {
+    const tries = options.tries ?? new Tries(this.timeoutMs + (options.waitMs ?? 0));
+    const body = JSON.stringify(request);
+    if (body.length > maxRequestBytes) {
+      throw new EdriError(
+        "too_large",
+        `the request has ${body.length} characters, and the limit is ${maxRequestBytes} bytes`,
+      );
+    }
+    for (;;) {
+      try {
+        return JSON.parse(await join(this.attempt("/edri.v1." + procedure, body, { ...options, tries })));
+      } catch (error) {
+        if (error instanceof SyntaxError) {
+          tries.inDoubt = true;
+          throw new EdriError("internal", `the answer is not JSON: ${error.message}`);
+        }
+        await this.backOff(tries, error);
+      }
+    }
+  }
+
+  /** Sends one request, and yields the response's text in pieces. */
+  async *attempt(
+    path: string,
+    body: string | undefined,
+    options: CallOptions & { tries: Tries },
+  ): AsyncGenerator<string> {
+    const { tries, waitMs = 0, signal } = options;
+    // A silent node must leave time for another.
+    const silenceMs = Math.max(100, Math.min(patienceMs, tries.leftMs / 2)) + Math.min(waitMs, tries.leftMs);
+    const index = this.#current;
+    try {
+      yield* this.servers[index].exchange({ path, body, silenceMs, signal, onDoubt: () => (tries.inDoubt = true) });
+    } catch (error) {
+      if (hasCode(error, ...retryable) && index === this.#current) this.failOver();
+      throw error;
+    }
+  }
+
+  /** Waits before the next attempt, or throws if there is none. */
+  async backOff(tries: Tries, error: unknown): Promise<void> {
+    if (!(error instanceof EdriError && retryable.includes(error.code))) throw error;
+    const pauseMs = 15 * 2 ** Math.min(++tries.failures, 6) * (1 - Math.random() / 2);
+    if (pauseMs >= tries.leftMs || tries.stop?.aborted) {
+      throw new EdriError("unavailable", `no node answered in time; the last attempt: ${error.detail}`);
+    }
+    if (tries.failures % 10 === 0) this.warn(`edri: still retrying after ${tries.failures} attempts`, error);
+    await sleep(pauseMs);
+  }
+
+  failOver(): void {
+    this.#current = (this.#current + 1) % this.servers.length;
+  }
+
+  close(): void {
+    for (const server of this.servers) server.close();
+  }
+}

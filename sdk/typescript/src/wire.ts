@@ -1,0 +1,129 @@
+// The JSON forms of events, keys and operations.
+
+import { Buffer } from "node:buffer";
+import type { Attributes, Entry, NewEvent, Op, Recorded, Run } from "./types.js";
+
+/** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
+export type Message = Record<string, any>;
+
+export const problemType = "application/problem+json";
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+export function nanoseconds(ms: number | undefined): string | undefined {
+  return ms === undefined ? undefined : BigInt(Math.round(ms * 1e6)).toString();
+}
+
+export function mediaType(contentType: unknown): string {
+  return String(contentType).split(";")[0].trim().toLowerCase();
+}
+
+export function fromBase64(text = ""): Uint8Array {
+  return new Uint8Array(Buffer.from(text, "base64"));
+}
+
+export function encodeOp(op: Op, source: string): Message {
+  switch (op.op) {
+    case "append":
+      return { append: { stream: op.stream, revision: revision(op), event: encodeEvent(op.event, source) } };
+    case "put": {
+      const [value, contentType] = encodeData(
+        op.value,
+        typeof op.value === "string" ? "text/plain; charset=utf-8" : "",
+      );
+      const key = { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) };
+      return { putKey: { ...key, value, contentType, ttl: nanoseconds(op.ttlMs) } };
+    }
+    case "delete":
+      return { deleteKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
+    case "start":
+      return { startRun: { type: op.workflow, id: op.id || crypto.randomUUID(), input: JSON.stringify(op.input) } };
+    case "signal":
+      return { signalRun: { ...encodeRun(op.run), signal: { name: op.name, input: JSON.stringify(op.input) } } };
+    default:
+      throw new TypeError(`${JSON.stringify(op)} is not an operation: op is append, put, delete, start or signal`);
+  }
+}
+
+export function encodeRun(run: Run | string): Message {
+  return typeof run === "string" ? { id: run } : { id: run.id, number: run.number };
+}
+
+export function encodeEvent(event: NewEvent, source: string): Message {
+  const attributes = { ...event.attributes };
+  let binaryData;
+  if (event.data !== undefined) {
+    [binaryData, attributes.datacontenttype] = encodeData(event.data, String(attributes.datacontenttype ?? ""));
+  }
+  const typed = Object.entries(attributes).map(([name, value]) => [name, { [attributeKind(name, value)]: value }]);
+  return {
+    specVersion: "1.0",
+    type: event.type,
+    id: event.id || crypto.randomUUID(),
+    source: event.source || source,
+    attributes: Object.fromEntries(typed),
+    binaryData,
+  };
+}
+
+/** Decodes an edri.v1.RecordedEvent. */
+export function decodeRecorded<T>({ event, ...place }: Message): Recorded<T> {
+  const attributes: Attributes = {};
+  for (const [name, typed] of Object.entries<Message>(event.attributes ?? {}))
+    attributes[name] = Object.values(typed)[0];
+  if (place.actor) attributes.edriactor = place.actor;
+  if (place.cause) attributes.edricause = place.cause;
+  const hasData = "textData" in event || "binaryData" in event;
+  const bytes = event.textData ? encoder.encode(event.textData) : fromBase64(event.binaryData);
+  return {
+    type: event.type,
+    data: (hasData ? decodeData(bytes, attributes.datacontenttype ?? "application/json") : undefined) as T,
+    id: event.id,
+    source: event.source,
+    attributes,
+    stream: place.stream ?? "",
+    revision: Number(place.revision ?? 0),
+    position: Number(place.position ?? 0),
+    stamp: new Date(Number(BigInt(place.stamp ?? 0) / 1_000_000n)),
+  };
+}
+
+export function decodeEntry<T>({ key, value, contentType = "text/plain", revision }: Message): Entry<T> {
+  return { key, value: decodeData(fromBase64(value), contentType) as T, revision: Number(revision) };
+}
+
+/** As a number, NaN would become null in JSON, which removes the condition. */
+function revision(op: { expected?: number }): string | undefined {
+  return op.expected?.toString();
+}
+
+/** Returns the data in base64, and its content type. */
+function encodeData(data: unknown, contentType: string): [string, string] {
+  if (data instanceof Uint8Array)
+    return [Buffer.from(data).toString("base64"), contentType || "application/octet-stream"];
+  contentType ||= "application/json";
+  const text = typeof data === "string" && !isJSON(contentType) ? data : JSON.stringify(data ?? null);
+  return encodeData(encoder.encode(text), contentType);
+}
+
+function decodeData(bytes: Uint8Array, contentType: unknown): unknown {
+  try {
+    if (isJSON(contentType)) return JSON.parse(decoder.decode(bytes));
+    if (/^text\/|[/+]xml$/.test(mediaType(contentType))) return decoder.decode(bytes);
+  } catch {
+    // Data that does not fit its content type stays bytes: one bad event must not stop a reader.
+  }
+  return bytes;
+}
+
+function isJSON(contentType: unknown): boolean {
+  return /[/+]json$/.test(mediaType(contentType));
+}
+
+function attributeKind(name: string, value: unknown): string {
+  if (typeof value === "boolean") return "ceBoolean";
+  if (typeof value === "number") return "ceInteger";
+  if (name === "time") return "ceTimestamp";
+  return name === "dataschema" ? "ceUri" : "ceString";
+}

@@ -1,0 +1,5 @@
+// The tests need the cluster of integration/sdk_test.go: go test ./integration -run TestSDK/typescript
+// They share its proxy, so they run in one process, one after the other.
+import "./calls.js";
+import "./consume.js";
+import "./faults.js";

@@ -1,0 +1,12 @@
+// The parts of Node that only the tests use.
+
+declare module "node:test" {
+  export function test(name: string, body: () => Promise<void>): void;
+}
+
+declare module "node:assert/strict" {
+  export function deepEqual(got: unknown, want: unknown, message?: string): void;
+  export function match(got: string, want: RegExp): void;
+  export function rejects(promise: Promise<unknown>, want: object, message?: string): Promise<void>;
+  export function throws(call: () => unknown, want: object): void;
+}
