@@ -176,7 +176,7 @@ func atMost(t *testing.T, what string, got, promised time.Duration) {
 }
 
 // must ends the test at the first error.
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
