@@ -1,0 +1,104 @@
+package guide
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// blocks are the blocks of one page under docs/ that have the same kind, see kindOf.
+type blocks struct{ page, kind string }
+
+// runBy names the test that reads such blocks from their page and runs them.
+var runBy = map[blocks]string{
+	{"delivery.md", "sh"}:       "TestCommandsOfTheUsersPagesRun",
+	{"event-sourcing.md", "sh"}: "TestCommandsOfTheUsersPagesRun",
+	{"gateway.md", "sh"}:        "TestCommandsOfTheUsersPagesRun",
+	{"http.md", "sh"}:           "TestCommandsOfTheHTTPPageGetTheAnswersShown",
+	{"import.md", "sh"}:         "TestCommandsOfTheUsersPagesRun",
+	{"install.md", "go"}:        "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"install.md", "python"}:    "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"install.md", "sh"}:        "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"keys.md", "curl"}:         "TestHTTPIsAsTheGuidesSay",
+	{"keys.md", "sh"}:           "TestCommandsOfTheUsersPagesRun",
+	{"operations.md", "sh"}:     "TestCommandsOfTheOperationsGuideRun",
+	{"python.md", "python"}:     "TestSDK",
+	{"python.md", "sh"}:         "TestSDK",
+	{"reference.md", "sh"}:      "TestCommandsOfTheOperationsGuideRun",
+	{"schedules.md", "sh"}:      "TestCommandsOfTheUsersPagesRun",
+	{"security.md", "sh"}:       "TestCommandsOfTheSecurityPageRun",
+	{"types.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
+	{"typescript.md", "sh"}:     "TestSDK",
+	{"typescript.md", "ts"}:     "TestSDK",
+	{"workflows.md", "curl"}:    "TestHTTPIsAsTheGuidesSay",
+	{"workflows.md", "edri"}:    "TestCommandsThatRepairARunWork",
+	{"workflows.md", "sh"}:      "TestCommandsOfTheUsersPagesRun",
+}
+
+// notRun has the reason why no test runs such blocks.
+var notRun = map[blocks]string{
+	{"gateway.md", "html"}:     "fragments of pages; integration/browser loads whole pages",
+	{"gateway.md", "js"}:       "a line for a browser's console",
+	{"performance.md", "make"}: "they download other systems and measure for minutes",
+}
+
+var shellCommand = regexp.MustCompile(`(?m)^(?:\$ )?(edri|edri-server|curl|grpcurl|go|make|python3|node|npm|\./\S+) `)
+
+// kindOf returns the language of a program, or "" for data and output. If a block without a
+// language has commands, its kind is the name of the first one.
+func kindOf(b Block) string {
+	switch b.Language {
+	case "ini", "json", "text", "yaml":
+		return ""
+	case "":
+		if match := shellCommand.FindStringSubmatch(strings.Join(b.Lines, "\n")); match != nil {
+			return match[1]
+		}
+	}
+	return b.Language
+}
+
+// A test runs each block from its page, or the block is a part of a Go test or of an example.
+func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
+	t.Parallel()
+	sources := readFiles(t, repository, ".go")
+	maps.DeleteFunc(sources, func(name, _ string) bool {
+		return !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "examples/")
+	})
+	code := strings.Join(slices.Collect(maps.Values(sources)), "")
+	unused := maps.Clone(runBy)
+	maps.Copy(unused, notRun)
+	for name, text := range readFiles(t, repository, ".md") {
+		page, ok := strings.CutPrefix(name, "docs/")
+		if !ok {
+			continue
+		}
+		chapters, err := parse(text)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		for _, chapter := range chapters {
+			for _, b := range chapter.Blocks {
+				key := blocks{page, kindOf(b)}
+				delete(unused, key)
+				switch {
+				case key.kind == "", runBy[key] != "", notRun[key] != "":
+				case key.kind != "go":
+					t.Errorf("%s:%d: no test runs this block of %s: write one, and add it to runBy", name, b.Line, key.kind)
+				case !strings.Contains(code, strings.Join(b.Lines, "\n")+"\n"):
+					t.Errorf("%s:%d: this code is in no test and no example", name, b.Line)
+				}
+			}
+		}
+	}
+	for key, test := range runBy {
+		if !strings.Contains(code, "\nfunc "+test+"(") {
+			t.Errorf("docs/%s: its test %s does not exist", key.page, test)
+		}
+	}
+	for key := range unused {
+		t.Errorf("docs/%s has no block of %s: remove its row", key.page, key.kind)
+	}
+}
