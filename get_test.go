@@ -61,3 +61,19 @@ func TestGoModAllowsGoInstall(t *testing.T) {
 		}
 	}
 }
+
+// Go compiles generic methods again in each package that reaches their type: see client/procedure.go.
+func TestASmallProgramCompilesToASmallPackage(t *testing.T) {
+	t.Parallel()
+	archive, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", "./examples/invoices").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	info, err := os.Stat(strings.TrimSpace(string(archive)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Size() > 4<<20 {
+		t.Errorf("a program of 40 lines compiles to %d bytes, want 4 MiB at most: does client.Client refer to more generic types?", info.Size())
+	}
+}

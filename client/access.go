@@ -10,8 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 )
@@ -69,28 +67,28 @@ type RevokedKey struct {
 
 // access are a node's procedures of rights.
 type access struct {
-	setRole     *connect.Client[edriv1.Role, edriv1.AccessChanged]
-	deleteRole  *connect.Client[edriv1.DeleteRoleRequest, edriv1.AccessChanged]
-	bindRole    *connect.Client[edriv1.BindRoleRequest, edriv1.AccessChanged]
-	unbindRole  *connect.Client[edriv1.BindRoleRequest, edriv1.AccessChanged]
-	addToken    *connect.Client[edriv1.AccessToken, edriv1.AccessChanged]
-	deleteToken *connect.Client[edriv1.DeleteTokenRequest, edriv1.AccessChanged]
-	revokeKey   *connect.Client[edriv1.RevokedKey, edriv1.AccessChanged]
-	restoreKey  *connect.Client[edriv1.RevokedKey, edriv1.AccessChanged]
-	list        *connect.Client[edriv1.ListAccessRequest, edriv1.ListAccessResponse]
+	setRole     unary[edriv1.Role, edriv1.AccessChanged]
+	deleteRole  unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged]
+	bindRole    unary[edriv1.BindRoleRequest, edriv1.AccessChanged]
+	unbindRole  unary[edriv1.BindRoleRequest, edriv1.AccessChanged]
+	addToken    unary[edriv1.AccessToken, edriv1.AccessChanged]
+	deleteToken unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged]
+	revokeKey   unary[edriv1.RevokedKey, edriv1.AccessChanged]
+	restoreKey  unary[edriv1.RevokedKey, edriv1.AccessChanged]
+	list        unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse]
 }
 
-func newAccess(h connect.HTTPClient, url string, options connect.ClientOption) access {
+func newAccess(at endpoint) access {
 	return access{
-		setRole:     connect.NewClient[edriv1.Role, edriv1.AccessChanged](h, url+edriv1connect.AccessSetRoleProcedure, options),
-		deleteRole:  connect.NewClient[edriv1.DeleteRoleRequest, edriv1.AccessChanged](h, url+edriv1connect.AccessDeleteRoleProcedure, options),
-		bindRole:    connect.NewClient[edriv1.BindRoleRequest, edriv1.AccessChanged](h, url+edriv1connect.AccessBindRoleProcedure, options),
-		unbindRole:  connect.NewClient[edriv1.BindRoleRequest, edriv1.AccessChanged](h, url+edriv1connect.AccessUnbindRoleProcedure, options),
-		addToken:    connect.NewClient[edriv1.AccessToken, edriv1.AccessChanged](h, url+edriv1connect.AccessAddTokenProcedure, options),
-		deleteToken: connect.NewClient[edriv1.DeleteTokenRequest, edriv1.AccessChanged](h, url+edriv1connect.AccessDeleteTokenProcedure, options),
-		revokeKey:   connect.NewClient[edriv1.RevokedKey, edriv1.AccessChanged](h, url+edriv1connect.AccessRevokeKeyProcedure, options),
-		restoreKey:  connect.NewClient[edriv1.RevokedKey, edriv1.AccessChanged](h, url+edriv1connect.AccessRestoreKeyProcedure, options),
-		list:        connect.NewClient[edriv1.ListAccessRequest, edriv1.ListAccessResponse](h, url+edriv1connect.AccessListProcedure, options),
+		setRole:     newUnary[edriv1.Role, edriv1.AccessChanged](at, edriv1connect.AccessSetRoleProcedure),
+		deleteRole:  newUnary[edriv1.DeleteRoleRequest, edriv1.AccessChanged](at, edriv1connect.AccessDeleteRoleProcedure),
+		bindRole:    newUnary[edriv1.BindRoleRequest, edriv1.AccessChanged](at, edriv1connect.AccessBindRoleProcedure),
+		unbindRole:  newUnary[edriv1.BindRoleRequest, edriv1.AccessChanged](at, edriv1connect.AccessUnbindRoleProcedure),
+		addToken:    newUnary[edriv1.AccessToken, edriv1.AccessChanged](at, edriv1connect.AccessAddTokenProcedure),
+		deleteToken: newUnary[edriv1.DeleteTokenRequest, edriv1.AccessChanged](at, edriv1connect.AccessDeleteTokenProcedure),
+		revokeKey:   newUnary[edriv1.RevokedKey, edriv1.AccessChanged](at, edriv1connect.AccessRevokeKeyProcedure),
+		restoreKey:  newUnary[edriv1.RevokedKey, edriv1.AccessChanged](at, edriv1connect.AccessRestoreKeyProcedure),
+		list:        newUnary[edriv1.ListAccessRequest, edriv1.ListAccessResponse](at, edriv1connect.AccessListProcedure),
 	}
 }
 
@@ -98,9 +96,9 @@ func newAccess(h connect.HTTPClient, url string, options connect.ClientOption) a
 func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 	request := &edriv1.ListAccessRequest{Consistency: Linearizable.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.access.list.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.access.list(ctx, request)
 		if err == nil {
-			list = newAccessList(response.Msg)
+			list = newAccessList(response)
 		}
 		return err
 	})
@@ -109,27 +107,27 @@ func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 
 // SetRole creates a role, or replaces its grants and limit.
 func (c *Client) SetRole(ctx context.Context, r Role) error {
-	return changeAccess(ctx, c, c.repeat, r.message(), func(a *access) *connect.Client[edriv1.Role, edriv1.AccessChanged] { return a.setRole })
+	return changeAccess(ctx, c, c.repeat, r.message(), func(a *access) unary[edriv1.Role, edriv1.AccessChanged] { return a.setRole })
 }
 
 // DeleteRole deletes a role that no principal has.
 func (c *Client) DeleteRole(ctx context.Context, name string) error {
 	return changeAccess(ctx, c, c.once, &edriv1.DeleteRoleRequest{Name: name},
-		func(a *access) *connect.Client[edriv1.DeleteRoleRequest, edriv1.AccessChanged] { return a.deleteRole })
+		func(a *access) unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged] { return a.deleteRole })
 }
 
 // BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME or anonymous.
 // Every caller has the rights of anonymous.
 func (c *Client) BindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role},
-		func(a *access) *connect.Client[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.bindRole })
+		func(a *access) unary[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.bindRole })
 }
 
 // UnbindRole takes a role from a principal. After it returns, no commit of that principal is
 // executed if it needs the role.
 func (c *Client) UnbindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role},
-		func(a *access) *connect.Client[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.unbindRole })
+		func(a *access) unary[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.unbindRole })
 }
 
 // CreateToken creates a token for the principal token/NAME. The token expires at ends, or never if
@@ -144,7 +142,7 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 		request.Ends = ends.UnixNano()
 	}
 	err = changeAccess(ctx, c, c.repeat, request,
-		func(a *access) *connect.Client[edriv1.AccessToken, edriv1.AccessChanged] { return a.addToken })
+		func(a *access) unary[edriv1.AccessToken, edriv1.AccessChanged] { return a.addToken })
 	if err != nil {
 		return "", err
 	}
@@ -154,28 +152,28 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 // DeleteToken deletes a token. Take t from the result of [Client.Access].
 func (c *Client) DeleteToken(ctx context.Context, t TokenInfo) error {
 	return changeAccess(ctx, c, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash},
-		func(a *access) *connect.Client[edriv1.DeleteTokenRequest, edriv1.AccessChanged] { return a.deleteToken })
+		func(a *access) unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged] { return a.deleteToken })
 }
 
 // RevokeKey makes all nodes refuse the certificates of a public key. key is the SHA-256 of their
 // RawSubjectPublicKeyInfo, and name is a label for people.
 func (c *Client) RevokeKey(ctx context.Context, key [32]byte, name string) error {
 	return changeAccess(ctx, c, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name},
-		func(a *access) *connect.Client[edriv1.RevokedKey, edriv1.AccessChanged] { return a.revokeKey })
+		func(a *access) unary[edriv1.RevokedKey, edriv1.AccessChanged] { return a.revokeKey })
 }
 
 // RestoreKey makes nodes accept certificates of a revoked key again.
 func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
 	return changeAccess(ctx, c, c.once, &edriv1.RevokedKey{Key: key[:]},
-		func(a *access) *connect.Client[edriv1.RevokedKey, edriv1.AccessChanged] { return a.restoreKey })
+		func(a *access) unary[edriv1.RevokedKey, edriv1.AccessChanged] { return a.restoreKey })
 }
 
 // changeAccess calls a procedure by repeat or once.
 func changeAccess[Req any](ctx context.Context, c *Client, by func(context.Context, func(context.Context, *server) error) error,
-	request *Req, procedure func(*access) *connect.Client[Req, edriv1.AccessChanged],
+	request *Req, procedure func(*access) unary[Req, edriv1.AccessChanged],
 ) error {
 	return by(ctx, func(ctx context.Context, n *server) error {
-		_, err := procedure(&n.access).CallUnary(ctx, connect.NewRequest(request))
+		_, err := procedure(&n.access)(ctx, request)
 		return err
 	})
 }

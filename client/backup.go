@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 )
 
@@ -59,7 +57,7 @@ func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.W
 func (c *Client) backupFrom(ctx context.Context, n *server, request *edriv1.BackupRequest, w io.Writer) (failed, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := n.backup.CallServerStream(ctx, connect.NewRequest(request))
+	stream, err := n.backup(ctx, request)
 	if err != nil {
 		return nil, err
 	}

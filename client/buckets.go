@@ -5,8 +5,6 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
@@ -91,9 +89,9 @@ func (c *Client) DeleteBucket(ctx context.Context, name string) error {
 func (c *Client) BucketInfo(ctx context.Context, name string, o KeyReadOptions) (info BucketInfo, err error) {
 	request := &edriv1.GetBucketRequest{Name: name, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getBucket.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.getBucket(ctx, request)
 		if err == nil {
-			info = newBucketInfo(response.Msg)
+			info = newBucketInfo(response)
 		}
 		return err
 	})
@@ -108,9 +106,9 @@ func (c *Client) Buckets(ctx context.Context, prefix string, o KeyReadOptions) i
 		for more := true; more; {
 			var page *edriv1.ListBucketsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.listBuckets.CallUnary(ctx, connect.NewRequest(request))
+				response, err := n.listBuckets(ctx, request)
 				if err == nil {
-					page = response.Msg
+					page = response
 				}
 				return err
 			})

@@ -67,11 +67,11 @@ func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 	id, result := c.join(request.Bytes)
 	if result == nil {
 		defer c.leave()
-		response, err := c.server.call.CallUnary(ctx, connect.NewRequest(request))
+		response, err := c.server.call(ctx, request)
 		if err != nil {
 			return nil, err
 		}
-		return response.Msg.Bytes, nil
+		return response.Bytes, nil
 	}
 	if t := httptrace.ContextClientTrace(ctx); t != nil && t.GotConn != nil {
 		t.GotConn(httptrace.GotConnInfo{}) // it may be sent at any time, see watchConnection
@@ -134,7 +134,7 @@ func (c *calls) signal() {
 func (c *calls) run() {
 	ctx, cancel := context.WithCancel(c.client.ctx)
 	defer cancel()
-	stream := c.server.callStream.CallBidiStream(ctx)
+	stream := c.server.callStream(ctx)
 	ended := make(chan error, 1)
 	var receiving sync.WaitGroup
 	receiving.Go(func() { ended <- c.receive(stream) })

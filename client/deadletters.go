@@ -5,7 +5,6 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -37,9 +36,9 @@ func (c *Client) DeadLetters(ctx context.Context, subscription string, consisten
 		for more := true; more; {
 			var page *edriv1.ListDeadResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.listDead.CallUnary(ctx, connect.NewRequest(request))
+				response, err := n.listDead(ctx, request)
 				if err == nil {
-					page = response.Msg
+					page = response
 				}
 				return err
 			})
@@ -86,9 +85,9 @@ func (c *Client) Dismiss(ctx context.Context, subscription, reason string, posit
 		request.Positions = append(request.Positions, uint64(p))
 	}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.dismiss.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.dismiss(ctx, request)
 		if err == nil {
-			count = int(response.Msg.Count)
+			count = int(response.Count)
 		}
 		return err
 	})
@@ -104,9 +103,9 @@ func (c *Client) Redrive(ctx context.Context, subscription string, positions ...
 		request.Positions = append(request.Positions, uint64(p))
 	}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.redrive.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.redrive(ctx, request)
 		if err == nil {
-			count = int(response.Msg.Count)
+			count = int(response.Count)
 		}
 		return err
 	})

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -18,9 +16,9 @@ const erasedPoll = 500 * time.Millisecond
 // Each node does this in the background. To wait for it, pass the returned position to WaitErased.
 func (c *Client) Erase(ctx context.Context) (position event.Position, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.erase.CallUnary(ctx, connect.NewRequest(&edriv1.EraseRequest{}))
+		response, err := n.erase(ctx, &edriv1.EraseRequest{})
 		if err == nil {
-			position = event.Position(response.Msg.Position)
+			position = event.Position(response.Position)
 		}
 		return err
 	})

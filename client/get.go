@@ -4,8 +4,6 @@ import (
 	"context"
 	"iter"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -27,11 +25,11 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 	}
 	var recorded event.Recorded
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.get.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.get(ctx, request)
 		if err != nil {
 			return err
 		}
-		recorded, err = runwire.DecodeRecorded(response.Msg.Bytes)
+		recorded, err = runwire.DecodeRecorded(response.Bytes)
 		return err
 	})
 	return recorded, err
@@ -90,9 +88,9 @@ func (c *Client) Stream(ctx context.Context, name string, o ReadOptions) (Stream
 
 func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsRequest) (page *edriv1.ListStreamsResponse, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.listStreams.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.listStreams(ctx, request)
 		if err == nil {
-			page = response.Msg
+			page = response
 		}
 		return err
 	})

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -31,11 +29,11 @@ type Handled struct {
 func (c *Client) WaitHandled(ctx context.Context, subscription string, position event.Position) (h Handled, err error) {
 	request := &edriv1.WaitSubscriptionRequest{Name: subscription, Position: uint64(position)}
 	err = c.askLeader(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.wait.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.wait(ctx, request)
 		if err != nil {
 			return err
 		}
-		m := response.Msg
+		m := response
 		request.Position = m.Position // of the first answer, if the next try asks again
 		h = Handled{Position: event.Position(m.Position)}
 		for _, p := range m.Dead {

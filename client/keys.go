@@ -5,8 +5,6 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
@@ -140,9 +138,9 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 		Bucket: b.name, Key: key, At: uint64(o.At), Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),
 	}
 	err = b.client.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getKey.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.getKey(ctx, request)
 		if err == nil {
-			e = newKeyEntry(response.Msg)
+			e = newKeyEntry(response)
 		}
 		return err
 	})
@@ -177,9 +175,9 @@ func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o Ke
 		Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),
 	}
 	err = b.client.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.listKeys.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.listKeys(ctx, request)
 		if err == nil {
-			m := response.Msg
+			m := response
 			page = KeyPage{Keys: newKeyEntries(m.Keys), More: m.More, Position: event.Position(m.Position)}
 		}
 		return err
@@ -219,9 +217,9 @@ func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (lis
 	for more := true; more; {
 		var page *edriv1.KeyHistoryResponse
 		err := b.client.ask(ctx, func(ctx context.Context, n *server) error {
-			response, err := n.keyHistory.CallUnary(ctx, connect.NewRequest(request))
+			response, err := n.keyHistory(ctx, request)
 			if err == nil {
-				page = response.Msg
+				page = response
 			}
 			return err
 		})

@@ -110,7 +110,7 @@ func (w *KeyWatch) connect() bool {
 		w.again(e, false)
 		return false
 	}
-	stream, err := w.server.watchKeys.CallServerStream(w.ctx, connect.NewRequest(&w.request))
+	stream, err := w.server.watchKeys(w.ctx, &w.request)
 	if err != nil {
 		w.again(fromRPC(err), answered(err))
 		return false

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -23,9 +22,9 @@ func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, 
 	}
 	unsure := false
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.appendLater.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.schedules.appendLater(ctx, request)
 		if err == nil {
-			duplicate = response.Msg.Duplicate && !unsure
+			duplicate = response.Duplicate && !unsure
 		}
 		unsure = unsure || mayHaveHappened(err)
 		return err
@@ -65,7 +64,7 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
 	request := &edriv1.CancelLater{Source: source, Id: id}
 	return c.once(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.schedules.cancelLater.CallUnary(ctx, connect.NewRequest(request))
+		_, err := n.schedules.cancelLater(ctx, request)
 		return err
 	})
 }

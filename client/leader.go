@@ -5,8 +5,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -121,11 +119,11 @@ func (c *Client) keepLearning() {
 func (n *server) askStatus(ctx context.Context) (*edriv1.StatusResponse, *event.Error) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()
-	response, err := n.status.CallUnary(ctx, connect.NewRequest(&edriv1.StatusRequest{}))
+	response, err := n.status(ctx, &edriv1.StatusRequest{})
 	if err != nil {
 		return nil, fromRPC(err)
 	}
-	return response.Msg, nil
+	return response, nil
 }
 
 // lost notes that a server did not serve, and who leads if it said so. answered:

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 )
 
@@ -23,9 +21,9 @@ type MemberChange struct {
 // If another change of members is in progress, it waits, up to Config.GiveUpAfter.
 func (c *Client) RemoveMember(ctx context.Context, member string, force bool) (serverID string, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.remove.CallUnary(ctx, connect.NewRequest(&edriv1.RemoveMemberRequest{Member: member, Force: force}))
+		response, err := n.remove(ctx, &edriv1.RemoveMemberRequest{Member: member, Force: force})
 		if err == nil {
-			serverID = response.Msg.ServerId
+			serverID = response.ServerId
 		}
 		return err
 	})
@@ -46,9 +44,9 @@ func (c *Client) CancelReplacement(ctx context.Context, member, nodeName string)
 
 func (c *Client) replaceMember(ctx context.Context, request *edriv1.ReplaceMemberRequest) (serverID string, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.replace.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.replace(ctx, request)
 		if err == nil {
-			serverID = response.Msg.ServerId
+			serverID = response.ServerId
 		}
 		return err
 	})
@@ -59,7 +57,7 @@ func (c *Client) replaceMember(ctx context.Context, request *edriv1.ReplaceMembe
 // subscriptions and runs continue. It is safe to repeat.
 func (c *Client) ResumeCluster(ctx context.Context) error {
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.resume.CallUnary(ctx, connect.NewRequest(&edriv1.ResumeRequest{}))
+		_, err := n.resume(ctx, &edriv1.ResumeRequest{})
 		return err
 	})
 }

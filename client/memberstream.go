@@ -53,7 +53,7 @@ func (m *member) serve() (progress bool, err *event.Error) {
 	ctx, cancel := context.WithCancel(m.life)
 	defer cancel()
 	s := &memberStream{
-		member: m, conn: n.deliver.CallBidiStream(ctx),
+		member: m, conn: n.deliver(ctx),
 		ended: make(chan *event.Error, 1), silent: make(chan *event.Error, 1),
 	}
 	go s.receive()

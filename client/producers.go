@@ -5,8 +5,6 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -44,9 +42,9 @@ func (c *Client) Producers(ctx context.Context, prefix string, consistency Consi
 
 func (c *Client) listProducers(ctx context.Context, request *edriv1.ListProducersRequest) (page *edriv1.ListProducersResponse, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.listProducers.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.listProducers(ctx, request)
 		if err == nil {
-			page = response.Msg
+			page = response
 		}
 		return err
 	})
@@ -68,7 +66,7 @@ func (c *Client) DeleteProducer(ctx context.Context, name string) error {
 	}
 	request := &edriv1.DeleteProducer{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.deleteProducer.CallUnary(ctx, connect.NewRequest(request))
+		_, err := n.deleteProducer(ctx, request)
 		return err
 	}, func(ctx context.Context) error {
 		// The name itself is the first of those that begin with it.

@@ -191,7 +191,7 @@ func (r *Reader) connect() bool {
 	}
 	request := r.query.request()
 	request.Progress = r.progress != nil
-	stream, err := procedure.CallServerStream(r.ctx, connect.NewRequest(request))
+	stream, err := procedure(r.ctx, request)
 	if err != nil {
 		r.again(fromRPC(err), answered(err))
 		return false

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
@@ -100,9 +98,9 @@ func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallO
 	}
 	var id event.Position
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.send.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.send(ctx, request)
 		if err == nil {
-			id = event.Position(response.Msg.Position)
+			id = event.Position(response.Position)
 		}
 		return err
 	})
@@ -127,9 +125,9 @@ func (c *Client) RequestOutcome(ctx context.Context, request event.Position) (Ou
 
 func (c *Client) attach(ctx context.Context, request event.Position, wait time.Duration) (outcome Outcome, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.attach.CallUnary(ctx, connect.NewRequest(&edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait)}))
+		response, err := n.attach(ctx, &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait)})
 		if err == nil {
-			outcome, err = newOutcome(response.Msg.Bytes)
+			outcome, err = newOutcome(response.Bytes)
 		}
 		if err == nil && wait == 0 {
 			err = outcome.openError(event.CodeUnavailable)

@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -40,9 +38,9 @@ type RetentionChange struct {
 func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Retention, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getRetention.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.getRetention(ctx, request)
 		if err == nil {
-			r = newRetention(response.Msg)
+			r = newRetention(response)
 		}
 		return err
 	})
@@ -58,9 +56,9 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 		request.Age = &age
 	}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.setRetention.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.setRetention(ctx, request)
 		if err == nil {
-			r = newRetention(response.Msg)
+			r = newRetention(response)
 		}
 		return err
 	})
@@ -73,7 +71,7 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.purgeStream.CallUnary(ctx, connect.NewRequest(request))
+		_, err := n.purgeStream(ctx, request)
 		return err
 	})
 }

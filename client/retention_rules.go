@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -27,9 +25,9 @@ type RetentionRule struct {
 func (c *Client) RetentionRules(ctx context.Context, consistency Consistency) (rules []RetentionRule, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getRetention.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.getRetention(ctx, request)
 		if err == nil {
-			rules = newRules(response.Msg)
+			rules = newRules(response)
 		}
 		return err
 	})
@@ -43,9 +41,9 @@ func (c *Client) SetRetentionRule(ctx context.Context, rule RetentionRule) (rule
 		StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix, Age: int64(rule.Age),
 	}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.setRule.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.setRule(ctx, request)
 		if err == nil {
-			rules = newRules(response.Msg)
+			rules = newRules(response)
 		}
 		return err
 	})

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 )
@@ -69,7 +67,7 @@ func (l *lane) leave() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(l.ctx), leaveTimeout)
 	defer cancel()
 	commit := wire.AppendCommit(nil, &head, wire.AppendCloseSessionOp(nil))
-	_, err := n.commit.CallUnary(ctx, connect.NewRequest(&commitFrame{Bytes: commit}))
+	_, err := n.commit(ctx, &commitFrame{Bytes: commit})
 	l.client.cfg.Logger.Debug("session closed", "session", head.Session, "error", err)
 }
 
@@ -97,7 +95,7 @@ func (l *lane) serve(ctx context.Context) (progress bool, err *event.Error) {
 	defer cancel()
 	callCtx, unsent := l.client.watchConnection(streamCtx)
 	s := &stream{
-		lane: l, conn: n.commitStream.CallBidiStream(callCtx),
+		lane: l, conn: n.commitStream(callCtx),
 		ended: make(chan *event.Error, 1), moved: make(chan string, 1), silent: make(chan *event.Error, 1),
 	}
 	go s.receive()
@@ -162,12 +160,12 @@ func (n *server) openSession(ctx context.Context, patience time.Duration, epoch,
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	commit := wire.AppendCommit(nil, &wire.CommitHead{Epoch: epoch}, op)
-	response, err := n.commit.CallUnary(ctx, connect.NewRequest(&commitFrame{Bytes: commit}))
+	response, err := n.commit(ctx, &commitFrame{Bytes: commit})
 	if err != nil {
 		return wire.OpResult{}, err
 	}
 	var result wire.CommitResult
-	if err := result.Decode(response.Msg.Bytes); err != nil || len(result.Ops) != 1 || result.Ops[0].Session == 0 {
+	if err := result.Decode(response.Bytes); err != nil || len(result.Ops) != 1 || result.Ops[0].Session == 0 {
 		return wire.OpResult{}, event.Errorf(event.CodeInternal, "open session: the answer has no session")
 	}
 	return result.Ops[0], nil

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -15,34 +14,34 @@ import (
 
 // schedules are a node's procedures that have to do with them.
 type schedules struct {
-	create      *connect.Client[edriv1.CreateSchedule, edriv1.Schedule]
-	update      *connect.Client[edriv1.UpdateSchedule, edriv1.Schedule]
-	delete      *connect.Client[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]
-	pause       *connect.Client[edriv1.PauseSchedule, edriv1.Schedule]
-	trigger     *connect.Client[edriv1.TriggerSchedule, edriv1.ScheduleFired]
-	backfill    *connect.Client[edriv1.BackfillSchedule, edriv1.BackfillBegun]
-	stop        *connect.Client[edriv1.StopBackfill, edriv1.Schedule]
-	get         *connect.Client[edriv1.GetScheduleRequest, edriv1.Schedule]
-	list        *connect.Client[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]
-	preview     *connect.Client[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse]
-	appendLater *connect.Client[edriv1.AppendLater, edriv1.AppendsLater]
-	cancelLater *connect.Client[edriv1.CancelLater, edriv1.CancelLaterResponse]
+	create      unary[edriv1.CreateSchedule, edriv1.Schedule]
+	update      unary[edriv1.UpdateSchedule, edriv1.Schedule]
+	delete      unary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]
+	pause       unary[edriv1.PauseSchedule, edriv1.Schedule]
+	trigger     unary[edriv1.TriggerSchedule, edriv1.ScheduleFired]
+	backfill    unary[edriv1.BackfillSchedule, edriv1.BackfillBegun]
+	stop        unary[edriv1.StopBackfill, edriv1.Schedule]
+	get         unary[edriv1.GetScheduleRequest, edriv1.Schedule]
+	list        unary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]
+	preview     unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse]
+	appendLater unary[edriv1.AppendLater, edriv1.AppendsLater]
+	cancelLater unary[edriv1.CancelLater, edriv1.CancelLaterResponse]
 }
 
-func newSchedules(h connect.HTTPClient, url string, options connect.ClientOption) schedules {
+func newSchedules(at endpoint) schedules {
 	return schedules{
-		create:      connect.NewClient[edriv1.CreateSchedule, edriv1.Schedule](h, url+edriv1connect.SchedulesCreateProcedure, options),
-		update:      connect.NewClient[edriv1.UpdateSchedule, edriv1.Schedule](h, url+edriv1connect.SchedulesUpdateProcedure, options),
-		delete:      connect.NewClient[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](h, url+edriv1connect.SchedulesDeleteProcedure, options),
-		pause:       connect.NewClient[edriv1.PauseSchedule, edriv1.Schedule](h, url+edriv1connect.SchedulesPauseProcedure, options),
-		trigger:     connect.NewClient[edriv1.TriggerSchedule, edriv1.ScheduleFired](h, url+edriv1connect.SchedulesTriggerProcedure, options),
-		backfill:    connect.NewClient[edriv1.BackfillSchedule, edriv1.BackfillBegun](h, url+edriv1connect.SchedulesBackfillProcedure, options),
-		stop:        connect.NewClient[edriv1.StopBackfill, edriv1.Schedule](h, url+edriv1connect.SchedulesStopBackfillProcedure, options),
-		get:         connect.NewClient[edriv1.GetScheduleRequest, edriv1.Schedule](h, url+edriv1connect.SchedulesGetProcedure, options),
-		list:        connect.NewClient[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse](h, url+edriv1connect.SchedulesListProcedure, options),
-		preview:     connect.NewClient[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse](h, url+edriv1connect.SchedulesPreviewProcedure, options),
-		appendLater: connect.NewClient[edriv1.AppendLater, edriv1.AppendsLater](h, url+edriv1connect.SchedulesAppendLaterProcedure, options),
-		cancelLater: connect.NewClient[edriv1.CancelLater, edriv1.CancelLaterResponse](h, url+edriv1connect.SchedulesCancelLaterProcedure, options),
+		create:      newUnary[edriv1.CreateSchedule, edriv1.Schedule](at, edriv1connect.SchedulesCreateProcedure),
+		update:      newUnary[edriv1.UpdateSchedule, edriv1.Schedule](at, edriv1connect.SchedulesUpdateProcedure),
+		delete:      newUnary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](at, edriv1connect.SchedulesDeleteProcedure),
+		pause:       newUnary[edriv1.PauseSchedule, edriv1.Schedule](at, edriv1connect.SchedulesPauseProcedure),
+		trigger:     newUnary[edriv1.TriggerSchedule, edriv1.ScheduleFired](at, edriv1connect.SchedulesTriggerProcedure),
+		backfill:    newUnary[edriv1.BackfillSchedule, edriv1.BackfillBegun](at, edriv1connect.SchedulesBackfillProcedure),
+		stop:        newUnary[edriv1.StopBackfill, edriv1.Schedule](at, edriv1connect.SchedulesStopBackfillProcedure),
+		get:         newUnary[edriv1.GetScheduleRequest, edriv1.Schedule](at, edriv1connect.SchedulesGetProcedure),
+		list:        newUnary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse](at, edriv1connect.SchedulesListProcedure),
+		preview:     newUnary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse](at, edriv1connect.SchedulesPreviewProcedure),
+		appendLater: newUnary[edriv1.AppendLater, edriv1.AppendsLater](at, edriv1connect.SchedulesAppendLaterProcedure),
+		cancelLater: newUnary[edriv1.CancelLater, edriv1.CancelLaterResponse](at, edriv1connect.SchedulesCancelLaterProcedure),
 	}
 }
 
@@ -54,8 +53,8 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 		return Schedule{}, err
 	}
 	request := &edriv1.CreateSchedule{Name: name, Spec: m}
-	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Schedule], error) {
-		return n.schedules.create.CallUnary(ctx, connect.NewRequest(request))
+	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
+		return n.schedules.create(ctx, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.schedule(ctx, name, Linearizable); failed == nil && proto.Equal(there.Spec, m) {
@@ -73,8 +72,8 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 		return Schedule{}, err
 	}
 	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
-	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Schedule], error) {
-		return n.schedules.update.CallUnary(ctx, connect.NewRequest(request))
+	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
+		return n.schedules.update(ctx, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeRevisionConflict {
 		there, failed := c.schedule(ctx, name, Linearizable)
@@ -96,8 +95,8 @@ func (c *Client) ResumeSchedule(ctx context.Context, name string) (Schedule, err
 }
 
 func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedule) (Schedule, error) {
-	s, _, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Schedule], error) {
-		return n.schedules.pause.CallUnary(ctx, connect.NewRequest(request))
+	s, _, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
+		return n.schedules.pause(ctx, request)
 	})
 	return s, err
 }
@@ -105,13 +104,13 @@ func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedul
 // changeSchedule is repeat for calls that answer with the schedule. unsure: an answer was
 // lost on the way.
 func (c *Client) changeSchedule(ctx context.Context,
-	call func(context.Context, *server) (*connect.Response[edriv1.Schedule], error),
+	call func(context.Context, *server) (*edriv1.Schedule, error),
 ) (s Schedule, unsure bool, err error) {
 	var m *edriv1.Schedule
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := call(ctx, n)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		unsure = unsure || mayHaveHappened(err)
 		return err
@@ -128,7 +127,7 @@ func (c *Client) changeSchedule(ctx context.Context,
 func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 	request := &edriv1.DeleteSchedule{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.schedules.delete.CallUnary(ctx, connect.NewRequest(request))
+		_, err := n.schedules.delete(ctx, request)
 		return err
 	}, func(ctx context.Context) error {
 		_, err := c.schedule(ctx, name, Linearizable)
@@ -141,9 +140,9 @@ func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) {
 	request := &edriv1.TriggerSchedule{Name: name}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.trigger.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.schedules.trigger(ctx, request)
 		if err == nil {
-			f = Fired{ID: response.Msg.Id, Position: event.Position(response.Msg.Position), Reason: response.Msg.Reason}
+			f = Fired{ID: response.Id, Position: event.Position(response.Position), Reason: response.Reason}
 		}
 		return err
 	})
@@ -171,9 +170,9 @@ func (c *Client) BackfillWith(ctx context.Context, name string, from, to time.Ti
 		Name: name, From: nanoseconds(from), To: nanoseconds(to), Overlap: edriv1.ScheduleSpec_Overlap(o.Overlap),
 	}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.backfill.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.schedules.backfill(ctx, request)
 		if err == nil {
-			batch = response.Msg.Batch
+			batch = response.Batch
 		}
 		return err
 	})
@@ -184,8 +183,8 @@ func (c *Client) BackfillWith(ctx context.Context, name string, from, to time.Ti
 // Requests and runs that it has started continue.
 func (c *Client) StopBackfill(ctx context.Context, name string, batch uint64) (Schedule, error) {
 	request := &edriv1.StopBackfill{Name: name, Batch: batch}
-	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Schedule], error) {
-		return n.schedules.stop.CallUnary(ctx, connect.NewRequest(request))
+	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
+		return n.schedules.stop(ctx, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeNotFound {
 		return c.Schedule(ctx, name, Linearizable) // an earlier try ended it
@@ -208,9 +207,9 @@ func (c *Client) schedule(ctx context.Context, name string, consistency Consiste
 	}
 	request := &edriv1.GetScheduleRequest{Name: name, Consistency: consistency.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.get.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.schedules.get(ctx, request)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		return err
 	})
@@ -225,9 +224,9 @@ func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consi
 		for more := true; more; {
 			var page *edriv1.ListSchedulesResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.schedules.list.CallUnary(ctx, connect.NewRequest(request))
+				response, err := n.schedules.list(ctx, request)
 				if err == nil {
-					page = response.Msg
+					page = response
 				}
 				return err
 			})
@@ -265,10 +264,10 @@ func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.
 
 func (c *Client) preview(ctx context.Context, request *edriv1.PreviewScheduleRequest) (times []time.Time, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.preview.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.schedules.preview(ctx, request)
 		if err == nil {
 			times = times[:0]
-			for _, t := range response.Msg.Times {
+			for _, t := range response.Times {
 				times = append(times, time.Unix(0, t).UTC())
 			}
 		}

@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -40,31 +38,31 @@ type server struct {
 	// heeded is when it last said that it is of the client's cluster; under servers.mu.
 	heeded time.Time
 
-	commit         *connect.Client[commitFrame, commitResultFrame]
-	commitStream   *connect.Client[commitsFrame, resultsFrame]
-	read           *connect.Client[edriv1.ReadRequest, responseFrame]
-	tail           *connect.Client[edriv1.ReadRequest, responseFrame]
-	get            *connect.Client[edriv1.GetRequest, recordedFrame]
-	listStreams    *connect.Client[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse]
-	listProducers  *connect.Client[edriv1.ListProducersRequest, edriv1.ListProducersResponse]
-	deleteProducer *connect.Client[edriv1.DeleteProducer, edriv1.DeleteProducerResponse]
-	status         *connect.Client[edriv1.StatusRequest, edriv1.StatusResponse]
-	remove         *connect.Client[edriv1.RemoveMemberRequest, edriv1.MemberResponse]
-	replace        *connect.Client[edriv1.ReplaceMemberRequest, edriv1.MemberResponse]
-	resume         *connect.Client[edriv1.ResumeRequest, edriv1.ResumeResponse]
-	backup         *connect.Client[edriv1.BackupRequest, edriv1.BackupResponse]
-	getRetention   *connect.Client[edriv1.GetRetentionRequest, edriv1.RetentionResponse]
-	setRetention   *connect.Client[edriv1.SetRetentionRequest, edriv1.RetentionResponse]
-	setRule        *connect.Client[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse]
-	purgeStream    *connect.Client[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse]
-	erase          *connect.Client[edriv1.EraseRequest, edriv1.EraseResponse]
+	commit         unary[commitFrame, commitResultFrame]
+	commitStream   duplex[commitsFrame, resultsFrame]
+	read           download[edriv1.ReadRequest, responseFrame]
+	tail           download[edriv1.ReadRequest, responseFrame]
+	get            unary[edriv1.GetRequest, recordedFrame]
+	listStreams    unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse]
+	listProducers  unary[edriv1.ListProducersRequest, edriv1.ListProducersResponse]
+	deleteProducer unary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse]
+	status         unary[edriv1.StatusRequest, edriv1.StatusResponse]
+	remove         unary[edriv1.RemoveMemberRequest, edriv1.MemberResponse]
+	replace        unary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse]
+	resume         unary[edriv1.ResumeRequest, edriv1.ResumeResponse]
+	backup         download[edriv1.BackupRequest, edriv1.BackupResponse]
+	getRetention   unary[edriv1.GetRetentionRequest, edriv1.RetentionResponse]
+	setRetention   unary[edriv1.SetRetentionRequest, edriv1.RetentionResponse]
+	setRule        unary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse]
+	purgeStream    unary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse]
+	erase          unary[edriv1.EraseRequest, edriv1.EraseResponse]
 
-	deliver *connect.Client[memberFrame, deliveriesFrame]
-	send    *connect.Client[sendFrame, edriv1.RequestSent]
-	call    *connect.Client[sendFrame, outcomeFrame]
-	attach  *connect.Client[edriv1.AttachRequest, outcomeFrame]
+	deliver duplex[memberFrame, deliveriesFrame]
+	send    unary[sendFrame, edriv1.RequestSent]
+	call    unary[sendFrame, outcomeFrame]
+	attach  unary[edriv1.AttachRequest, outcomeFrame]
 
-	callStream *connect.Client[callFrame, callResultFrame]
+	callStream duplex[callFrame, callResultFrame]
 	beginCalls sync.Once
 	calls      *calls // see callsOf
 	subscriptions
@@ -77,112 +75,94 @@ type server struct {
 
 // subscriptions are a node's procedures that have to do with them, but deliver.
 type subscriptions struct {
-	create   *connect.Client[edriv1.CreateSubscription, edriv1.Subscription]
-	update   *connect.Client[edriv1.UpdateSubscription, edriv1.Subscription]
-	delete   *connect.Client[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]
-	pause    *connect.Client[edriv1.PauseSubscription, edriv1.Subscription]
-	seek     *connect.Client[edriv1.SeekSubscription, edriv1.Subscription]
-	show     *connect.Client[edriv1.GetSubscriptionRequest, edriv1.Subscription]
-	list     *connect.Client[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse]
-	listDead *connect.Client[edriv1.ListDeadRequest, edriv1.ListDeadResponse]
-	redrive  *connect.Client[edriv1.Redrive, edriv1.Redriven]
-	dismiss  *connect.Client[edriv1.Dismiss, edriv1.Dismissed]
-	wait     *connect.Client[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled]
+	create   unary[edriv1.CreateSubscription, edriv1.Subscription]
+	update   unary[edriv1.UpdateSubscription, edriv1.Subscription]
+	delete   unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]
+	pause    unary[edriv1.PauseSubscription, edriv1.Subscription]
+	seek     unary[edriv1.SeekSubscription, edriv1.Subscription]
+	show     unary[edriv1.GetSubscriptionRequest, edriv1.Subscription]
+	list     unary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse]
+	listDead unary[edriv1.ListDeadRequest, edriv1.ListDeadResponse]
+	redrive  unary[edriv1.Redrive, edriv1.Redriven]
+	dismiss  unary[edriv1.Dismiss, edriv1.Dismissed]
+	wait     unary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled]
 }
 
 func newServer(callers callers, address string) *server {
 	h, url := callers.of(address)
-	options := connect.WithClientOptions(
-		connect.WithCodec(wire.Binary{}),
-		connect.WithReadMaxBytes(maxResponse),
-		// To compress costs more than it saves between the machines of one site.
-		connect.WithAcceptCompression("gzip", nil, nil),
-	)
+	at := endpoint{h, url}
 	return &server{
-		url:          address,
-		commit:       connect.NewClient[commitFrame, commitResultFrame](h, url+edriv1connect.EventsCommitProcedure, options),
-		commitStream: connect.NewClient[commitsFrame, resultsFrame](h, url+edriv1connect.EventsCommitStreamProcedure, options),
-		read:         connect.NewClient[edriv1.ReadRequest, responseFrame](h, url+edriv1connect.EventsReadProcedure, options),
-		tail:         connect.NewClient[edriv1.ReadRequest, responseFrame](h, url+edriv1connect.EventsTailProcedure, options),
-		get:          connect.NewClient[edriv1.GetRequest, recordedFrame](h, url+edriv1connect.EventsGetProcedure, options),
-		listStreams: connect.NewClient[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse](
-			h, url+edriv1connect.EventsListStreamsProcedure, options),
-		listProducers: connect.NewClient[edriv1.ListProducersRequest, edriv1.ListProducersResponse](
-			h, url+edriv1connect.EventsListProducersProcedure, options),
-		deleteProducer: connect.NewClient[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](
-			h, url+edriv1connect.EventsDeleteProducerProcedure, options),
-		status: connect.NewClient[edriv1.StatusRequest, edriv1.StatusResponse](
-			h, url+edriv1connect.ClusterStatusProcedure, options),
-		remove: connect.NewClient[edriv1.RemoveMemberRequest, edriv1.MemberResponse](
-			h, url+edriv1connect.ClusterRemoveMemberProcedure, options),
-		replace: connect.NewClient[edriv1.ReplaceMemberRequest, edriv1.MemberResponse](
-			h, url+edriv1connect.ClusterReplaceMemberProcedure, options),
-		resume: connect.NewClient[edriv1.ResumeRequest, edriv1.ResumeResponse](
-			h, url+edriv1connect.ClusterResumeProcedure, options),
-		backup: connect.NewClient[edriv1.BackupRequest, edriv1.BackupResponse](
-			h, url+edriv1connect.AdminBackupProcedure, options),
-		getRetention: connect.NewClient[edriv1.GetRetentionRequest, edriv1.RetentionResponse](
-			h, url+edriv1connect.ClusterGetRetentionProcedure, options),
-		setRetention: connect.NewClient[edriv1.SetRetentionRequest, edriv1.RetentionResponse](
-			h, url+edriv1connect.ClusterSetRetentionProcedure, options),
-		setRule: connect.NewClient[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse](
-			h, url+edriv1connect.ClusterSetRetentionRuleProcedure, options),
-		purgeStream: connect.NewClient[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse](
-			h, url+edriv1connect.ClusterPurgeStreamProcedure, options),
-		erase: connect.NewClient[edriv1.EraseRequest, edriv1.EraseResponse](
-			h, url+edriv1connect.ClusterEraseProcedure, options),
-		deliver: connect.NewClient[memberFrame, deliveriesFrame](h, url+edriv1connect.SubscriptionsDeliverProcedure, options),
-		send:    connect.NewClient[sendFrame, edriv1.RequestSent](h, url+edriv1connect.RequestsSendProcedure, options),
-		call:    connect.NewClient[sendFrame, outcomeFrame](h, url+edriv1connect.RequestsCallProcedure, options),
-		attach:  connect.NewClient[edriv1.AttachRequest, outcomeFrame](h, url+edriv1connect.RequestsAttachProcedure, options),
+		url:            address,
+		commit:         newUnary[commitFrame, commitResultFrame](at, edriv1connect.EventsCommitProcedure),
+		commitStream:   newDuplex[commitsFrame, resultsFrame](at, edriv1connect.EventsCommitStreamProcedure),
+		read:           newDownload[edriv1.ReadRequest, responseFrame](at, edriv1connect.EventsReadProcedure),
+		tail:           newDownload[edriv1.ReadRequest, responseFrame](at, edriv1connect.EventsTailProcedure),
+		get:            newUnary[edriv1.GetRequest, recordedFrame](at, edriv1connect.EventsGetProcedure),
+		listStreams:    newUnary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse](at, edriv1connect.EventsListStreamsProcedure),
+		listProducers:  newUnary[edriv1.ListProducersRequest, edriv1.ListProducersResponse](at, edriv1connect.EventsListProducersProcedure),
+		deleteProducer: newUnary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](at, edriv1connect.EventsDeleteProducerProcedure),
+		status:         newUnary[edriv1.StatusRequest, edriv1.StatusResponse](at, edriv1connect.ClusterStatusProcedure),
+		remove:         newUnary[edriv1.RemoveMemberRequest, edriv1.MemberResponse](at, edriv1connect.ClusterRemoveMemberProcedure),
+		replace:        newUnary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse](at, edriv1connect.ClusterReplaceMemberProcedure),
+		resume:         newUnary[edriv1.ResumeRequest, edriv1.ResumeResponse](at, edriv1connect.ClusterResumeProcedure),
+		backup:         newDownload[edriv1.BackupRequest, edriv1.BackupResponse](at, edriv1connect.AdminBackupProcedure),
+		getRetention:   newUnary[edriv1.GetRetentionRequest, edriv1.RetentionResponse](at, edriv1connect.ClusterGetRetentionProcedure),
+		setRetention:   newUnary[edriv1.SetRetentionRequest, edriv1.RetentionResponse](at, edriv1connect.ClusterSetRetentionProcedure),
+		setRule:        newUnary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse](at, edriv1connect.ClusterSetRetentionRuleProcedure),
+		purgeStream:    newUnary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse](at, edriv1connect.ClusterPurgeStreamProcedure),
+		erase:          newUnary[edriv1.EraseRequest, edriv1.EraseResponse](at, edriv1connect.ClusterEraseProcedure),
+		deliver:        newDuplex[memberFrame, deliveriesFrame](at, edriv1connect.SubscriptionsDeliverProcedure),
+		send:           newUnary[sendFrame, edriv1.RequestSent](at, edriv1connect.RequestsSendProcedure),
+		call:           newUnary[sendFrame, outcomeFrame](at, edriv1connect.RequestsCallProcedure),
+		attach:         newUnary[edriv1.AttachRequest, outcomeFrame](at, edriv1connect.RequestsAttachProcedure),
 
-		callStream: connect.NewClient[callFrame, callResultFrame](h, url+edriv1connect.RequestsCallStreamProcedure, options),
+		callStream: newDuplex[callFrame, callResultFrame](at, edriv1connect.RequestsCallStreamProcedure),
 
-		subscriptions: newSubscriptions(h, url, options),
-		keys:          newKeys(h, url, options),
-		schedules:     newSchedules(h, url, options),
-		workflows:     newRuns(h, url, options),
-		access:        newAccess(h, url, options),
-		types:         newTypes(h, url, options),
+		subscriptions: newSubscriptions(at),
+		keys:          newKeys(at),
+		schedules:     newSchedules(at),
+		workflows:     newRuns(at),
+		access:        newAccess(at),
+		types:         newTypes(at),
 	}
 }
 
-func newSubscriptions(h connect.HTTPClient, url string, options connect.ClientOption) subscriptions {
+func newSubscriptions(at endpoint) subscriptions {
 	return subscriptions{
-		create:   connect.NewClient[edriv1.CreateSubscription, edriv1.Subscription](h, url+edriv1connect.SubscriptionsCreateProcedure, options),
-		update:   connect.NewClient[edriv1.UpdateSubscription, edriv1.Subscription](h, url+edriv1connect.SubscriptionsUpdateProcedure, options),
-		delete:   connect.NewClient[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](h, url+edriv1connect.SubscriptionsDeleteProcedure, options),
-		pause:    connect.NewClient[edriv1.PauseSubscription, edriv1.Subscription](h, url+edriv1connect.SubscriptionsPauseProcedure, options),
-		seek:     connect.NewClient[edriv1.SeekSubscription, edriv1.Subscription](h, url+edriv1connect.SubscriptionsSeekProcedure, options),
-		show:     connect.NewClient[edriv1.GetSubscriptionRequest, edriv1.Subscription](h, url+edriv1connect.SubscriptionsGetProcedure, options),
-		list:     connect.NewClient[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse](h, url+edriv1connect.SubscriptionsListProcedure, options),
-		listDead: connect.NewClient[edriv1.ListDeadRequest, edriv1.ListDeadResponse](h, url+edriv1connect.SubscriptionsListDeadProcedure, options),
-		redrive:  connect.NewClient[edriv1.Redrive, edriv1.Redriven](h, url+edriv1connect.SubscriptionsRedriveProcedure, options),
-		dismiss:  connect.NewClient[edriv1.Dismiss, edriv1.Dismissed](h, url+edriv1connect.SubscriptionsDismissProcedure, options),
-		wait:     connect.NewClient[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled](h, url+edriv1connect.SubscriptionsWaitProcedure, options),
+		create:   newUnary[edriv1.CreateSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsCreateProcedure),
+		update:   newUnary[edriv1.UpdateSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsUpdateProcedure),
+		delete:   newUnary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](at, edriv1connect.SubscriptionsDeleteProcedure),
+		pause:    newUnary[edriv1.PauseSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsPauseProcedure),
+		seek:     newUnary[edriv1.SeekSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsSeekProcedure),
+		show:     newUnary[edriv1.GetSubscriptionRequest, edriv1.Subscription](at, edriv1connect.SubscriptionsGetProcedure),
+		list:     newUnary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse](at, edriv1connect.SubscriptionsListProcedure),
+		listDead: newUnary[edriv1.ListDeadRequest, edriv1.ListDeadResponse](at, edriv1connect.SubscriptionsListDeadProcedure),
+		redrive:  newUnary[edriv1.Redrive, edriv1.Redriven](at, edriv1connect.SubscriptionsRedriveProcedure),
+		dismiss:  newUnary[edriv1.Dismiss, edriv1.Dismissed](at, edriv1connect.SubscriptionsDismissProcedure),
+		wait:     newUnary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled](at, edriv1connect.SubscriptionsWaitProcedure),
 	}
 }
 
 // keys are a node's procedures that read keys; to change them is to commit.
 type keys struct {
-	getKey      *connect.Client[edriv1.GetKeyRequest, edriv1.KeyEntry]
-	getStream   *connect.Client[getManyFrame, foundFrame]
-	listKeys    *connect.Client[edriv1.ListKeysRequest, edriv1.ListKeysResponse]
-	keyHistory  *connect.Client[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse]
-	watchKeys   *connect.Client[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse]
-	getBucket   *connect.Client[edriv1.GetBucketRequest, edriv1.Bucket]
-	listBuckets *connect.Client[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse]
+	getKey      unary[edriv1.GetKeyRequest, edriv1.KeyEntry]
+	getStream   duplex[getManyFrame, foundFrame]
+	listKeys    unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]
+	keyHistory  unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse]
+	watchKeys   download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse]
+	getBucket   unary[edriv1.GetBucketRequest, edriv1.Bucket]
+	listBuckets unary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse]
 }
 
-func newKeys(h connect.HTTPClient, url string, options connect.ClientOption) keys {
+func newKeys(at endpoint) keys {
 	return keys{
-		getKey:      connect.NewClient[edriv1.GetKeyRequest, edriv1.KeyEntry](h, url+edriv1connect.KeysGetProcedure, options),
-		getStream:   connect.NewClient[getManyFrame, foundFrame](h, url+edriv1connect.KeysGetStreamProcedure, options),
-		listKeys:    connect.NewClient[edriv1.ListKeysRequest, edriv1.ListKeysResponse](h, url+edriv1connect.KeysListProcedure, options),
-		keyHistory:  connect.NewClient[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse](h, url+edriv1connect.KeysHistoryProcedure, options),
-		watchKeys:   connect.NewClient[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse](h, url+edriv1connect.KeysWatchProcedure, options),
-		getBucket:   connect.NewClient[edriv1.GetBucketRequest, edriv1.Bucket](h, url+edriv1connect.KeysGetBucketProcedure, options),
-		listBuckets: connect.NewClient[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse](h, url+edriv1connect.KeysListBucketsProcedure, options),
+		getKey:      newUnary[edriv1.GetKeyRequest, edriv1.KeyEntry](at, edriv1connect.KeysGetProcedure),
+		getStream:   newDuplex[getManyFrame, foundFrame](at, edriv1connect.KeysGetStreamProcedure),
+		listKeys:    newUnary[edriv1.ListKeysRequest, edriv1.ListKeysResponse](at, edriv1connect.KeysListProcedure),
+		keyHistory:  newUnary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse](at, edriv1connect.KeysHistoryProcedure),
+		watchKeys:   newDownload[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse](at, edriv1connect.KeysWatchProcedure),
+		getBucket:   newUnary[edriv1.GetBucketRequest, edriv1.Bucket](at, edriv1connect.KeysGetBucketProcedure),
+		listBuckets: newUnary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse](at, edriv1connect.KeysListBucketsProcedure),
 	}
 }
 

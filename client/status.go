@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -121,11 +119,11 @@ func (c *Client) StatusOf(ctx context.Context, url string) (Status, error) {
 func (c *Client) Servers() []string { return append([]string(nil), c.cfg.Servers...) }
 
 func (c *Client) statusOf(ctx context.Context, n *server) (Status, error) {
-	response, err := n.status.CallUnary(ctx, connect.NewRequest(&edriv1.StatusRequest{}))
+	response, err := n.status(ctx, &edriv1.StatusRequest{})
 	if err != nil {
 		return Status{}, err
 	}
-	m := response.Msg
+	m := response
 	status := Status{
 		Server: n.url, NodeID: m.NodeId, Version: m.Version, Role: m.Role, Term: m.Term,
 		LeaderID: m.LeaderId, LeaderURL: m.LeaderUrl,

@@ -5,8 +5,6 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
@@ -55,8 +53,8 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 		return SubscriptionInfo{}, err
 	}
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: startMessage(start)}
-	info, unsure, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Subscription], error) {
-		return n.create.CallUnary(ctx, connect.NewRequest(request))
+	info, unsure, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
+		return n.create(ctx, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.Subscription(ctx, s.Name, Linearizable); failed == nil && sameConfig(there.Subscription, s) {
@@ -73,8 +71,8 @@ func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, s
 		return SubscriptionInfo{}, err
 	}
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: startMessage(start), Ensure: true}
-	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Subscription], error) {
-		return n.create.CallUnary(ctx, connect.NewRequest(request))
+	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
+		return n.create(ctx, request)
 	})
 	return info, err
 }
@@ -99,8 +97,8 @@ func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, f
 		return SubscriptionInfo{}, err
 	}
 	request := &edriv1.UpdateSubscription{Name: s.Name, Config: configMessage(s), Force: force}
-	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Subscription], error) {
-		return n.update.CallUnary(ctx, connect.NewRequest(request))
+	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
+		return n.update(ctx, request)
 	})
 	return info, err
 }
@@ -116,8 +114,8 @@ func (c *Client) ResumeSubscription(ctx context.Context, name string) (Subscript
 }
 
 func (c *Client) pauseSubscription(ctx context.Context, request *edriv1.PauseSubscription) (SubscriptionInfo, error) {
-	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*connect.Response[edriv1.Subscription], error) {
-		return n.pause.CallUnary(ctx, connect.NewRequest(request))
+	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
+		return n.pause(ctx, request)
 	})
 	return info, err
 }
@@ -129,9 +127,9 @@ func (c *Client) SeekSubscription(ctx context.Context, name string, start manage
 	request := &edriv1.SeekSubscription{Name: name, Start: startMessage(start)}
 	var m *edriv1.Subscription
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.seek.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.seek(ctx, request)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		return err
 	})
@@ -147,7 +145,7 @@ func (c *Client) SeekSubscription(ctx context.Context, name string, start manage
 func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
 	request := &edriv1.DeleteSubscription{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.delete.CallUnary(ctx, connect.NewRequest(request))
+		_, err := n.delete(ctx, request)
 		return err
 	}, func(ctx context.Context) error {
 		_, err := c.Subscription(ctx, name, Linearizable)
@@ -158,13 +156,13 @@ func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
 // changeSubscription is repeat for calls that answer with the subscription. unsure: an
 // answer was lost on the way.
 func (c *Client) changeSubscription(ctx context.Context,
-	call func(context.Context, *server) (*connect.Response[edriv1.Subscription], error),
+	call func(context.Context, *server) (*edriv1.Subscription, error),
 ) (info SubscriptionInfo, unsure bool, err error) {
 	var m *edriv1.Subscription
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := call(ctx, n)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		unsure = unsure || mayHaveHappened(err)
 		return err
@@ -186,9 +184,9 @@ func (c *Client) Subscription(ctx context.Context, name string, consistency Cons
 
 func (c *Client) getSubscription(ctx context.Context, request *edriv1.GetSubscriptionRequest) (info SubscriptionInfo, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.show.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.show(ctx, request)
 		if err == nil {
-			info, err = newSubscriptionInfo(response.Msg)
+			info, err = newSubscriptionInfo(response)
 		}
 		return err
 	})
@@ -203,9 +201,9 @@ func (c *Client) Subscriptions(ctx context.Context, prefix string, consistency C
 		for more := true; more; {
 			var page *edriv1.ListSubscriptionsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.list.CallUnary(ctx, connect.NewRequest(request))
+				response, err := n.list(ctx, request)
 				if err == nil {
-					page = response.Msg
+					page = response
 				}
 				return err
 			})

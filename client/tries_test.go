@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
@@ -31,7 +29,7 @@ func TestACallThatEndedTellsWhatAServerSaid(t *testing.T) {
 				if n.url == cluster.nodes[0].url {
 					return event.Errorf(event.CodeUnavailable, "no leader")
 				}
-				_, err := n.status.CallUnary(ctx, connect.NewRequest(&edriv1.StatusRequest{}))
+				_, err := n.status(ctx, &edriv1.StatusRequest{})
 				return err
 			})
 		}},

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
@@ -53,16 +51,16 @@ type ApplyTypesOptions struct {
 
 // types are a node's procedures of event types.
 type types struct {
-	apply *connect.Client[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse]
-	list  *connect.Client[edriv1.ListTypesRequest, edriv1.ListTypesResponse]
-	get   *connect.Client[edriv1.GetTypeRequest, edriv1.EventType]
+	apply unary[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse]
+	list  unary[edriv1.ListTypesRequest, edriv1.ListTypesResponse]
+	get   unary[edriv1.GetTypeRequest, edriv1.EventType]
 }
 
-func newTypes(h connect.HTTPClient, url string, options connect.ClientOption) types {
+func newTypes(at endpoint) types {
 	return types{
-		apply: connect.NewClient[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse](h, url+edriv1connect.TypesApplyProcedure, options),
-		list:  connect.NewClient[edriv1.ListTypesRequest, edriv1.ListTypesResponse](h, url+edriv1connect.TypesListProcedure, options),
-		get:   connect.NewClient[edriv1.GetTypeRequest, edriv1.EventType](h, url+edriv1connect.TypesGetProcedure, options),
+		apply: newUnary[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse](at, edriv1connect.TypesApplyProcedure),
+		list:  newUnary[edriv1.ListTypesRequest, edriv1.ListTypesResponse](at, edriv1connect.TypesListProcedure),
+		get:   newUnary[edriv1.GetTypeRequest, edriv1.EventType](at, edriv1connect.TypesGetProcedure),
 	}
 }
 
@@ -71,12 +69,12 @@ func newTypes(h connect.HTTPClient, url string, options connect.ClientOption) ty
 func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypesOptions) (differences []TypeDifference, err error) {
 	request := &edriv1.ApplyTypesRequest{File: file, Name: options.Name, DryRun: options.DryRun, BreakReason: options.Break}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.types.apply.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.types.apply(ctx, request)
 		if err != nil {
 			return err
 		}
 		differences = nil
-		for _, d := range response.Msg.Differences {
+		for _, d := range response.Differences {
 			differences = append(differences, TypeDifference{Name: d.Name, Is: d.Is, Breaks: d.Breaks})
 		}
 		return nil
@@ -88,15 +86,15 @@ func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypes
 func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeSet, err error) {
 	request := &edriv1.ListTypesRequest{Consistency: Linearizable.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.types.list.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.types.list(ctx, request)
 		if err != nil {
 			return err
 		}
 		list, sets = nil, nil
-		for _, t := range response.Msg.Types {
+		for _, t := range response.Types {
 			list = append(list, newEventType(t))
 		}
-		for _, s := range response.Msg.Sets {
+		for _, s := range response.Sets {
 			sets = append(sets, TypeSet{Name: s.Name, Closed: s.Closed})
 		}
 		return nil
@@ -108,9 +106,9 @@ func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeS
 func (c *Client) EventType(ctx context.Context, name string, at event.Position) (t EventType, err error) {
 	request := &edriv1.GetTypeRequest{Name: name, Position: uint64(at), Consistency: Linearizable.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.types.get.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.types.get(ctx, request)
 		if err == nil {
-			t = newEventType(response.Msg)
+			t = newEventType(response)
 		}
 		return err
 	})

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 )
 
@@ -37,9 +35,9 @@ type VersionUse struct {
 func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]WorkflowVersions, error) {
 	var m *edriv1.ListVersionsResponse
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.versions.CallUnary(ctx, connect.NewRequest(&edriv1.ListVersionsRequest{Workflow: workflow}))
+		response, err := n.workflows.versions(ctx, &edriv1.ListVersionsRequest{Workflow: workflow})
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		return err
 	})
@@ -63,9 +61,9 @@ func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]Workf
 func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, version uint32) (uint32, error) {
 	var newRuns uint32
 	err := c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.setVersion.CallUnary(ctx, connect.NewRequest(&edriv1.SetWorkflowVersion{Name: workflow, Version: version}))
+		response, err := n.workflows.setVersion(ctx, &edriv1.SetWorkflowVersion{Name: workflow, Version: version})
 		if err == nil {
-			newRuns = response.Msg.Version
+			newRuns = response.Version
 		}
 		return err
 	})
@@ -79,9 +77,9 @@ func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, versio
 func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32) (moved uint64, err error) {
 	request := &edriv1.MoveRunsRequest{Workflow: workflow, From: from, To: to}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.moveRuns.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.workflows.moveRuns(ctx, request)
 		if err == nil {
-			moved = response.Msg.Moved
+			moved = response.Moved
 		}
 		return err
 	})

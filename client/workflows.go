@@ -6,7 +6,6 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
 	"github.com/google/uuid"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -30,40 +29,40 @@ type (
 
 // runs are a node's procedures that have to do with workflows.
 type runs struct {
-	define      *connect.Client[edriv1.DefineWorkflow, edriv1.WorkflowDefined]
-	definitions *connect.Client[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse]
-	versions    *connect.Client[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse]
-	setVersion  *connect.Client[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]
-	moveRuns    *connect.Client[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]
-	update      *connect.Client[edriv1.UpdateRun, edriv1.UpdateOutcome]
-	query       *connect.Client[edriv1.QueryRunRequest, edriv1.QueryRunResponse]
-	get         *connect.Client[edriv1.GetRunRequest, edriv1.WorkflowRun]
-	list        *connect.Client[edriv1.ListRunsRequest, edriv1.ListRunsResponse]
-	reset       *connect.Client[edriv1.ResetRun, edriv1.RunStarted]
-	retry       *connect.Client[edriv1.RetryRun, edriv1.RunChanged]
-	complete    *connect.Client[edriv1.CompleteStep, edriv1.StepCompleted]
-	wait        *connect.Client[edriv1.WaitRunRequest, edriv1.RunOutcome]
-	waitMany    *connect.Client[edriv1.WaitRunsRequest, edriv1.RunOutcomes]
-	work        *connect.Client[workFrame, workedFrame]
+	define      unary[edriv1.DefineWorkflow, edriv1.WorkflowDefined]
+	definitions unary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse]
+	versions    unary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse]
+	setVersion  unary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]
+	moveRuns    unary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]
+	update      unary[edriv1.UpdateRun, edriv1.UpdateOutcome]
+	query       unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]
+	get         unary[edriv1.GetRunRequest, edriv1.WorkflowRun]
+	list        unary[edriv1.ListRunsRequest, edriv1.ListRunsResponse]
+	reset       unary[edriv1.ResetRun, edriv1.RunStarted]
+	retry       unary[edriv1.RetryRun, edriv1.RunChanged]
+	complete    unary[edriv1.CompleteStep, edriv1.StepCompleted]
+	wait        unary[edriv1.WaitRunRequest, edriv1.RunOutcome]
+	waitMany    duplex[edriv1.WaitRunsRequest, edriv1.RunOutcomes]
+	work        duplex[workFrame, workedFrame]
 }
 
-func newRuns(h connect.HTTPClient, url string, options connect.ClientOption) runs {
+func newRuns(at endpoint) runs {
 	return runs{
-		define:      connect.NewClient[edriv1.DefineWorkflow, edriv1.WorkflowDefined](h, url+edriv1connect.WorkflowsDefineProcedure, options),
-		definitions: connect.NewClient[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse](h, url+edriv1connect.WorkflowsListDefinitionsProcedure, options),
-		versions:    connect.NewClient[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse](h, url+edriv1connect.WorkflowsListVersionsProcedure, options),
-		setVersion:  connect.NewClient[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined](h, url+edriv1connect.WorkflowsSetVersionProcedure, options),
-		moveRuns:    connect.NewClient[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse](h, url+edriv1connect.WorkflowsMoveRunsProcedure, options),
-		update:      connect.NewClient[edriv1.UpdateRun, edriv1.UpdateOutcome](h, url+edriv1connect.WorkflowsUpdateProcedure, options),
-		query:       connect.NewClient[edriv1.QueryRunRequest, edriv1.QueryRunResponse](h, url+edriv1connect.WorkflowsQueryProcedure, options),
-		get:         connect.NewClient[edriv1.GetRunRequest, edriv1.WorkflowRun](h, url+edriv1connect.WorkflowsGetProcedure, options),
-		list:        connect.NewClient[edriv1.ListRunsRequest, edriv1.ListRunsResponse](h, url+edriv1connect.WorkflowsListProcedure, options),
-		reset:       connect.NewClient[edriv1.ResetRun, edriv1.RunStarted](h, url+edriv1connect.WorkflowsResetProcedure, options),
-		retry:       connect.NewClient[edriv1.RetryRun, edriv1.RunChanged](h, url+edriv1connect.WorkflowsRetryProcedure, options),
-		complete:    connect.NewClient[edriv1.CompleteStep, edriv1.StepCompleted](h, url+edriv1connect.WorkflowsCompleteProcedure, options),
-		wait:        connect.NewClient[edriv1.WaitRunRequest, edriv1.RunOutcome](h, url+edriv1connect.WorkflowsWaitProcedure, options),
-		waitMany:    connect.NewClient[edriv1.WaitRunsRequest, edriv1.RunOutcomes](h, url+edriv1connect.WorkflowsWaitManyProcedure, options),
-		work:        connect.NewClient[workFrame, workedFrame](h, url+edriv1connect.WorkflowsWorkProcedure, options),
+		define:      newUnary[edriv1.DefineWorkflow, edriv1.WorkflowDefined](at, edriv1connect.WorkflowsDefineProcedure),
+		definitions: newUnary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse](at, edriv1connect.WorkflowsListDefinitionsProcedure),
+		versions:    newUnary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse](at, edriv1connect.WorkflowsListVersionsProcedure),
+		setVersion:  newUnary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined](at, edriv1connect.WorkflowsSetVersionProcedure),
+		moveRuns:    newUnary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse](at, edriv1connect.WorkflowsMoveRunsProcedure),
+		update:      newUnary[edriv1.UpdateRun, edriv1.UpdateOutcome](at, edriv1connect.WorkflowsUpdateProcedure),
+		query:       newUnary[edriv1.QueryRunRequest, edriv1.QueryRunResponse](at, edriv1connect.WorkflowsQueryProcedure),
+		get:         newUnary[edriv1.GetRunRequest, edriv1.WorkflowRun](at, edriv1connect.WorkflowsGetProcedure),
+		list:        newUnary[edriv1.ListRunsRequest, edriv1.ListRunsResponse](at, edriv1connect.WorkflowsListProcedure),
+		reset:       newUnary[edriv1.ResetRun, edriv1.RunStarted](at, edriv1connect.WorkflowsResetProcedure),
+		retry:       newUnary[edriv1.RetryRun, edriv1.RunChanged](at, edriv1connect.WorkflowsRetryProcedure),
+		complete:    newUnary[edriv1.CompleteStep, edriv1.StepCompleted](at, edriv1connect.WorkflowsCompleteProcedure),
+		wait:        newUnary[edriv1.WaitRunRequest, edriv1.RunOutcome](at, edriv1connect.WorkflowsWaitProcedure),
+		waitMany:    newDuplex[edriv1.WaitRunsRequest, edriv1.RunOutcomes](at, edriv1connect.WorkflowsWaitManyProcedure),
+		work:        newDuplex[workFrame, workedFrame](at, edriv1connect.WorkflowsWorkProcedure),
 	}
 }
 
@@ -159,9 +158,9 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input)}
 	var m *edriv1.UpdateOutcome
 	err := c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.update.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.workflows.update(ctx, request)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		return err
 	})
@@ -180,9 +179,9 @@ func (c *Client) QueryRun(ctx context.Context, run RunID, name string, input []b
 	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input)}
 	var m *edriv1.QueryRunResponse
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.query.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.workflows.query(ctx, request)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		return err
 	})
@@ -212,9 +211,9 @@ func (c *Client) WaitRun(ctx context.Context, run RunID) (RunOutcome, error) {
 	request := &edriv1.WaitRunRequest{Id: run.ID, Number: run.Number}
 	var m *edriv1.RunOutcome
 	err := c.askLeader(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.wait.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.workflows.wait(ctx, request)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		return err
 	})
@@ -236,7 +235,7 @@ func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
 		return err
 	}
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.workflows.define.CallUnary(ctx, connect.NewRequest(m))
+		_, err := n.workflows.define(ctx, m)
 		return err
 	})
 }
@@ -245,12 +244,12 @@ func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
 func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error) {
 	var list []workflows.Definition
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.definitions.CallUnary(ctx, connect.NewRequest(&edriv1.ListWorkflowsRequest{}))
+		response, err := n.workflows.definitions(ctx, &edriv1.ListWorkflowsRequest{})
 		if err != nil {
 			return err
 		}
 		list = list[:0]
-		for _, m := range response.Msg.Workflows {
+		for _, m := range response.Workflows {
 			d := workflows.Definition{
 				Name: m.Name, Version: m.Version, Description: m.Description,
 				RetentionAge: time.Duration(m.RetentionAge), RetentionCount: m.RetentionCount,

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
@@ -44,12 +42,12 @@ func (c *Client) CompleteStep(ctx context.Context, run RunID, with Completion) (
 	}
 	unsure := false
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.complete.CallUnary(ctx, connect.NewRequest(m))
+		response, err := n.workflows.complete(ctx, m)
 		if err != nil {
 			unsure = unsure || mayHaveHappened(err)
 			return err
 		}
-		seq = response.Msg.Seq
+		seq = response.Seq
 		return nil
 	})
 	if code := event.CodeOf(err); unsure && (code == event.CodeCheckFailed || code == event.CodeRunEnded) {

@@ -7,8 +7,6 @@ import (
 	"iter"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
@@ -46,9 +44,9 @@ func (c *Client) RunPages(ctx context.Context, filter string, o ListOptions) ite
 		for {
 			var m *edriv1.ListRunsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.workflows.list.CallUnary(ctx, connect.NewRequest(request))
+				response, err := n.workflows.list(ctx, request)
 				if err == nil {
-					m = response.Msg
+					m = response
 				}
 				return err
 			})
@@ -127,11 +125,11 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 		Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals,
 	}
 	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := n.workflows.reset.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.workflows.reset(ctx, request)
 		if err != nil {
 			return 0, err
 		}
-		return response.Msg.Number, nil
+		return response.Number, nil
 	})
 }
 
@@ -154,11 +152,11 @@ func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note strin
 	}
 	request := &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: note, Step: step}
 	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := n.workflows.retry.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.workflows.retry(ctx, request)
 		if err != nil {
 			return 0, err
 		}
-		return response.Msg.Number, nil
+		return response.Number, nil
 	})
 }
 

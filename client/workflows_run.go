@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
@@ -59,9 +57,9 @@ func (c *Client) Run(ctx context.Context, run RunID, consistency Consistency) (R
 	request := &edriv1.GetRunRequest{Id: run.ID, Number: run.Number, Consistency: consistency.wire()}
 	var m *edriv1.WorkflowRun
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.get.CallUnary(ctx, connect.NewRequest(request))
+		response, err := n.workflows.get(ctx, request)
 		if err == nil {
-			m = response.Msg
+			m = response
 		}
 		return err
 	})
