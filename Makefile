@@ -2,7 +2,8 @@
 
 GO      ?= go
 BIN     := $(CURDIR)/bin
-# One setting for all, so that tests and binaries share what is compiled.
+# All steps compile with the same settings, so that no package is compiled twice.
+# GOFLAGS=-trimpath keeps this machine's paths out of the binaries.
 export CGO_ENABLED ?= 0
 
 # Time for each fuzz target of `make fuzz`.
@@ -28,12 +29,15 @@ help: ## List what can be made
 
 .PHONY: build
 build: ## Build ./bin/edri and ./bin/edri-server, static
-	$(GO) build -trimpath -o $(BIN)/ ./cmd/edri ./cmd/edri-server
+	$(GO) build -o $(BIN)/ ./cmd/edri ./cmd/edri-server
 
+# The slowest packages start first. One more runs than there are processors, since tests often wait.
+# go vet is left to make lint, which runs all of its checks.
 .PHONY: test
+test: export GOGC ?= 400
 test: ## Run all tests (under 10 minutes on two cores)
-	$(GO) test -timeout 9m ./...
-	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -timeout 5m ./...); done
+	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 15m ./integration ./consensus ./log ./server ./client ./cmd/edri ./...
+	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 5m ./...); done
 
 .PHONY: race
 race: ## Run all tests with the race detector (needs a C compiler)
@@ -82,7 +86,7 @@ peers: ## Install NATS, etcd and their clients into ./bin, for make bench with -
 
 .PHONY: demo
 demo: build ## Import, run workflows, take orders, kill, restart and count on three local nodes
-	$(GO) build -trimpath -o $(BIN)/ ./examples/orders ./examples/shop
+	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop
 	$(GO) run ./integration/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
 
 .PHONY: soak

@@ -26,15 +26,13 @@ func TestInstallPageLeadsToAWorkflowAndASubscription(t *testing.T) {
 	fromCheckout := strings.NewReplacer(
 		"go install ", "go list ", "@latest", "", // TestMain has built the programs
 		"go get ", `go mod edit -replace "github.com/edri-io/edri=$CHECKOUT" && go get `,
-		// In a workspace the build reuses the packages that TestMain has compiled.
-		"go build ", `go work init . "$CHECKOUT" && go build `,
 	)
 	for i, command := range commands {
 		commands[i] = free.Replace(fromCheckout.Replace(command))
 	}
 	commands[0] = `(cd "$CHECKOUT" && ` + commands[0] + ")"
 	s := newShell(t)
-	s.env = append(s.env, "CHECKOUT="+root, "GOPROXY=off", "GOSUMDB=off", "GOWORK=auto", "CGO_ENABLED=0", "PYTHONDONTWRITEBYTECODE=1")
+	s.env = append(s.env, "CHECKOUT="+root, "GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "CGO_ENABLED=0", "PYTHONDONTWRITEBYTECODE=1")
 	s.run(t, commands)
 
 	printed, err := os.ReadFile(filepath.Join(s.dir, "commands.log"))

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	code := 1
 	dir, err := os.MkdirTemp("", "edri-browser-*")
 	if err == nil {
-		build := exec.Command("go", "build", "-o", dir+"/", "./cmd/edri-server", "./examples/shop")
+		build := exec.Command("go", "build", "-ldflags=-w", "-o", dir+"/", "./cmd/edri-server", "./examples/shop")
 		build.Dir, build.Stderr = "../..", os.Stderr
 		build.Env = append(os.Environ(), "CGO_ENABLED=0")
 		err = build.Run()
