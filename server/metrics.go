@@ -18,7 +18,7 @@ import (
 // armon/go-metrics, unless built with the tag hashicorpmetrics; so there is one
 // sink in a process, and nodes that share a process share it.
 var raftSeries = sync.OnceValues(func() (prometheus.Collector, error) {
-	sink, err := raftprom.NewPrometheusSinkFrom(raftprom.PrometheusOpts{
+	rest, err := raftprom.NewPrometheusSinkFrom(raftprom.PrometheusOpts{
 		// The registry of each node gets the sink; this one is only for the
 		// constructor, which wants one.
 		Registerer: prometheus.NewRegistry(),
@@ -30,6 +30,7 @@ var raftSeries = sync.OnceValues(func() (prometheus.Collector, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make sink of raft's metrics: %w", err)
 	}
+	sink := newSampleSink(rest)
 	conf := gometrics.DefaultConfig("")
 	conf.EnableHostname = false
 	conf.EnableRuntimeMetrics = false
