@@ -106,6 +106,9 @@ func (c *cursor) seek(key []byte) (exact bool, err error) {
 // of the pages are wanted: it stays where it is while the key is in the leaf.
 func (c *cursor) ascend(key []byte) error {
 	if len(c.stack) > 0 {
+		if !c.valid() {
+			return nil // the last key was beyond the table's end, so this one is too
+		}
 		p := c.leaf().page
 		if n := p.count(); n > 0 {
 			if last, err := c.pages.key(p, n-1); err != nil || bytes.Compare(key, last) <= 0 {
