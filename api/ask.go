@@ -12,7 +12,8 @@ import (
 )
 
 // ask has a member of a subscription answer a request that is not recorded. This node leads.
-func (s *service) ask(ctx context.Context, f *sendFrame) (*edriv1.RequestOutcome, error) {
+// ctx must end when the node stops.
+func (s *service) ask(ctx context.Context, f *sendFrame) (*outcomeFrame, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -28,22 +29,17 @@ func (s *service) ask(ctx context.Context, f *sendFrame) (*edriv1.RequestOutcome
 	if err := s.cfg.Types.CheckUnrecorded(encoded); err != nil {
 		return nil, err
 	}
-	ctx, cancel := s.untilStop(ctx)
-	defer cancel()
 	response, err := s.cfg.Router.Ask(ctx, c.submits().Principal, f.Bytes)
 	if err != nil {
 		return nil, err
 	}
-	outcome := &edriv1.RequestOutcome{State: edriv1.RequestOutcome_EXPIRED, Deadline: response.Deadline}
+	outcome := wire.RequestOutcome{State: uint64(edriv1.RequestOutcome_EXPIRED), Deadline: response.Deadline}
 	if response.Event == nil {
-		return outcome, ctx.Err()
+		return &outcomeFrame{Bytes: outcome.Encode()}, ctx.Err()
 	}
-	recorded := new(edriv1.RecordedEvent)
-	if err := proto.Unmarshal(wire.AppendRecorded(nil, 0, 0, "", s.cfg.Node.Now(), response.Event, nil), recorded); err != nil {
-		return nil, err
-	}
-	outcome.State, outcome.Responses = edriv1.RequestOutcome_ANSWERED, []*edriv1.RecordedEvent{recorded}
-	return outcome, nil
+	outcome.State = uint64(edriv1.RequestOutcome_ANSWERED)
+	outcome.Responses = [][]byte{wire.AppendRecorded(nil, 0, 0, "", s.cfg.Node.Now(), response.Event, nil)}
+	return &outcomeFrame{Bytes: outcome.Encode()}, nil
 }
 
 // answer ends a request that is not recorded. If its response is refused, the member has failed.

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -31,6 +30,9 @@ type callStream struct {
 	ready chan struct{}
 	// slots has a token for each call that is under way.
 	slots chan struct{}
+	// next hands a call to a goroutine that has finished its last one. A new goroutine would have to
+	// grow its stack again.
+	next  chan func()
 	calls sync.WaitGroup
 
 	mu     sync.Mutex
@@ -41,9 +43,17 @@ type callStream struct {
 func (s *service) callStream(ctx context.Context, stream *connect.BidiStream[callFrame, callResultFrame]) error {
 	calls, cancel := s.untilStop(ctx)
 	defer cancel()
-	c := &callStream{service: s, ctx: calls, ready: make(chan struct{}, 1), slots: make(chan struct{}, maxCalls), cancel: map[uint64]context.CancelFunc{}}
+	c := &callStream{service: s, ctx: calls, ready: make(chan struct{}, 1), slots: make(chan struct{}, maxCalls), next: make(chan func()), cancel: map[uint64]context.CancelFunc{}}
 	received := make(chan error, 1)
-	go func() { received <- c.receive(stream) }()
+	go func() {
+		err := c.receive(stream)
+		close(c.next)
+		if errors.Is(err, io.EOF) {
+			c.calls.Wait()
+			err = nil
+		}
+		received <- err
+	}()
 	ended, err := c.send(stream, received)
 	cancel()
 	if !ended {
@@ -54,14 +64,11 @@ func (s *service) callStream(ctx context.Context, stream *connect.BidiStream[cal
 	return err
 }
 
-// receive begins calls until the caller ends its side.
+// receive begins calls until the stream ends. io.EOF: the caller has ended its side.
 func (c *callStream) receive(stream *connect.BidiStream[callFrame, callResultFrame]) error {
 	for {
 		f, err := stream.Receive()
 		switch {
-		case errors.Is(err, io.EOF):
-			c.calls.Wait()
-			return nil
 		case err != nil:
 			return err
 		case f.Err != nil:
@@ -95,24 +102,35 @@ func (c *callStream) begin(call wire.Call) {
 	c.mu.Lock()
 	c.cancel[call.ID] = cancel
 	c.mu.Unlock()
-	c.calls.Go(func() {
+	run := func() {
 		defer cancel()
-		outcome, err := c.service.call(ctx, &sendFrame{Bytes: call.Body})
-		var encoded []byte
-		if err == nil {
-			encoded, err = proto.Marshal(outcome)
-		}
-		c.mu.Lock()
-		if err != nil {
-			c.out = wire.AppendCallError(c.out, call.ID, event.AppendError(nil, c.service.failures.public(ctx, err)))
-		} else {
-			c.out = wire.AppendCallOutcome(c.out, call.ID, encoded)
-		}
-		delete(c.cancel, call.ID)
-		c.mu.Unlock()
-		<-c.slots
-		signal(c.ready)
-	})
+		c.answer(ctx, call)
+	}
+	select {
+	case c.next <- run:
+	default:
+		c.calls.Go(func() {
+			run()
+			for next := range c.next {
+				next()
+			}
+		})
+	}
+}
+
+// answer makes a call and queues its result.
+func (c *callStream) answer(ctx context.Context, call wire.Call) {
+	outcome, err := c.service.callUntil(ctx, &sendFrame{Bytes: call.Body})
+	c.mu.Lock()
+	if err != nil {
+		c.out = wire.AppendCallError(c.out, call.ID, event.AppendError(nil, c.service.failures.public(ctx, err)))
+	} else {
+		c.out = wire.AppendCallOutcome(c.out, call.ID, outcome.Bytes)
+	}
+	delete(c.cancel, call.ID)
+	c.mu.Unlock()
+	<-c.slots
+	signal(c.ready)
 }
 
 // send writes results until the stream ends. ended says that receive has returned.

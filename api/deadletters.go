@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
 )
 
@@ -95,5 +96,12 @@ func recordedMessage(v *core.View, p event.Position) (*edriv1.RecordedEvent, err
 		return nil, err
 	}
 	m := new(edriv1.RecordedEvent)
-	return m, proto.Unmarshal(wire.AppendRecorded(nil, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, wire.Traces(r.Actor, uint64(r.Cause))), m)
+	return m, proto.Unmarshal(encodeRecord(&r), m)
+}
+
+// encodeRecord returns a record as an encoded RecordedEvent.
+func encodeRecord(r *log.Record) []byte {
+	traces := wire.Traces(r.Actor, uint64(r.Cause))
+	b := make([]byte, 0, len(r.Stream)+len(r.Event)+len(traces)+48)
+	return wire.AppendRecorded(b, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, traces)
 }

@@ -11,9 +11,9 @@ import (
 
 // sendCall executes the request of a call. If no subscription would receive it now, an earlier request
 // with its idempotency key may still have been answered.
-func (s *service) sendCall(ctx context.Context, request *edriv1.SendRequest, body []byte) (*edriv1.RequestSent, error) {
+func (s *service) sendCall(ctx context.Context, hasKey bool, body []byte) (*edriv1.RequestSent, error) {
 	r, refusal := s.executeOp(ctx, ops.SendRequest, body)
-	if request.Once == nil || event.CodeOf(refusal) != event.CodeNoResponder {
+	if !hasKey || event.CodeOf(refusal) != event.CodeNoResponder {
 		return r.GetRequestSent(), refusal
 	}
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {

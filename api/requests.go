@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -14,12 +15,13 @@ import (
 )
 
 type (
-	sendFrame   = wire.Frame[edriv1.SendRequest]
-	attachFrame = wire.Frame[edriv1.AttachRequest]
+	sendFrame    = wire.Frame[edriv1.SendRequest]
+	outcomeFrame = wire.Frame[edriv1.RequestOutcome]
+	attachFrame  = wire.Frame[edriv1.AttachRequest]
 )
 
 func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.RequestSent, error) {
-	if _, err := decodeRequest(f); err != nil {
+	if _, _, err := decodeRequest(f); err != nil {
 		return nil, invalid(err)
 	}
 	r, err := s.executeOp(ctx, ops.SendRequest, f.Bytes)
@@ -31,19 +33,26 @@ func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.Reques
 
 // call sends a request that asks for a responder, and waits. Where the answer to the
 // call is lost the caller attaches, or sends the same event again.
-func (s *service) call(ctx context.Context, f *sendFrame) (*edriv1.RequestOutcome, error) {
-	request, err := decodeRequest(f)
+func (s *service) call(ctx context.Context, f *sendFrame) (*outcomeFrame, error) {
+	ctx, cancel := s.untilStop(ctx)
+	defer cancel()
+	return s.callUntil(ctx, f)
+}
+
+// callUntil is call with a context that ends when the node stops.
+func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, error) {
+	request, typ, err := decodeRequest(f)
 	if err != nil {
 		return nil, invalid(err)
 	}
-	if s.cfg.Types.IsUnrecorded(request.GetEvent().GetType()) {
+	if s.cfg.Types.IsUnrecorded(string(typ)) {
 		return atLeader(s, edriv1connect.RequestsCallProcedure, s.ask)(ctx, f)
 	}
 	body := f.Bytes
 	if !request.Call {
 		body = append(body[:len(body):len(body)], callField...)
 	}
-	sent, err := s.sendCall(ctx, request, body)
+	sent, err := s.sendCall(ctx, request.Once != nil, body)
 	if err != nil {
 		return nil, err
 	}
@@ -52,15 +61,27 @@ func (s *service) call(ctx context.Context, f *sendFrame) (*edriv1.RequestOutcom
 		return nil, committed(err)
 	}
 	outcome.Replayed = sent.GetReplayed()
-	return outcome, nil
+	return &outcomeFrame{Bytes: outcome.Encode()}, nil
 }
 
-// decodeRequest decodes a request. An event without a kind gets the kind request, in the frame too.
-func decodeRequest(f *sendFrame) (*edriv1.SendRequest, error) {
+// decodeRequest returns a request and its event's type. If the event has no kind, the frame gets one.
+func decodeRequest(f *sendFrame) (request wire.SendRequest, typ []byte, err error) {
+	if err := cmp.Or(f.Err, request.Decode(f.Bytes)); err != nil {
+		return request, nil, err
+	}
+	h, err := event.ScanHeader(request.Event)
+	if err != nil || h.Kind == nil {
+		err = addKind(f) // the check of the commit describes an invalid event
+	}
+	return request, h.Type, err
+}
+
+// addKind gives the kind request to an event without a kind.
+func addKind(f *sendFrame) error {
 	request, err := f.Message()
 	e := request.GetEvent()
 	if e == nil || e.Attributes[event.AttrKind] != nil {
-		return request, err
+		return err
 	}
 	if e.Attributes == nil {
 		e.Attributes = map[string]*edriv1.CloudEvent_CloudEventAttributeValue{}
@@ -69,13 +90,13 @@ func decodeRequest(f *sendFrame) (*edriv1.SendRequest, error) {
 		Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: event.KindRequest},
 	}
 	f.Bytes, err = wire.Binary{}.Marshal(request)
-	return request, err
+	return err
 }
 
 // callField is SendRequest.call = true.
 var callField = []byte{4 << 3, 1}
 
-func (s *service) attach(ctx context.Context, f *attachFrame) (*edriv1.RequestOutcome, error) {
+func (s *service) attach(ctx context.Context, f *attachFrame) (*outcomeFrame, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -86,13 +107,18 @@ func (s *service) attach(ctx context.Context, f *attachFrame) (*edriv1.RequestOu
 	if err := s.awaitExisting(ctx, event.Position(request.Position)); err != nil {
 		return nil, err
 	}
-	wait := ctx
+	wait, stop := s.untilStop(ctx)
+	defer stop()
 	if request.Wait != 0 {
 		var cancel context.CancelFunc
-		wait, cancel = context.WithTimeout(ctx, max(time.Duration(request.Wait), 0))
+		wait, cancel = context.WithTimeout(wait, max(time.Duration(request.Wait), 0))
 		defer cancel()
 	}
-	return s.outcome(wait, event.Position(request.Position), false)
+	outcome, err := s.outcome(wait, event.Position(request.Position), false)
+	if err != nil {
+		return nil, err
+	}
+	return &outcomeFrame{Bytes: outcome.Encode()}, nil
 }
 
 // awaitExisting waits until this node has applied a position, which may be newer than
@@ -143,10 +169,8 @@ func (s *service) mayLearn(ctx context.Context, p event.Position, sent bool) err
 }
 
 // outcome waits for a request's outcome, which this node's own apply brings. sent: see isSender. Who
-// did not send it gets only the responses that it may read.
-func (s *service) outcome(ctx context.Context, p event.Position, sent bool) (*edriv1.RequestOutcome, error) {
-	ctx, cancel := s.untilStop(ctx)
-	defer cancel()
+// did not send it gets only the responses that it may read. ctx must end when the node stops.
+func (s *service) outcome(ctx context.Context, p event.Position, sent bool) (*wire.RequestOutcome, error) {
 	if err := s.mayLearn(ctx, p, sent); err != nil {
 		return nil, err
 	}
@@ -157,17 +181,17 @@ func (s *service) outcome(ctx context.Context, p event.Position, sent bool) (*ed
 	if q.State == router.RequestOpen && s.cfg.Lifetime.Err() != nil {
 		return nil, event.Errorf(event.CodeUnavailable, "the node is stopping")
 	}
-	m := &edriv1.RequestOutcome{Position: uint64(p), Deadline: q.Deadline, State: requestStates[q.State]}
+	m := &wire.RequestOutcome{Position: uint64(p), Deadline: q.Deadline, State: uint64(requestStates[q.State])}
 	v := s.cfg.Node.View()
 	defer v.Close()
 	c := callerOf(ctx)
 	for _, p := range q.Responses {
-		r, err := recordedMessage(v, p)
-		if err != nil {
+		switch r, err := v.Journal().Get(p); {
+		case event.CodeOf(err) == event.CodeCompacted:
+		case err != nil:
 			return nil, err
-		}
-		if r != nil && (c.isSender(&q, sent) || c.may(core.Read, core.Streams, r.Stream)) {
-			m.Responses = append(m.Responses, r)
+		case c.isSender(&q, sent) || c.may(core.Read, core.Streams, r.Stream):
+			m.Responses = append(m.Responses, encodeRecord(&r))
 		}
 	}
 	return m, nil

@@ -17,7 +17,7 @@ const (
 	outcomeReplayed  protowire.Number = 5
 )
 
-// SendRequest is an edri.v1.SendRequest to encode.
+// SendRequest is an edri.v1.SendRequest whose event stays encoded.
 type SendRequest struct {
 	Stream  string
 	Event   []byte // encoded
@@ -45,6 +45,28 @@ func AppendSendRequest(dst []byte, r *SendRequest) []byte {
 	return dst
 }
 
+// Decode fills r from an encoded SendRequest. Its byte slices alias b.
+func (r *SendRequest) Decode(b []byte) error {
+	*r = SendRequest{}
+	f := Walk(b)
+	for f.Next() {
+		if m, ok := f.Bytes(sendStream); ok {
+			r.Stream = string(m)
+		} else if m, ok := f.Bytes(sendEvent); ok {
+			r.Event = m
+		} else if v, ok := f.Varint(sendTimeout); ok {
+			r.Timeout = int64(v)
+		} else if v, ok := f.Varint(sendCall); ok {
+			r.Call = v != 0
+		} else if v, ok := f.Varint(sendGather); ok {
+			r.Gather = uint32(v)
+		} else if m, ok := f.Bytes(sendOnce); ok {
+			r.Once = present(m)
+		}
+	}
+	return f.Err()
+}
+
 // RequestOutcome is a decoded edri.v1.RequestOutcome. Its byte slices alias the encoded
 // message.
 type RequestOutcome struct {
@@ -53,6 +75,24 @@ type RequestOutcome struct {
 	Responses [][]byte // encoded RecordedEvents
 	Deadline  int64    // nanoseconds since 1970
 	Replayed  bool
+}
+
+// Encode returns the encoded RequestOutcome.
+func (o *RequestOutcome) Encode() []byte {
+	size := 32
+	for _, r := range o.Responses {
+		size += sizeBytes(outcomeResponses, len(r))
+	}
+	b := appendVarint(make([]byte, 0, size), outcomePosition, o.Position)
+	b = appendVarint(b, outcomeState, o.State)
+	for _, r := range o.Responses {
+		b = AppendMessage(b, outcomeResponses, r)
+	}
+	b = appendVarint(b, outcomeDeadline, uint64(o.Deadline))
+	if o.Replayed {
+		b = appendVarint(b, outcomeReplayed, 1)
+	}
+	return b
 }
 
 // Decode fills o from an encoded RequestOutcome.
