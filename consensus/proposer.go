@@ -17,6 +17,10 @@ const (
 	// Entries in flight: one on its way to the followers' disks while the
 	// leader's own disk writes the next.
 	proposerDepth = 2
+	// An entry costs every node a message and a sync. Beside an entry with crowdedCommits, the next
+	// one waits until it has fullEntryBytes: under such a load, fewer entries gain more than earlier ones.
+	crowdedCommits = 16
+	fullEntryBytes = 64 << 10
 	// Limits of the queue; more is refused as overloaded.
 	maxQueuedBytes   = 64 << 20
 	maxQueuedCommits = 1 << 17
@@ -64,7 +68,8 @@ type proposer struct {
 	bytes   int
 	term    uint64 // in which this node leads and has applied its own command; 0: it does not
 	closed  bool
-	flights int
+	flights int // entries in flight
+	flying  int // their commits
 	running sync.WaitGroup
 }
 
@@ -95,7 +100,7 @@ func (p *proposer) enqueue(items []queued, term uint64) *event.Error {
 	}
 	p.queue = append(p.queue, items...)
 	p.bytes += size
-	p.wake.Signal()
+	p.wakeIfDueLocked()
 	return nil
 }
 
@@ -137,13 +142,24 @@ func (p *proposer) run() {
 	}
 }
 
+// dueLocked reports whether the queued commits should become an entry now.
+func (p *proposer) dueLocked() bool {
+	return len(p.queue) > 0 && p.flights < proposerDepth && (p.flying < crowdedCommits || p.bytes >= fullEntryBytes)
+}
+
+func (p *proposer) wakeIfDueLocked() {
+	if p.dueLocked() {
+		p.wake.Signal()
+	}
+}
+
 // next waits until there is something to propose and a free place in flight,
 // and takes as much as one entry should hold, to be proposed in the term. A term of 0 is
 // the end.
 func (p *proposer) next() (items []queued, term uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for !p.closed && (len(p.queue) == 0 || p.flights >= proposerDepth) {
+	for !p.closed && !p.dueLocked() {
 		p.wake.Wait()
 	}
 	if p.closed {
@@ -165,6 +181,7 @@ func (p *proposer) next() (items []queued, term uint64) {
 		p.queue = nil // let go of the array that items still uses
 	}
 	p.flights++
+	p.flying += n
 	return items, p.term
 }
 
@@ -203,7 +220,8 @@ func await(future raft.Future, dead <-chan struct{}) error {
 func (p *proposer) finish(items []queued, err error) {
 	p.mu.Lock()
 	p.flights--
-	p.wake.Signal()
+	p.flying -= len(items)
+	p.wakeIfDueLocked()
 	p.mu.Unlock()
 	refusal := refusalOf(err)
 	for _, q := range items {

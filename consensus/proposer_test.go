@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -140,6 +141,35 @@ func TestProposerCoalescesWhatWaitsWhileTwoEntriesFly(t *testing.T) {
 	if r.settledN != 3 || len(r.refusals) != 4 {
 		t.Errorf("%d settled, refused %v; want 3 settled and the 4 of the entry that Raft refused", r.settledN, r.refusals)
 	}
+}
+
+func TestAnEntryWaitsBesideACrowdedOneUntilItIsFull(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		fake, dead := &fakeRaft{entries: make(chan fakeFuture, 8)}, make(chan struct{})
+		p := newProposer(fake, dead, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+		defer p.close()
+		defer close(dead)
+		p.setTerm(7)
+		enqueue := func(n, size, wantEntries int) {
+			t.Helper()
+			if err := p.enqueue(items(newRecorder(), n, size), 0); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if got := len(fake.entries); got != wantEntries {
+				t.Fatalf("got %d new entries, want %d", got, wantEntries)
+			}
+		}
+		enqueue(crowdedCommits, 10, 1)
+		crowded := <-fake.entries
+		enqueue(1, 10, 0)
+		enqueue(1, fullEntryBytes, 1)
+		(<-fake.entries).err <- nil
+		enqueue(1, 10, 0)
+		crowded.err <- nil
+		(<-fake.entries).err <- nil // the last commit needs no further one to follow
+	})
 }
 
 // An entry that is lost with the leadership may be applied or not. Who has a session
