@@ -11,13 +11,15 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 )
 
-// The README's tour runs as a person would type it, in a folder with the binaries
+const tourPage = "../docs/tour.md"
+
+// The tour runs as a person would type it, in a folder with the binaries
 // and the examples, except that the node listens on another port.
-func TestCommandsOfTheReadmeRun(t *testing.T) {
+func TestCommandsOfTheTourRun(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read("../README.md")
+	chapters, err := guide.Read(tourPage)
 	must(t, err)
-	tour, err := guide.Find(chapters, "tour")
+	tour, err := guide.Find(chapters, "Store and read events")
 	must(t, err)
 	handle, err := guide.Find(chapters, "Handle events")
 	must(t, err)
@@ -27,7 +29,7 @@ func TestCommandsOfTheReadmeRun(t *testing.T) {
 	must(t, err)
 	commands := tour.Commands()
 	if len(commands) < 8 || len(handle.Commands()) < 8 || len(runs.Commands()) < 8 {
-		t.Fatalf("found only %d, %d and %d commands in the README", len(commands), len(handle.Commands()), len(runs.Commands()))
+		t.Fatalf("found only %d, %d and %d commands in the tour", len(commands), len(handle.Commands()), len(runs.Commands()))
 	}
 	if _, err := exec.LookPath("python3"); err == nil {
 		commands = append(commands, handle.Commands()...)
@@ -69,9 +71,9 @@ func TestWebPageOfTheReadmeIsServed(t *testing.T) {
 	s.run(t, strings.Split(free.Replace(strings.Join(append(commands, stop.Commands()...), "\x00")), "\x00"))
 }
 
-func TestProgramOfTheReadmeIsTheExample(t *testing.T) {
+func TestProgramOfTheTourIsTheExample(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read("../README.md")
+	chapters, err := guide.Read(tourPage)
 	must(t, err)
 	handle, err := guide.Find(chapters, "Handle events")
 	must(t, err)
@@ -84,7 +86,7 @@ func TestProgramOfTheReadmeIsTheExample(t *testing.T) {
 		}
 	}
 	if got != string(example) {
-		t.Errorf("the README shows\n%s", got)
+		t.Errorf("the tour shows\n%s", got)
 	}
 	if n := strings.Count(got, "\n"); n >= 40 {
 		t.Errorf("the program has %d lines, want fewer than 40", n)

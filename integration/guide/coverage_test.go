@@ -29,6 +29,7 @@ var runBy = map[blocks]string{
 	{"reference.md", "sh"}:      "TestCommandsOfTheOperationsGuideRun",
 	{"schedules.md", "sh"}:      "TestCommandsOfTheUsersPagesRun",
 	{"security.md", "sh"}:       "TestCommandsOfTheSecurityPageRun",
+	{"tour.md", "sh"}:           "TestCommandsOfTheTourRun",
 	{"types.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
 	{"typescript.md", "sh"}:     "TestSDK",
 	{"typescript.md", "ts"}:     "TestSDK",
