@@ -35,7 +35,7 @@ build: ## Build ./bin/edri and ./bin/edri-server, static
 # go vet is left to make lint, which runs all of its checks.
 .PHONY: test
 test: export GOGC ?= 400
-test: ## Run all tests (under 10 minutes on two cores)
+test: ## Run all tests (about 10 minutes on two cores)
 	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 15m ./integration ./consensus ./log ./server ./client ./cmd/edri ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 5m ./...); done
 
