@@ -54,7 +54,8 @@
 //   - At or below the cursor, an event that matched is pending, dead or done. Beyond it
 //     there are only dead letters, of generations before a seek.
 //   - Rows of done events stand from `trimmed` on, at least 10,000 positions back from
-//     the cursor, for the answer who was first. An event without a row is done.
+//     the cursor, for the answer who was first. An event without a row is done. `trimmed` begins
+//     just above the generation's first cursor: a dead letter that is redriven below it leaves no row.
 //   - The pin is at or below every event that is pending and still there. Dead letters
 //     and requests pin their own events, until a release: see release.go. Of dead letters
 //     whose events are gone, the oldest go where there are too many: see forget.go.

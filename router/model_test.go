@@ -20,7 +20,7 @@ type model struct {
 type modelSub struct {
 	name           string
 	generation, id uint64
-	cursor         event.Position
+	start, cursor  event.Position // start is the generation's first cursor
 	maxDeliver     int
 	backoff        []int64
 	matched        []event.Position // of this generation
@@ -42,7 +42,7 @@ func newModel(now int64) *model {
 }
 
 func (m *model) begin(s *modelSub, generation uint64, cursor event.Position) {
-	s.generation, s.cursor = generation, cursor
+	s.generation, s.start, s.cursor = generation, cursor, cursor
 	s.events, s.matched = map[event.Position]*modelEvent{}, nil
 }
 
@@ -80,6 +80,8 @@ func (m *model) settle(name string, generation uint64, p event.Position, verb st
 	case e == nil && p > s.cursor:
 		return "unavailable"
 	case e == nil:
+		return "already_acked"
+	case e.done && p <= s.start: // a redriven dead letter of an earlier generation leaves no row
 		return "already_acked"
 	case e.done && p+keptDone < s.cursor:
 		return "already_acked, long ago"
