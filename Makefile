@@ -33,8 +33,10 @@ build: ## Build ./bin/edri and ./bin/edri-server, static
 
 # The slowest packages start first. One more runs than there are processors, since tests often wait.
 # go vet is left to make lint, which runs all of its checks.
+# Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 .PHONY: test
 test: export GOGC ?= 400
+test: export RAPID_SEED ?= 1
 test: ## Run all tests (about 10 minutes on two cores)
 	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 15m ./integration ./consensus ./log ./server ./client ./cmd/edri ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 5m ./...); done
@@ -94,7 +96,7 @@ soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hou
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./store ./log ./consensus/raftlog
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
-	$(GO) test -count=1 -timeout 3h ./store ./log ./consensus -rapid.checks 3000
+	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
 
 .PHONY: generate
 generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto
