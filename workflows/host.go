@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -18,6 +19,9 @@ const (
 	aliveEvery   = time.Second // a worker must not be silent for 10 s
 	firstRetry   = 50 * time.Millisecond
 	longestRetry = 2 * time.Second
+	// warnEvery is the least time between two warnings about the connection. Without a leader,
+	// a worker tries many times a second.
+	warnEvery = 10 * time.Second
 	awaitEntries = time.Second // that a refused end speaks of
 )
 
@@ -41,6 +45,8 @@ type host struct {
 
 	base context.Context // of all that outlives the ctx of Run for the grace
 	stop context.CancelCauseFunc
+	// warned belongs to work, and to the receiver of a session while work waits for it.
+	warned time.Time
 
 	mu      sync.Mutex
 	session Session // nil: there is none
@@ -76,7 +82,7 @@ func (h *host) work(ctx context.Context) error {
 		case hopeless(err):
 			return fmt.Errorf("work: %w", err)
 		default:
-			h.cfg.Logger.Warn("cluster is not reached", "error", err, "retry_in", wait)
+			h.warn("cluster is not reached", "error", err, "retry_in", wait)
 		}
 		if !sleep(ctx, wait/2+rand.N(wait/2)) {
 			return nil
@@ -84,6 +90,15 @@ func (h *host) work(ctx context.Context) error {
 		wait = min(2*wait, longestRetry)
 	}
 	return nil
+}
+
+// warn logs a trouble with the connection, at debug level if the last warning is recent.
+func (h *host) warn(message string, args ...any) {
+	level := slog.LevelDebug
+	if time.Since(h.warned) >= warnEvery {
+		level, h.warned = slog.LevelWarn, time.Now()
+	}
+	h.cfg.Logger.Log(h.base, level, message, args...)
 }
 
 // hopeless errors come again however often one tries.
@@ -150,7 +165,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 			messages, err := s.Receive()
 			if err != nil {
 				if ctx.Err() == nil {
-					h.cfg.Logger.Warn("session ended; the worker begins another", "error", err)
+					h.warn("session ended; the worker begins another", "error", err)
 				}
 				return
 			}
