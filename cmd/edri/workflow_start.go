@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -135,7 +133,7 @@ func (a *app) startRun(ctx context.Context, c *client.Client, s workflows.Start,
 		return err
 	}
 	if wait {
-		o, err := c.WaitRun(ctx, run)
+		o, err := a.awaitRun(ctx, c, run)
 		if err != nil {
 			return err
 		}
@@ -154,65 +152,4 @@ func (a *app) startRun(ctx context.Context, c *client.Client, s workflows.Start,
 	}
 	_, err = fmt.Fprintf(a.stdout, "run %s%s\n", runName(run), suffix)
 	return wrapWrite(err)
-}
-
-// errNotWithin is the cause of a wait's end by --within.
-var errNotWithin = errors.New("the time of --within has passed")
-
-// notEnded says how a run stands that was awaited for long enough.
-func notEnded(ctx context.Context, c *client.Client, run client.RunID, within time.Duration) error {
-	r, err := c.Run(ctx, run, client.Linearizable)
-	if err != nil {
-		return err
-	}
-	how := "is " + statusText(r)
-	switch {
-	case r.Paused && r.Note != "":
-		how += ": " + r.Note
-	case r.Next != 0:
-		how = "goes on as " + runName(client.RunID{ID: r.ID, Number: r.Next})
-	}
-	return event.Errorf(event.CodeDeadlineExceeded, "run %s has not ended within %s, it %s", runName(r.RunID), event.FormatDays(within), how)
-}
-
-func (a *app) workflowWaitCommand() *cobra.Command {
-	var within time.Duration
-	cmd := &cobra.Command{
-		Use:   "wait RUN",
-		Short: "Wait for a run to end and print its result",
-		Long: `Wait for a run to end and print its result. If another run continues it, wait for that
-run too. The exit code is 6 if the run did not complete successfully.`,
-		Example: `  edri workflow wait order-7
-  edri workflow wait order-7 --within 1m -o jsonl`,
-		Args: cobra.ExactArgs(1),
-	}
-	durationVar(cmd.Flags(), &within, "within", 0, "give up after this time, with exit code 5; 0 for no limit")
-	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
-		c, err := a.connectToStay()
-		if err != nil {
-			return err
-		}
-		defer c.Close()
-		waited := ctx
-		if within > 0 {
-			var cancel context.CancelFunc
-			waited, cancel = context.WithTimeoutCause(ctx, within, errNotWithin)
-			defer cancel()
-		}
-		run, err := runAt(waited, c, args[0])
-		if err != nil {
-			return err
-		}
-		o, err := c.WaitRun(waited, run)
-		if err != nil && errors.Is(context.Cause(waited), errNotWithin) {
-			asked, cancel := context.WithTimeoutCause(ctx, a.timeout, errTookTooLong)
-			defer cancel()
-			return tooLong(asked, notEnded(asked, c, run, within))
-		}
-		if err != nil {
-			return err
-		}
-		return a.writeOutcome(o)
-	})
-	return cmd
 }
