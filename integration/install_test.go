@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -24,8 +25,8 @@ func TestInstallPageLeadsToAWorkflowAndASubscription(t *testing.T) {
 	commands, outputs := readInstallPage(t)
 	free := freeAddressesFor(t, commands...)
 	fromCheckout := strings.NewReplacer(
-		"go install ", "go list ", "@latest", "", // TestMain has built the programs
-		"go get ", `go mod edit -replace "github.com/edri-io/edri=$CHECKOUT" && go get `,
+		"go install github.com/edri-io/edri/cmd/...@latest", "go list ./cmd/...", // TestMain has built the programs
+		"go get github.com/edri-io/edri", getFromCheckout(t),
 	)
 	for i, command := range commands {
 		commands[i] = free.Replace(fromCheckout.Replace(command))
@@ -43,6 +44,18 @@ func TestInstallPageLeadsToAWorkflowAndASubscription(t *testing.T) {
 			t.Fatalf("%s is missing or out of order in:\n%s", want, printed)
 		}
 	}
+}
+
+// getFromCheckout returns the page's command that adds a checkout to a module.
+func getFromCheckout(t *testing.T) string {
+	t.Helper()
+	page, err := os.ReadFile(installPage)
+	must(t, err)
+	found := regexp.MustCompile("`(go mod edit -replace .*)`").FindSubmatch(page)
+	if found == nil {
+		t.Fatal("the page does not say how to use a checkout")
+	}
+	return strings.Replace(string(found[1]), "/path/to/checkout", `"$CHECKOUT"`, 1)
 }
 
 // readInstallPage returns the page's commands and the ends of lines that it says they print.
