@@ -29,6 +29,8 @@ type change struct {
 	prepare func(args []string) error
 	// do changes a run. It returns another text than done, or none.
 	do func(ctx context.Context, c *client.Client, run client.RunID, reason string) (string, error)
+	// needless returns why a run that refused the change does not need it, or "". It may be nil.
+	needless func(client.Run) string
 }
 
 // batchFlags are the flags of a change of many runs.
@@ -40,8 +42,8 @@ type batchFlags struct {
 const batchHelp = `
 
 With --filter, the command applies to all matching runs and prints a result for each.
-After an interruption, repeat it with --cursor to continue, or without --cursor to start
-again.
+It skips runs that no longer need the change. After an interruption, repeat it with
+--cursor to continue, or without --cursor to start again.
 
 `
 
@@ -81,7 +83,7 @@ func (a *app) changeCommand(ch change) *cobra.Command {
 		if b.filter != "" {
 			return a.changeAll(ctx, b, func(ctx context.Context, c *client.Client, run client.RunID) (string, error) {
 				done, err := ch.do(ctx, c, run, reason)
-				return firstText(done, ch.done), err
+				return firstText(done, ch.done), ch.skipIfNeedless(ctx, c, run, err)
 			})
 		}
 		return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
@@ -117,18 +119,14 @@ func (a *app) changeAll(ctx context.Context, b batchFlags, do func(context.Conte
 	}
 	defer c.Close()
 	out := newListWriter(a.stdout, a.output)
-	done, failed := 0, 0
+	var count tally
 	cursor := b.cursor
 	for page, err := range a.batch(ctx, c, b, do) {
 		if err != nil {
 			return errors.Join(out.close(), goOn(err, cursor))
 		}
 		for _, r := range page.results {
-			if r.Error == "" {
-				done++
-			} else {
-				failed++
-			}
+			count.add(r)
 			if err := writeChanged(out, r); err != nil {
 				return err
 			}
@@ -144,11 +142,7 @@ func (a *app) changeAll(ctx context.Context, b batchFlags, do func(context.Conte
 	if err := out.close(); err != nil {
 		return err
 	}
-	if failed > 0 {
-		return fmt.Errorf("%d succeeded, %d failed", done, failed)
-	}
-	fmt.Fprintf(a.stderr, "done with %d\n", done)
-	return nil
+	return count.report(a.stderr)
 }
 
 // goOn says how a change of many runs goes on after an error.
@@ -200,9 +194,12 @@ func (a *app) batch(ctx context.Context, c *client.Client, b batchFlags, do func
 			for _, r := range page.Results {
 				j := changedJSON{ID: r.Run.ID, Number: r.Run.Number}
 				text, tried := said.take(r.Run.RunID)
+				var skip *skippedError
 				switch {
 				case r.Err == nil:
 					j.Done = text
+				case errors.As(r.Err, &skip):
+					j.Skipped = skip.why
 				case tried:
 					j.Error = r.Err.Error()
 				default:
@@ -223,6 +220,9 @@ func writeChanged(out *listWriter, r changedJSON) error {
 			name := runName(client.RunID{ID: r.ID, Number: r.Number})
 			if r.Error != "" {
 				return fmt.Appendf(b, "run %s: %s", name, printable(r.Error)), nil
+			}
+			if r.Skipped != "" {
+				return fmt.Appendf(b, "run %s is skipped: %s", name, r.Skipped), nil
 			}
 			return fmt.Appendf(b, "run %s %s", name, r.Done), nil
 		},
@@ -302,6 +302,7 @@ compensation. Use 'edri workflow reset' instead.`,
 			next, err := c.RetryFailedRun(ctx, r.RunID, step, note)
 			return "goes on as " + runName(next), err
 		},
+		needless: needsNoRetry,
 	})
 }
 
@@ -360,6 +361,7 @@ at-most-once steps. Later signals are delivered again, but later updates are not
 			next, err := c.ResetRun(ctx, run, point)
 			return "goes on as " + runName(next), err
 		},
+		needless: replaced,
 	})
 }
 
