@@ -43,5 +43,8 @@ func badBody(err error) error {
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
 		return event.TooLarge("request in bytes", tooLarge.Limit+1, tooLarge.Limit)
 	}
+	if event.CodeOf(err) == event.CodeTooLarge { // of a chunkedBody
+		return event.AsError(err)
+	}
 	return event.Errorf(event.CodeInvalid, "read request: %v", err)
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -208,7 +209,11 @@ func (s *service) bounded(next http.Handler) http.Handler {
 	limit := int64(s.maxMessage())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength <= limit {
-			next.ServeHTTP(w, r.WithContext(withResponse(r.Context(), w)))
+			r = r.WithContext(withResponse(r.Context(), w))
+			if r.ContentLength < 0 && r.ProtoMajor == 1 { // in HTTP/2 it may be a stream of many messages
+				r.Body = chunkedBody{http.MaxBytesReader(w, r.Body, limit)}
+			}
+			next.ServeHTTP(w, r)
 			return
 		}
 		e := event.TooLarge("request in bytes", r.ContentLength, limit)
@@ -218,6 +223,19 @@ func (s *service) bounded(next http.Handler) http.Handler {
 		}
 		_ = writer.Write(w, r, rpcError(e)) // the caller is gone otherwise
 	})
+}
+
+// chunkedBody fails with too_large at the limit of its http.MaxBytesReader. connect by itself would
+// read a body of any length, and answer without edri's code.
+type chunkedBody struct{ io.ReadCloser }
+
+// Read implements io.Reader.
+func (b chunkedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
+		err = rpcError(event.TooLarge("request in bytes", large.Limit+1, large.Limit))
+	}
+	return n, err
 }
 
 // responseKey finds the request's http.ResponseWriter in a context, which

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"net/http"
 	"time"
+
+	"github.com/edri-io/edri/internal/linger"
 )
 
 const (
@@ -61,10 +63,11 @@ func NewServer(handler http.Handler, times Times) *http.Server {
 // restWithin bounds the time for the part of a request that its handler did not read. A server of
 // HTTP/1 reads it before the next request, and would wait for it without end.
 func restWithin(limit time.Duration, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	serve := func(w http.ResponseWriter, r *http.Request) {
 		next.ServeHTTP(w, r)
 		if r.ProtoMajor == 1 && r.ContentLength != 0 {
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limit)) // a connection that is closed has none
 		}
-	})
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { linger.Serve(w, r, serve) })
 }

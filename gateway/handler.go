@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/live"
+	"github.com/edri-io/edri/internal/linger"
 )
 
 // Limits of a request.
@@ -175,7 +176,9 @@ func (s *served) handle(pattern string, open bool, allow *eventType, direct func
 }
 
 // ServeHTTP implements http.Handler.
-func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { linger.Serve(w, r, h.answer) }
+
+func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 	id, header := rand.Text(), w.Header()
 	header[requestID] = []string{id}
 	header["X-Content-Type-Options"] = noSniff

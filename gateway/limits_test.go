@@ -1,9 +1,12 @@
 package gateway_test
 
 import (
+	"bufio"
+	"bytes"
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
@@ -66,6 +69,42 @@ func TestSlowClientsAreDisconnected(t *testing.T) {
 			if got, err := io.ReadAll(ours); err != nil || !strings.HasPrefix(string(got), c.want) {
 				t.Errorf("%s: got %.40q, %v; want %q and the end of the connection", name, got, err, c.want)
 			}
+		})
+	}
+}
+
+// Some clients, such as Python's urllib, send the whole body before they read the answer.
+func TestClientThatSendsALargeBodyFirstGetsTooLarge(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(withoutCluster(t, gateway.Options{}))
+	defer server.Close()
+	body := make([]byte, 16<<20) // more than the buffers of a connection
+	for name, length := range map[string]int64{"with a length": int64(len(body)), "in chunks": -1} {
+		t.Run(name, func(t *testing.T) {
+			r, err := http.NewRequest("POST", server.URL, bytes.NewReader(body))
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.ContentLength = length
+			r.Header.Set("Accept-Encoding", "gzip")
+			conn, err := net.Dial("tcp", r.Host)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
+			if err := r.Write(conn); err != nil {
+				t.Fatalf("send the request: %v", err)
+			}
+			response, err := http.ReadResponse(bufio.NewReader(conn), r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			text, err := io.ReadAll(response.Body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			answer{response, string(text)}.want(t, 413, "too_large")
 		})
 	}
 }
