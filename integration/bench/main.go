@@ -34,22 +34,37 @@ type settings struct {
 	large         bool
 }
 
+func (s *settings) declare(flags *flag.FlagSet) {
+	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
+	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions")
+	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
+	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
+	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "what to measure, of "+strings.Join(names(), ","))
+	flags.IntVar(&s.rounds, "rounds", 3, "rounds of append and read")
+	flags.DurationVar(&s.duration, "duration", 3*time.Second, "of each measurement of append")
+	flags.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
+	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
+	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
+	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
+	flags.StringVar(&s.sizes, "sizes", "1000000,10000000", "numbers of events for growth")
+	flags.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 150 GB of the disk")
+	flags.DurationVar(&s.steady, "steady", 5*time.Minute, "of the load of elections")
+}
+
+// parts returns the names of the parts to measure.
+func (s *settings) parts() ([]string, error) {
+	parts := strings.Split(s.only, ",")
+	for _, name := range parts {
+		if !slices.Contains(names(), name) {
+			return nil, fmt.Errorf("-only %s: there is no such part, but %s", name, strings.Join(names(), ", "))
+		}
+	}
+	return parts, nil
+}
+
 func main() {
 	var s settings
-	flag.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
-	flag.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions")
-	flag.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
-	flag.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
-	flag.StringVar(&s.only, "only", strings.Join(usual, ","), "what to measure, of "+strings.Join(names(), ","))
-	flag.IntVar(&s.rounds, "rounds", 3, "rounds of append and read")
-	flag.DurationVar(&s.duration, "duration", 3*time.Second, "of each measurement of append")
-	flag.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
-	flag.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
-	flag.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
-	flag.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
-	flag.StringVar(&s.sizes, "sizes", "1000000,10000000", "numbers of events for growth")
-	flag.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 150 GB of the disk")
-	flag.DurationVar(&s.steady, "steady", 5*time.Minute, "of the load of elections")
+	s.declare(flag.CommandLine)
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -61,11 +76,9 @@ func main() {
 }
 
 func run(ctx context.Context, s settings) (err error) {
-	parts := strings.Split(s.only, ",")
-	for _, name := range parts {
-		if !slices.Contains(names(), name) {
-			return fmt.Errorf("-only %s: there is no such part, but %s", name, strings.Join(names(), ", "))
-		}
+	parts, err := s.parts()
+	if err != nil {
+		return err
 	}
 	dir, err := os.MkdirTemp(s.dir, "edri-bench-*")
 	if err != nil {
