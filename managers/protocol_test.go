@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -89,6 +90,46 @@ func TestLinesToAWorker(t *testing.T) {
 		if got := string(line); err != nil || !strings.Contains(got, want) || strings.Index(got, "\n") != len(got)-1 {
 			t.Errorf("got %s (%v), want %s", got, err, want)
 		}
+	}
+}
+
+// The worker's lines are accepted, and edri's lines are as shown. In these, … stands for any text.
+func TestConversationOfTheGuideIsTrue(t *testing.T) {
+	t.Parallel()
+	guide, err := os.ReadFile("../docs/worker-protocol.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := *anOrigin.delivery
+	d.Subscription, d.Attempt, d.Type = "billing", 1, "order.placed"
+	d.Data, d.DataContentType = []byte(`{"total":7}`), "application/json"
+	sent := []hostMessage{{Hello: &hostHello{1, "billing", 0, 1}}, newDeliver(1, &d, 30*time.Second), {Stop: &struct{}{}}}
+	for line := range strings.Lines(string(guide)) {
+		if text, ok := strings.CutPrefix(line, "< {"); ok {
+			m, err := decodeMessage([]byte("{" + text))
+			switch {
+			case m.Hello != nil:
+				err = m.Hello.check()
+			case m.Ack != nil:
+				_, err = m.Ack.effects(anOrigin)
+			}
+			if err != nil {
+				t.Errorf("%s: %v", line, err)
+			}
+		} else if text, ok := strings.CutPrefix(line, "> {"); ok {
+			if len(sent) == 0 {
+				t.Fatalf("no test for %s", line)
+			}
+			got, err := sent[0].encode()
+			begin, end, _ := strings.Cut("{"+text, "…")
+			if err != nil || !strings.HasPrefix(string(got), begin) || !strings.HasSuffix(string(got), end) {
+				t.Errorf("got %s (%v), want %s", got, err, line)
+			}
+			sent = sent[1:]
+		}
+	}
+	if len(sent) > 0 {
+		t.Errorf("the guide lacks %d of edri's lines", len(sent))
 	}
 }
 
