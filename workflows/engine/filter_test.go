@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -90,4 +91,17 @@ func FuzzParseFilter(f *testing.F) {
 			spanOf(c, testDeclared)
 		}
 	})
+}
+
+func TestFilterOfTheGuideIsValid(t *testing.T) {
+	t.Parallel()
+	guide, err := os.ReadFile("../../docs/workflows.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, filter, _ := strings.Cut(string(guide), "### Filters\n\n```\n")
+	filter, _, _ = strings.Cut(filter, "```")
+	if got, err := parseFilter(filter, testDeclared, time.Time{}); got == nil || err != nil {
+		t.Errorf("%q: got %v, %v; want a condition", filter, got, err)
+	}
 }
