@@ -103,3 +103,26 @@ func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 		}
 	}
 }
+
+// The unit's command line is valid, and systemd, if it is installed, has no objection to the unit.
+func TestSystemdUnitOfTheGuideIsValid(t *testing.T) {
+	t.Parallel()
+	chapters, err := guide.Read(operationsGuide)
+	must(t, err)
+	deploy, err := guide.Find(chapters, "Deploy")
+	must(t, err)
+	at := slices.IndexFunc(deploy.Blocks, func(b guide.Block) bool { return b.Language == "ini" })
+	if at < 0 {
+		t.Fatal("the guide has no unit")
+	}
+	s := newShell(t)
+	here := strings.NewReplacer("/usr/local/bin", binaries, "/etc/edri", s.dir)
+	s.write(t, "edri.service", here.Replace(strings.Join(deploy.Blocks[at].Lines, "\n")+"\n"))
+	s.write(t, "edri.yaml", deploy.Files()["n1.yaml"])
+	commands := []string{"edri certs create n1=127.0.0.1", `$(sed -n 's/^ExecStart=//p' edri.service) --print-config`}
+	if _, err := exec.LookPath("systemd-analyze"); err == nil {
+		// An unknown key is only a warning.
+		commands = append(commands, "systemd-analyze verify ./edri.service 2>warnings", "! grep edri.service warnings")
+	}
+	s.run(t, commands)
+}

@@ -1,12 +1,17 @@
 package integration
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/integration/guide"
 )
@@ -53,6 +58,9 @@ func runChapter(t *testing.T, deploy, chapter guide.Chapter) {
 	if chapter.Title != deploy.Title {
 		commands = append(commands, chapter.Commands()...)
 	}
+	if config, ok := chapter.Files()["prometheus.yaml"]; ok {
+		commands = append(commands, scrapesOf(t, config)...)
+	}
 	commands = slices.DeleteFunc(commands, isBuild)
 	texts := slices.Clone(commands)
 	files := map[string]string{}
@@ -76,6 +84,31 @@ func runChapter(t *testing.T, deploy, chapter guide.Chapter) {
 			t.Logf("end of %s:\n%s", name, tail(filepath.Join(s.dir, name)))
 		}
 	}
+}
+
+// scrapesOf returns commands that fetch the metrics as Prometheus does with a configuration.
+func scrapesOf(t *testing.T, config string) (commands []string) {
+	t.Helper()
+	var file struct {
+		Jobs []struct {
+			Scheme string
+			TLS    map[string]string            `yaml:"tls_config"`
+			Static []struct{ Targets []string } `yaml:"static_configs"`
+		} `yaml:"scrape_configs"`
+	}
+	must(t, yaml.Unmarshal([]byte(config), &file))
+	for _, job := range file.Jobs {
+		for _, group := range job.Static {
+			for _, target := range group.Targets {
+				commands = append(commands, fmt.Sprintf("until curl -fsS --cacert '%s' --cert '%s' --key '%s' %s://%s/metrics | grep -c ^edri_; do sleep 0.2; done",
+					job.TLS["ca_file"], job.TLS["cert_file"], job.TLS["key_file"], job.Scheme, target))
+			}
+		}
+	}
+	if len(commands) == 0 {
+		t.Error("prometheus.yaml has no targets")
+	}
+	return commands
 }
 
 // So do those of the pages for users, each with a node of its own. The pages say how to
@@ -116,6 +149,28 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 			s.setenv("EDRI_RAFT_LISTEN", free.Replace(raft))
 			s.setenv("EDRI_URL", "http://"+free.Replace(api))
 			s.run(t, commands)
+			if page == "import" || page == "types" {
+				checkOutputs(t, s, chapters)
+			}
 		})
+	}
+}
+
+var countOrTime = regexp.MustCompile(`\d[\d.]*(?:[µm]?s)?`)
+
+// checkOutputs checks that the commands printed the blocks without a language, but for counts and times.
+func checkOutputs(t *testing.T, s *shell, chapters []guide.Chapter) {
+	t.Helper()
+	log, err := os.ReadFile(filepath.Join(s.dir, "commands.log"))
+	must(t, err)
+	printed := countOrTime.ReplaceAllString(string(log), "N")
+	for _, chapter := range chapters {
+		for _, b := range chapter.Blocks {
+			for _, line := range b.Lines {
+				if b.Language == "" && !strings.Contains(printed, countOrTime.ReplaceAllString(line, "N")+"\n") {
+					t.Errorf("no command printed %q:\n%s", line, log)
+				}
+			}
+		}
 	}
 }

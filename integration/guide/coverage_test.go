@@ -8,57 +8,70 @@ import (
 	"testing"
 )
 
-// blocks are the blocks of one page under docs/ that have the same kind, see kindOf.
+// blocks are the blocks of the README, or of one page under docs/, that have the same kind, see kindOf.
 type blocks struct{ page, kind string }
 
 // runBy names the test that reads such blocks from their page and runs them.
 var runBy = map[blocks]string{
-	{"delivery.md", "sh"}:       "TestCommandsOfTheUsersPagesRun",
-	{"event-sourcing.md", "sh"}: "TestCommandsOfTheUsersPagesRun",
-	{"gateway.md", "sh"}:        "TestCommandsOfTheUsersPagesRun",
-	{"http.md", "sh"}:           "TestCommandsOfTheHTTPPageGetTheAnswersShown",
-	{"import.md", "sh"}:         "TestCommandsOfTheUsersPagesRun",
-	{"install.md", "go"}:        "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "python"}:    "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "sh"}:        "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"keys.md", "curl"}:         "TestHTTPIsAsTheGuidesSay",
-	{"keys.md", "sh"}:           "TestCommandsOfTheUsersPagesRun",
-	{"operations.md", "sh"}:     "TestCommandsOfTheOperationsGuideRun",
-	{"python.md", "python"}:     "TestSDK",
-	{"python.md", "sh"}:         "TestSDK",
-	{"reference.md", "sh"}:      "TestCommandsOfTheOperationsGuideRun",
-	{"schedules.md", "sh"}:      "TestCommandsOfTheUsersPagesRun",
-	{"security.md", "sh"}:       "TestCommandsOfTheSecurityPageRun",
-	{"tour.md", "sh"}:           "TestCommandsOfTheTourRun",
-	{"types.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
-	{"typescript.md", "sh"}:     "TestSDK",
-	{"typescript.md", "ts"}:     "TestSDK",
-	{"workflows.md", "curl"}:    "TestHTTPIsAsTheGuidesSay",
-	{"workflows.md", "edri"}:    "TestCommandsThatRepairARunWork",
-	{"workflows.md", "sh"}:      "TestCommandsOfTheUsersPagesRun",
+	{"README.md", "sh"}:             "TestWebPageOfTheReadmeIsServed",
+	{"delivery.md", "sh"}:           "TestCommandsOfTheUsersPagesRun",
+	{"event-sourcing.md", "sh"}:     "TestCommandsOfTheUsersPagesRun",
+	{"gateway.md", "html"}:          "TestFragmentsOfTheGuideWork",
+	{"gateway.md", "js"}:            "TestFragmentsOfTheGuideWork",
+	{"gateway.md", "json"}:          "TestFragmentsOfTheGuideWork",
+	{"gateway.md", "sh"}:            "TestCommandsOfTheUsersPagesRun",
+	{"gateway.md", "yaml"}:          "TestFragmentsOfTheGuideWork",
+	{"http.md", "sh"}:               "TestCommandsOfTheHTTPPageGetTheAnswersShown",
+	{"import.md", "plain"}:          "TestCommandsOfTheUsersPagesRun",
+	{"import.md", "sh"}:             "TestCommandsOfTheUsersPagesRun",
+	{"install.md", "go"}:            "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"install.md", "python"}:        "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"install.md", "sh"}:            "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"install.md", "text"}:          "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"keys.md", "curl"}:             "TestHTTPIsAsTheGuidesSay",
+	{"keys.md", "sh"}:               "TestCommandsOfTheUsersPagesRun",
+	{"operations.md", "ini"}:        "TestSystemdUnitOfTheGuideIsValid",
+	{"operations.md", "sh"}:         "TestCommandsOfTheOperationsGuideRun",
+	{"operations.md", "yaml"}:       "TestCommandsOfTheOperationsGuideRun",
+	{"python.md", "python"}:         "TestSDK",
+	{"python.md", "sh"}:             "TestSDK",
+	{"python.md", "text"}:           "TestSDK",
+	{"reference.md", "sh"}:          "TestCommandsOfTheOperationsGuideRun",
+	{"schedules.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
+	{"security.md", "sh"}:           "TestCommandsOfTheSecurityPageRun",
+	{"security.md", "yaml"}:         "TestCommandsOfTheSecurityPageRun",
+	{"tour.md", "sh"}:               "TestCommandsOfTheTourRun",
+	{"types.md", "plain"}:           "TestCommandsOfTheUsersPagesRun",
+	{"types.md", "sh"}:              "TestCommandsOfTheUsersPagesRun",
+	{"types.md", "yaml"}:            "TestCommandsOfTheUsersPagesRun",
+	{"typescript.md", "sh"}:         "TestSDK",
+	{"typescript.md", "text"}:       "TestSDK",
+	{"typescript.md", "ts"}:         "TestSDK",
+	{"worker-protocol.md", "plain"}: "TestConversationOfTheGuideIsTrue",
+	{"workflows.md", "curl"}:        "TestHTTPIsAsTheGuidesSay",
+	{"workflows.md", "edri"}:        "TestCommandsThatRepairARunWork",
+	{"workflows.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
 }
 
 // notRun has the reason why no test runs such blocks.
 var notRun = map[blocks]string{
-	{"gateway.md", "html"}:     "fragments of pages; integration/browser loads whole pages",
-	{"gateway.md", "js"}:       "a line for a browser's console",
-	{"performance.md", "make"}: "they download other systems and measure for minutes",
+	{"README.md", "make"}:      "they build, test and load for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
+	{"performance.md", "make"}: "they download other systems and measure for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
+	{"workflows.md", "plain"}:  "two tables of made-up runs, and a filter that TestFilterOfTheGuideIsValid reads",
 }
 
 var shellCommand = regexp.MustCompile(`(?m)^(?:\$ )?(edri|edri-server|curl|grpcurl|go|make|python3|node|npm|\./\S+) `)
 
-// kindOf returns the language of a program, or "" for data and output. If a block without a
-// language has commands, its kind is the name of the first one.
+// kindOf returns the language of a block. If it has none, its kind is the name of its first command, or
+// "plain" for data and output.
 func kindOf(b Block) string {
-	switch b.Language {
-	case "ini", "json", "text", "yaml":
-		return ""
-	case "":
-		if match := shellCommand.FindStringSubmatch(strings.Join(b.Lines, "\n")); match != nil {
-			return match[1]
-		}
+	if b.Language != "" {
+		return b.Language
 	}
-	return b.Language
+	if match := shellCommand.FindStringSubmatch(strings.Join(b.Lines, "\n")); match != nil {
+		return match[1]
+	}
+	return "plain"
 }
 
 // A test runs each block from its page, or the block is a part of a Go test or of an example.
@@ -73,7 +86,7 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 	maps.Copy(unused, notRun)
 	for name, text := range readFiles(t, repository, ".md") {
 		page, ok := strings.CutPrefix(name, "docs/")
-		if !ok {
+		if !ok && name != "README.md" {
 			continue
 		}
 		chapters, err := parse(text)
@@ -85,7 +98,7 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 				key := blocks{page, kindOf(b)}
 				delete(unused, key)
 				switch {
-				case key.kind == "", runBy[key] != "", notRun[key] != "":
+				case runBy[key] != "", notRun[key] != "":
 				case key.kind != "go":
 					t.Errorf("%s:%d: no test runs this block of %s: write one, and add it to runBy", name, b.Line, key.kind)
 				case !strings.Contains(code, strings.Join(b.Lines, "\n")+"\n"):
@@ -96,10 +109,10 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 	}
 	for key, test := range runBy {
 		if !strings.Contains(code, "\nfunc "+test+"(") {
-			t.Errorf("docs/%s: its test %s does not exist", key.page, test)
+			t.Errorf("%s: its test %s does not exist", key.page, test)
 		}
 	}
 	for key := range unused {
-		t.Errorf("docs/%s has no block of %s: remove its row", key.page, key.kind)
+		t.Errorf("%s has no block of %s: remove its row", key.page, key.kind)
 	}
 }
