@@ -29,7 +29,7 @@ func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 		f.fail(err)
 		return responses
 	}
-	f.news.Committed(last.Index)
+	f.news.Committed(last.Index, last.Term)
 	outcomes, err := m.apply(logs)
 	if err != nil {
 		f.fail(err)

@@ -20,21 +20,33 @@ const holdFor = 5 * time.Second
 // Heartbeats are not held back. One that fails ends the holding: the follower may have been
 // restarted, and no longer know the commit index. A nil *News holds nothing back.
 type News struct {
-	mu        sync.Mutex
-	stored    uint64        // end of the log
-	committed uint64        // and durable here
-	next      chan struct{} // closed by the next news; nil: nobody waits
+	mu   sync.Mutex
+	now  progress
+	next chan struct{} // closed by the next news; nil: nobody waits
+}
+
+// progress is the news at one moment.
+type progress struct {
+	stored    uint64 // end of the log
+	committed uint64 // and durable here
+	term      uint64 // of the entry at committed
 	ended     bool
 }
 
-// Stored says that the leader's log ends at an entry.
-func (n *News) Stored(index uint64) { n.tell(func() { n.stored = index }) }
+// over reports whether the news is not for calls of a term. A later leader may have replaced the
+// entries that the followers got in that term, so its commits say nothing about them.
+func (p progress) over(term uint64) bool { return p.ended || p.term > term }
 
-// Committed says that the entries up to index are committed.
-func (n *News) Committed(index uint64) { n.tell(func() { n.committed = index }) }
+// Stored says that the leader's log ends at an entry.
+func (n *News) Stored(index uint64) { n.tell(func() { n.now.stored = index }) }
+
+// Committed says that the entries up to index are committed. term is that of the last one.
+func (n *News) Committed(index, term uint64) {
+	n.tell(func() { n.now.committed, n.now.term = index, term })
+}
 
 // End says that nothing is to be held back any more.
-func (n *News) End() { n.tell(func() { n.ended = true }) }
+func (n *News) End() { n.tell(func() { n.now.ended = true }) }
 
 func (n *News) tell(what func()) {
 	if n == nil {
@@ -50,13 +62,13 @@ func (n *News) tell(what func()) {
 }
 
 // look returns the current news and a channel that is closed by the next.
-func (n *News) look() (stored, committed uint64, ended bool, next <-chan struct{}) {
+func (n *News) look() (now progress, next <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.next == nil {
 		n.next = make(chan struct{})
 	}
-	return n.stored, n.committed, n.ended, n.next
+	return n.now, n.next
 }
 
 // told is the last call that a follower has answered.
@@ -83,17 +95,17 @@ func (i *idling) hold(id raft.ServerID, args *raft.AppendEntriesRequest, resp *r
 	timeout := time.NewTimer(holdFor)
 	defer timeout.Stop()
 	for {
-		stored, committed, ended, next := i.news.look()
+		now, next := i.news.look()
 		last := i.last(id)
 		switch {
-		case ended || last.term != args.Term || last.end != args.PrevLogEntry || last.committed < args.LeaderCommitIndex:
+		case now.over(args.Term) || last.term != args.Term || last.end != args.PrevLogEntry || last.committed < args.LeaderCommitIndex:
 			return args, true
-		case stored > last.end:
+		case now.stored > last.end:
 			*resp = last.resp
 			return nil, false
-		case committed > last.committed:
+		case now.committed > last.committed:
 			newer := *args
-			newer.LeaderCommitIndex = committed
+			newer.LeaderCommitIndex = now.committed
 			return &newer, true
 		}
 		select {

@@ -33,9 +33,11 @@ func TestCallsWithoutNewsAreHeldBack(t *testing.T) {
 		"nothing":       {func(*News, *Raft, *listening) {}, holdFor, 7},
 		"an entry":      {func(n *News, _ *Raft, _ *listening) { n.Stored(10) }, 0, -1},
 		"the same end":  {func(n *News, _ *Raft, _ *listening) { n.Stored(9) }, holdFor, 7},
-		"a commit":      {func(n *News, _ *Raft, _ *listening) { n.Committed(9) }, 0, 9},
-		"an old commit": {func(n *News, _ *Raft, _ *listening) { n.Committed(7) }, holdFor, 7},
-		"the end":       {func(n *News, _ *Raft, _ *listening) { n.End() }, 0, 7},
+		"a commit":      {func(n *News, _ *Raft, _ *listening) { n.Committed(9, 2) }, 0, 9},
+		"an old commit": {func(n *News, _ *Raft, _ *listening) { n.Committed(7, 2) }, holdFor, 7},
+		// The node was deposed, and the next leader has replaced its entries up to 9.
+		"a commit of a later term": {func(n *News, _ *Raft, _ *listening) { n.Stored(9); n.Committed(9, 3) }, 0, 7},
+		"the end":                  {func(n *News, _ *Raft, _ *listening) { n.End() }, 0, 7},
 		"a lost heartbeat": {func(_ *News, trans *Raft, inner *listening) {
 			_ = trans.AppendEntries("n2", "n2", &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("n1")}, Term: 2}, &raft.AppendEntriesResponse{})
 			<-inner.heard
