@@ -44,6 +44,9 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		reply(errorReply(event.Errorf(event.CodeUnavailable, "the node is starting or stopping")))
 		return
 	}
+	if kind == kindReadIndex || kind == kindCommits || kind == kindBoundCommits {
+		reply = n.urging(reply)
+	}
 	switch kind { // a request that waits has a goroutine of its own
 	case kindReadIndex:
 		go func() {
@@ -79,6 +82,14 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		reply(binary.AppendUvarint([]byte{replyOK}, n.raft.Load().CurrentTerm()))
 	default:
 		reply(errorReply(event.Errorf(event.CodeInvalid, "unknown request kind %d", kind)))
+	}
+}
+
+// urging wraps the reply to a follower that then waits until it has applied the log up to here.
+func (n *Node) urging(reply func([]byte)) func([]byte) {
+	return func(b []byte) {
+		n.files.news.Urge()
+		reply(b)
 	}
 }
 

@@ -20,6 +20,9 @@ const holdFor = 5 * time.Second
 // Heartbeats are not held back. One that fails ends the holding: the follower may have been
 // restarted, and no longer know the commit index. A nil *News holds nothing back.
 type News struct {
+	making sync.Once
+	rung   chan struct{} // see ring
+
 	mu   sync.Mutex
 	now  progress
 	next chan struct{} // closed by the next news; nil: nobody waits
@@ -30,6 +33,7 @@ type progress struct {
 	stored    uint64 // end of the log
 	committed uint64 // and durable here
 	term      uint64 // of the entry at committed
+	urged     uint64 // see Urge
 	ended     bool
 }
 
@@ -42,7 +46,12 @@ func (n *News) Stored(index uint64) { n.tell(func() { n.now.stored = index }) }
 
 // Committed says that the entries up to index are committed. term is that of the last one.
 func (n *News) Committed(index, term uint64) {
-	n.tell(func() { n.now.committed, n.now.term = index, term })
+	n.tell(func() {
+		if n.now.committed < n.now.urged {
+			n.ring() // the transport looks when mu is free
+		}
+		n.now.committed, n.now.term = index, term
+	})
 }
 
 // End says that nothing is to be held back any more.
@@ -61,6 +70,12 @@ func (n *News) tell(what func()) {
 	}
 }
 
+func (n *News) current() progress {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.now
+}
+
 // look returns the current news and a channel that is closed by the next.
 func (n *News) look() (now progress, next <-chan struct{}) {
 	n.mu.Lock()
@@ -74,6 +89,9 @@ func (n *News) look() (now progress, next <-chan struct{}) {
 // told is the last call that a follower has answered.
 type told struct {
 	term, end, committed uint64 // its log is the leader's up to end
+	endTerm              uint64 // of the entry at end
+	target               raft.ServerAddress
+	header               raft.RPCHeader
 	resp                 raft.AppendEntriesResponse
 }
 
@@ -82,8 +100,9 @@ type idling struct {
 	news *News
 	stop <-chan struct{}
 
-	mu   sync.Mutex
-	told map[raft.ServerID]told
+	mu       sync.Mutex
+	told     map[raft.ServerID]told
+	noticing map[raft.ServerID]bool // a notice is under way
 }
 
 // hold waits while there is nothing to tell a follower. If it returns false, the call is
@@ -125,17 +144,24 @@ func (i *idling) last(id raft.ServerID) told {
 }
 
 // answered notes a follower's answer to a call.
-func (i *idling) answered(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
+func (i *idling) answered(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
 	if !resp.Success || resp.Term != args.Term {
 		i.forget(id)
 		return
 	}
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if i.told == nil {
-		i.told = map[raft.ServerID]told{}
+	last := told{
+		term: args.Term, end: args.PrevLogEntry, endTerm: args.PrevLogTerm, committed: args.LeaderCommitIndex,
+		target: target, header: args.RPCHeader, resp: *resp,
 	}
-	i.told[id] = told{args.Term, args.PrevLogEntry + uint64(len(args.Entries)), args.LeaderCommitIndex, *resp}
+	if n := len(args.Entries); n > 0 {
+		last.end, last.endTerm = args.Entries[n-1].Index, args.Entries[n-1].Term
+	}
+	i.mu.Lock()
+	i.told[id] = last
+	i.mu.Unlock()
+	if i.news != nil && last.committed < i.news.current().urged {
+		i.news.ring()
+	}
 }
 
 // forget says that a follower may have lost the news of its last call.

@@ -50,7 +50,7 @@ func TestCallsWithoutNewsAreHeldBack(t *testing.T) {
 				trans := WrapRaft(inner, NewRounds(), Local{News: news})
 				defer trans.Close()
 				call := func(entries int) error {
-					req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("n1")}, Term: 2, PrevLogEntry: 9 - uint64(entries), Entries: make([]*raft.Log, entries), LeaderCommitIndex: 7}
+					req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("n1")}, Term: 2, PrevLogEntry: 9 - uint64(entries), Entries: []*raft.Log{{Index: 8}, {Index: 9}}[:entries], LeaderCommitIndex: 7}
 					var resp raft.AppendEntriesResponse
 					err := trans.AppendEntries("n2", "n2", req, &resp)
 					if err == nil && !resp.Success {

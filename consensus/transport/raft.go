@@ -75,7 +75,7 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 		base:      local.Base,
 		voter:     local.Voter,
 		disk:      local.Disk,
-		idle:      idling{news: local.News, stop: lifetime.Done()},
+		idle:      idling{news: local.News, stop: lifetime.Done(), told: map[raft.ServerID]told{}, noticing: map[raft.ServerID]bool{}},
 		beats:     beats{interval: local.Beat, rounds: rounds, stop: lifetime.Done()},
 		snapshots: receptions{receive: local.Receive, lifetime: lifetime},
 		queue:     queue,
@@ -86,6 +86,9 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 	inner.SetHeartbeatHandler(t.hearts.handle)
 	t.done.Add(1)
 	go t.pump()
+	if local.News != nil {
+		t.done.Go(t.sendNotices)
+	}
 	return t
 }
 
@@ -191,7 +194,7 @@ func (t *Raft) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *
 		return err
 	}
 	t.rounds.answered(id, round, args, resp)
-	t.idle.answered(id, args, resp)
+	t.idle.answered(id, target, args, resp)
 	return nil
 }
 

@@ -1,0 +1,88 @@
+package transport
+
+import "github.com/hashicorp/raft"
+
+// Urge says that somebody at a follower waits for the entries that are stored by now. Followers then
+// hear of their commit at once, by a notice: a call without entries that raft does not know of.
+// Otherwise they hear of it with the next entry, or after raft's commit timeout. That saves a
+// leader's own clients a message to each follower for each entry.
+func (n *News) Urge() {
+	n.tell(func() { n.now.urged = n.now.stored })
+	n.ring()
+}
+
+// ring has the transport look for notices to send.
+func (n *News) ring() {
+	select {
+	case n.bell() <- struct{}{}:
+	default:
+	}
+}
+
+func (n *News) bell() chan struct{} {
+	n.making.Do(func() { n.rung = make(chan struct{}, 1) })
+	return n.rung
+}
+
+// sendNotices is the goroutine that starts notices.
+func (t *Raft) sendNotices() {
+	for {
+		select {
+		case <-t.idle.news.bell():
+		case <-t.stop:
+			return
+		}
+		for id, n := range t.idle.dueNotices() {
+			t.done.Go(func() { t.idle.noticed(id, n, t.send(id, n)) })
+		}
+	}
+}
+
+// notice is a call without entries, and where it goes.
+type notice struct {
+	target raft.ServerAddress
+	call   raft.AppendEntriesRequest
+}
+
+// send reports whether the follower has taken a notice. If not, raft's own next call finds out why.
+func (t *Raft) send(id raft.ServerID, n notice) bool {
+	var resp raft.AppendEntriesResponse
+	call := n.call
+	return t.Inner.AppendEntries(id, n.target, &call, &resp) == nil && resp.Success && resp.Term == call.Term
+}
+
+// dueNotices returns a notice for each follower that has the whole log and lacks an urged commit.
+// The others get entries soon, and the commit index with them. A follower has one notice under way at most.
+func (i *idling) dueNotices() map[raft.ServerID]notice {
+	now := i.news.current()
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	due := map[raft.ServerID]notice{}
+	for id, last := range i.told {
+		if i.noticing[id] || now.over(last.term) || last.end != now.stored || last.committed >= min(now.urged, now.committed) {
+			continue
+		}
+		i.noticing[id] = true
+		due[id] = notice{last.target, raft.AppendEntriesRequest{
+			RPCHeader: last.header, Term: last.term,
+			PrevLogEntry: last.end, PrevLogTerm: last.endTerm, LeaderCommitIndex: now.committed,
+		}}
+	}
+	return due
+}
+
+// noticed ends a notice.
+func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
+	i.mu.Lock()
+	delete(i.noticing, id)
+	if last, ok := i.told[id]; ok && taken && last.term == n.call.Term {
+		last.committed = max(last.committed, n.call.LeaderCommitIndex)
+		i.told[id] = last
+	}
+	i.mu.Unlock()
+	if !taken {
+		i.forget(id)
+	} else if n.call.LeaderCommitIndex < i.news.current().urged {
+		i.news.ring()
+	}
+}
