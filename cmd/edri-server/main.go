@@ -23,6 +23,9 @@ const exitUsage = 2
 func main() {
 	if len(os.Args) > 1 && (os.Args[1] == "run" || os.Args[1] == "dev") {
 		slackenTimers()
+		if os.Getenv("GOGC") == "" {
+			paceCollector()
+		}
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 2)

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+const (
+	// busyReserve is the garbage that a busy node collects at a time. See ADR 44.
+	busyReserve = 24 << 20
+	// A node is busy if its collections come within busyCycle of each other.
+	busyCycle = 2 * time.Second
+	// Go's default lets a heap grow to minHeap, or by usualPercent. It scales both by the percentage.
+	minHeap      = 4 << 20
+	usualPercent = 100
+)
+
+// heap is the result of a collection.
+type heap struct {
+	live     uint64
+	pointers uint64 // bytes that the collector reads: objects with pointers, stacks, globals
+	cycle    time.Duration
+}
+
+// percent returns by how much the heap may grow until the next collection, as GOGC does.
+//
+// A collection costs in proportion to the bytes with pointers, and a node's large tables have none.
+// With Go's default a small heap is collected many times a second, and a large one reserves
+// more memory than it gains from.
+func (h heap) percent() int {
+	reserve := min(h.live, busyReserve)
+	if h.cycle < busyCycle {
+		reserve = busyReserve
+	}
+	reserve = min(max(reserve, h.pointers), max(h.live, busyReserve))
+	percent := usualPercent * max(reserve, minHeap) / max(h.live, minHeap)
+	return int(max(percent/10*10, 10)) // in steps, since each change stops the world
+}
+
+// paceCollector sets the collector's percentage after each collection, as long as the process lives.
+func paceCollector() {
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/total:bytes"}}
+	last, percent := time.Time{}, usualPercent
+	var collected func()
+	collected = func() {
+		metrics.Read(samples)
+		h := heap{live: samples[0].Value.Uint64(), pointers: samples[1].Value.Uint64(), cycle: time.Since(last)}
+		last = time.Now()
+		if next := h.percent(); next != percent {
+			percent = next
+			debug.SetGCPercent(percent)
+		}
+		afterCollection(collected)
+	}
+	afterCollection(collected)
+}
+
+// afterCollection calls f once, after the next collection.
+func afterCollection(f func()) {
+	runtime.AddCleanup(new(*byte), func(f func()) { f() }, f) // with a pointer, so that it is allocated by itself
+}

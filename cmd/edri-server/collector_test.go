@@ -1,0 +1,41 @@
+package main
+
+import (
+	"runtime"
+	"testing"
+	"time"
+)
+
+func TestTheCollectorsReserveFollowsItsWork(t *testing.T) {
+	t.Parallel()
+	const mib, busy, quiet = 1 << 20, time.Second / 10, time.Minute
+	for name, c := range map[string]struct {
+		heap
+		want int
+	}{
+		"empty and quiet":         {heap{2 * mib, mib, quiet}, 100},
+		"empty and busy":          {heap{2 * mib, mib, busy}, 600},
+		"small and quiet":         {heap{12 * mib, 4 * mib, quiet}, 100},
+		"small and busy":          {heap{12 * mib, 4 * mib, busy}, 200},
+		"large tables":            {heap{48 * mib, 4 * mib, busy}, 50},
+		"huge tables":             {heap{4000 * mib, 4 * mib, busy}, 10},
+		"many pointers":           {heap{200 * mib, 160 * mib, busy}, 80},
+		"never more than default": {heap{200 * mib, 300 * mib, busy}, 100},
+	} {
+		if got := c.percent(); got != c.want {
+			t.Errorf("%s: %d%%, want %d%%", name, got, c.want)
+		}
+	}
+}
+
+func TestAfterCollectionCallsBack(t *testing.T) {
+	t.Parallel()
+	called := make(chan struct{})
+	afterCollection(func() { close(called) })
+	runtime.GC()
+	select {
+	case <-called:
+	case <-time.After(time.Minute):
+		t.Fatal("not called")
+	}
+}
