@@ -78,7 +78,7 @@ func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 	}
 	select {
 	case r := <-result:
-		if connect.CodeOf(r.err) == connect.CodeUnimplemented {
+		if r.err != nil && connect.CodeOf(r.err) == connect.CodeUnimplemented {
 			return c.call(ctx, request) // by itself
 		}
 		return r.outcome, r.err

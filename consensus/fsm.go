@@ -62,7 +62,11 @@ func (m fsm) apply(logs []*raft.Log) (outcomes []core.Outcome, err error) {
 		if err != nil {
 			return nil, err
 		}
-		outcomes = append(outcomes, applied...)
+		if outcomes == nil {
+			outcomes = applied // most batches have one entry
+		} else {
+			outcomes = append(outcomes, applied...)
+		}
 	}
 	state.Publish()
 	return outcomes, nil

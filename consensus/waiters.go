@@ -156,6 +156,7 @@ func (w *waiters) resolve(outcomes []core.Outcome, term uint64) {
 	var again []outdated
 	w.mu.Lock()
 	if len(w.byID) > 0 {
+		answers = make([]answer, 0, min(len(outcomes), len(w.byID)))
 		for _, o := range outcomes {
 			if s := w.byID[o.Waiter]; s != nil && o.Outdated && o.Session == 0 {
 				i := int(o.Waiter - s.first)

@@ -128,7 +128,7 @@ func (j *Journal) publish(change func(s *snapshot)) {
 			next.tailBytes -= next.tail[i].size() + recordOverhead
 		}
 		rest := next.tail[flushed:]
-		next.tail = append(make([]Record, 0, len(rest)+flushed), rest...) // about as many come until the next flush
+		next.tail = append(make([]Record, 0, len(rest)+flushed+flushed/4), rest...) // about as many come until the next flush
 		next.durable = h.last
 	}
 	if h.indexed > j.signer.base {

@@ -2,6 +2,7 @@ package log
 
 import (
 	"bytes"
+	"unsafe"
 
 	"github.com/edri-io/edri/event"
 )
@@ -21,7 +22,7 @@ const (
 const numNames = 4
 
 // names are the names that a record is found by; empty ones are absent. They alias the
-// record.
+// record, and must not be changed.
 type names struct {
 	of  [numNames][]byte // stream, subject, source, correlation
 	typ []byte
@@ -30,7 +31,8 @@ type names struct {
 // namesOf reads a record's names.
 func namesOf(r *Record) names {
 	n := event.ScanNames(r.Event)
-	return names{of: [numNames][]byte{[]byte(r.Stream), n.Subject, n.Source, n.Correlation}, typ: n.Type}
+	stream := unsafe.Slice(unsafe.StringData(r.Stream), len(r.Stream))
+	return names{of: [numNames][]byte{stream, n.Subject, n.Source, n.Correlation}, typ: n.Type}
 }
 
 // each calls fn once for every distinct name with the set of attributes that

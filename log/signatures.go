@@ -24,11 +24,11 @@ type signatures struct {
 	types []string // by number; number 0 stands for no type
 }
 
-func nameHash[T ~string | ~[]byte](name T) uint32 {
+func nameHash(name []byte) uint32 {
 	if len(name) == 0 {
 		return 0
 	}
-	return uint32(maphash.String(hashSeed, string(name))) | 1
+	return uint32(maphash.Bytes(hashSeed, name)) | 1
 }
 
 // signer makes signatures. It belongs to who holds the journal's mutex.
@@ -70,7 +70,7 @@ func (s *signer) number(typ []byte) uint32 {
 func (s *signer) rebase(base event.Position) signer {
 	rest := s.list[base-s.base:]
 	next := newSigner(base)
-	next.list = make([]signature, 0, len(rest))
+	next.list = make([]signature, 0, len(s.list)+len(s.list)/8) // about as many come until the next run
 	for _, g := range rest {
 		g[signatureType] = next.number([]byte(s.types[g[signatureType]]))
 		next.list = append(next.list, g)
@@ -92,7 +92,7 @@ type scan struct {
 func newScan(s signatures, q *Query, first, last event.Position) *scan {
 	c := &scan{signatures: s, reverse: q.Reverse, first: first, last: last, lead: -1}
 	for i, name := range q.names() {
-		if c.want[i] = nameHash(name); c.want[i] != 0 {
+		if c.want[i] = nameHash([]byte(name)); c.want[i] != 0 {
 			c.lead = i
 		}
 	}

@@ -40,8 +40,9 @@ func (f *Fields) Next() bool {
 	if len(f.rest) == 0 || f.err != nil {
 		return false
 	}
-	tag, ok := f.uvarint()
-	if !ok || tag>>3 == 0 || tag>>3 > maxNumber {
+	rest := f.rest
+	tag, size := binary.Uvarint(rest)
+	if size <= 0 || tag>>3 == 0 || tag>>3 > maxNumber {
 		f.err = ErrMalformed
 		return false
 	}
@@ -50,32 +51,21 @@ func (f *Fields) Next() bool {
 		f.err = fmt.Errorf("%w: field %d has wire type %d", ErrMalformed, f.Number, tag&7)
 		return false
 	}
-	n, ok := f.uvarint()
+	rest = rest[size:]
+	n, size := binary.Uvarint(rest)
 	switch {
-	case !ok || !f.Varint && n > uint64(len(f.rest)):
+	case size <= 0 || !f.Varint && n > uint64(len(rest)-size):
 		f.err = fmt.Errorf("%w: field %d is cut off", ErrMalformed, f.Number)
 		return false
 	case f.Varint:
-		f.Value = n
+		f.Value, f.rest = n, rest[size:]
 	default:
-		f.Bytes, f.rest = f.rest[:n:n], f.rest[n:]
+		rest = rest[size:]
+		f.Bytes, f.rest = rest[:n:n], rest[n:]
 	}
 	return true
 }
 
-func (f *Fields) uvarint() (uint64, bool) {
-	if len(f.rest) > 0 && f.rest[0] < 0x80 {
-		v := uint64(f.rest[0])
-		f.rest = f.rest[1:]
-		return v, true
-	}
-	v, n := binary.Uvarint(f.rest)
-	if n <= 0 {
-		return 0, false
-	}
-	f.rest = f.rest[n:]
-	return v, true
-}
 
 // Once refuses the current field if it was met before, so that no two readers of the
 // bytes can differ about which one holds. Of fields from 64 on it cannot tell.

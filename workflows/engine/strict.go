@@ -63,6 +63,9 @@ func (o *advanceOp) hasResultOf(resolved []byte) bool {
 
 // IsLooking reports whether an operation was held back for a moment: it is to be sent again.
 func IsLooking(err error) bool {
+	if err == nil {
+		return false // before refused is allocated
+	}
 	refused := (*event.Error)(nil)
 	if !errors.As(err, &refused) {
 		return false
