@@ -27,6 +27,10 @@ const (
 	// minMmapBytes is mapped at once for a segment that is written to, since to
 	// map more the writer would have to wait for every reader.
 	minMmapBytes = 512 << 20
+	// A file grows by a sixteenth of a segment at a time, within these bounds. Each step costs a
+	// sync. The unused rest of the last step stays in the file, and in its backups and transfers.
+	minGrowthBytes = 256 << 10
+	maxGrowthBytes = 16 << 20
 )
 
 // segment is one file. Its handle is open for writing while the segment is
@@ -97,6 +101,7 @@ func (s *segment) openWritable(segmentBytes int64) error {
 	if err != nil {
 		return fmt.Errorf("open segment: %w", err)
 	}
+	db.AllocSize = int(min(max(segmentBytes/16, minGrowthBytes), maxGrowthBytes))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.db, s.writable = db, true
