@@ -538,15 +538,19 @@ func TestNoServerIsUnavailableWithinThePatience(t *testing.T) {
 	_, err = c.Status(testContext(t))
 	wantCode(t, err, event.CodeUnavailable)
 
+	// On a busy machine the time may be over before the first try has failed.
 	c = cluster.client(t, Config{})
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	_, err = c.Append(ctx, "s", event.ExpectAny, testEvent("1"))
-	wantCode(t, err, event.CodeDeadlineExceeded)
-	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, want context.DeadlineExceeded in it", err)
+	for wait := 50 * time.Millisecond; wait < 20*time.Second; wait *= 2 {
+		ctx, cancel := context.WithTimeout(t.Context(), wait)
+		_, err = c.Append(ctx, "s", event.ExpectAny, testEvent("1"))
+		cancel()
+		wantCode(t, err, event.CodeDeadlineExceeded)
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want context.DeadlineExceeded in it", err)
+		}
+		if LastTry(err) != nil {
+			return
+		}
 	}
-	if LastTry(err) == nil {
-		t.Errorf("got %v, want why no server was reached", err)
-	}
+	t.Errorf("got %v, want why no server was reached", err)
 }

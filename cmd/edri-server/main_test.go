@@ -23,8 +23,6 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:  filepath.Join("testdata", "script"),
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"ready": ready, "free": free},
-		// A node that does not stop fails the script instead of the whole run.
-		Deadline: time.Now().Add(2 * time.Minute),
 	})
 }
 

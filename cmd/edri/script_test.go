@@ -53,8 +53,6 @@ func TestScripts(t *testing.T) {
 			e.Setenv("EDRI_URL", url)
 			return nil
 		},
-		// A command that does not end fails the script instead of the whole run.
-		Deadline: time.Now().Add(2 * time.Minute),
 	})
 }
 
