@@ -131,14 +131,14 @@ func processorTime(nodes ...*cluster.Node) (time.Duration, error) {
 	return sum, nil
 }
 
-// another starts three more nodes, with arguments of their own. They are to be
+// another starts one more cluster, with arguments of its own. It is to be
 // closed.
 func (b *bench) another(ctx context.Context, name string, args ...string) (*cluster.Cluster, error) {
 	dir := filepath.Join(b.dir, name)
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
-	c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: b.binaries, Args: args})
+	c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: b.binaries, Nodes: b.nodes, Args: args})
 	if err != nil {
 		return nil, err
 	}

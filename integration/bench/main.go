@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -31,7 +33,8 @@ type settings struct {
 	steady        time.Duration
 	sleepers      int
 	sizes         string
-	large         bool
+	large, hog    bool
+	nodes         int
 }
 
 func (s *settings) declare(flags *flag.FlagSet) {
@@ -47,7 +50,9 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
 	flags.StringVar(&s.sizes, "sizes", "1000000,10000000", "numbers of events for growth")
-	flags.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 150 GB of the disk")
+	flags.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 50 GB of the disk for each node")
+	flags.IntVar(&s.nodes, "nodes", 3, "nodes of the cluster; 1 lets growth fit on a smaller disk")
+	flags.BoolVar(&s.hog, "hog", false, "take a whole processor beside the nodes during elections")
 	flags.DurationVar(&s.steady, "steady", 5*time.Minute, "of the load of elections")
 }
 
@@ -84,7 +89,7 @@ func run(ctx context.Context, s settings) (err error) {
 	if err != nil {
 		return err
 	}
-	c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: s.binaries})
+	c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: s.binaries, Nodes: s.nodes})
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
@@ -188,8 +193,22 @@ func (b *bench) gateway(ctx context.Context) error {
 
 // elections keeps up a load for long, without pauses for the disk's own limit.
 func (b *bench) elections(ctx context.Context) error {
+	if b.hog {
+		defer spin()()
+	}
 	return b.observe(ctx, fmt.Sprintf("%v of load by 256 producers", b.steady), "bench", "append",
 		"--producers", "256", "--rounds", "1", "--duration", b.steady.String())
+}
+
+// spin keeps a processor busy until stop is called.
+func spin() (stop func()) {
+	var stopped atomic.Bool
+	var spinning sync.WaitGroup
+	spinning.Go(func() {
+		for !stopped.Load() {
+		}
+	})
+	return func() { stopped.Store(true); spinning.Wait() }
 }
 
 // observe runs the command line and tells how much memory the nodes took and whether the

@@ -124,9 +124,6 @@ func benchmarksOf(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-// unlisted are the parts that the page's table still lacks.
-var unlisted = []string{"secured"}
-
 func TestPerformancePageListsEveryPart(t *testing.T) {
 	t.Parallel()
 	chapters, err := guide.Read(root + "/docs/performance.md")
@@ -137,7 +134,7 @@ func TestPerformancePageListsEveryPart(t *testing.T) {
 	if err != nil || len(chapter.Tables) != 1 {
 		t.Fatalf("got %d tables, %v; want the table of parts", len(chapter.Tables), err)
 	}
-	listed := slices.Clone(unlisted)
+	var listed []string
 	for _, row := range chapter.Tables[0].Rows {
 		for part := range strings.SplitSeq(strings.ReplaceAll(row[1], "`", ""), ", ") {
 			words := strings.Fields(part)
@@ -149,6 +146,6 @@ func TestPerformancePageListsEveryPart(t *testing.T) {
 	}
 	slices.Sort(listed)
 	if want := slices.Sorted(slices.Values(names())); !slices.Equal(listed, want) {
-		t.Errorf("the table and unlisted have %q, want each of %q once", listed, want)
+		t.Errorf("the table has %q, want each of %q once", listed, want)
 	}
 }
