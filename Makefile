@@ -31,14 +31,22 @@ help: ## List what can be made
 build: ## Build ./bin/edri and ./bin/edri-server, static
 	$(GO) build -o $(BIN)/ ./cmd/edri ./cmd/edri-server
 
+# A file system in memory, if it has 6 GiB free and may hold programs.
+MEMORY = $(shell grep -qs ' /dev/shm .*noexec' /proc/mounts || df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 6291456 { print $$6 }')
+DISK  := $(or $(TMPDIR),/tmp)
+
+# Tests that inject faults sync very often, and are up to four times as fast in memory. The nodes
+# of ./integration stay on the disk.
 # The slowest packages start first. One more runs than there are processors, since tests often wait.
 # go vet is left to make lint, which runs all of its checks.
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 .PHONY: test
 test: export GOGC ?= 400
 test: export RAPID_SEED ?= 1
+test: export TMPDIR = $(or $(MEMORY),$(DISK))
+test: export EDRI_TEST_DISK = $(DISK)
 test: ## Run all tests (about 10 minutes on two cores)
-	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 15m ./integration ./consensus ./log ./server ./client ./cmd/edri ./...
+	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 25m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 5m ./...); done
 
 .PHONY: race

@@ -28,6 +28,9 @@ func run(m *testing.M) int {
 		}
 		return 0
 	}
+	if disk := os.Getenv("EDRI_TEST_DISK"); disk != "" { // make test keeps other packages' files in memory
+		_ = os.Setenv("TMPDIR", disk) // fails only for a malformed name
+	}
 	dir, err := os.MkdirTemp("", "edri-integration-*")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
