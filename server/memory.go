@@ -15,7 +15,7 @@ const (
 )
 
 // spareMemory gives memory back to the system when a node rests after work. Go's collector keeps
-// as much again as is in use, for work to come.
+// a reserve for work to come.
 type spareMemory struct {
 	allocated func() uint64 // bytes since the process began
 	release   func()

@@ -3,6 +3,6 @@
 //	edri-server dev    a cluster of one on this machine, to try things out
 //	edri-server run    a node of a cluster
 //
-// Configuration, start and stop are in package server; here are the flags and the
-// signals.
+// Configuration, start and stop are in package server; here are the flags, the
+// signals, and the tuning of the process: its garbage collector and its timers.
 package main

@@ -15,7 +15,7 @@ const holdFor = 5 * time.Second
 // while nothing happens. Such a call is held back until there is news:
 //
 //	an entry is stored       the call is answered here, and raft sends the entry at once
-//	an entry is committed    the call goes out with the newest commit index
+//	an entry is committed    the call goes out with the newest commit index, unless that is of a later term
 //
 // Heartbeats are not held back. One that fails ends the holding: the follower may have been
 // restarted, and no longer know the commit index. A nil *News holds nothing back.
