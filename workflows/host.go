@@ -21,7 +21,7 @@ const (
 	longestRetry = 2 * time.Second
 	// warnEvery is the least time between two warnings about the connection. Without a leader,
 	// a worker tries many times a second.
-	warnEvery = 10 * time.Second
+	warnEvery    = 10 * time.Second
 	awaitEntries = time.Second // that a refused end speaks of
 )
 

@@ -66,7 +66,6 @@ func (f *Fields) Next() bool {
 	return true
 }
 
-
 // Once refuses the current field if it was met before, so that no two readers of the
 // bytes can differ about which one holds. Of fields from 64 on it cannot tell.
 func (f *Fields) Once() bool {
