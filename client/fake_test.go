@@ -89,6 +89,7 @@ type fakeNode struct {
 	url     string
 	http    *http.Server
 	done    chan struct{}
+	serving sync.RWMutex // each handler holds it for reading
 	// wrap, where set, takes the node's connections.
 	wrap func(net.Listener) net.Listener
 	// heard, where set, is called with each request.
@@ -159,6 +160,8 @@ func (n *fakeNode) start(address string) {
 	protocols.SetHTTP2(true)
 	heard := n.heard
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		n.serving.RLock()
+		defer n.serving.RUnlock()
 		if heard != nil {
 			heard(r)
 		}
@@ -172,10 +175,12 @@ func (n *fakeNode) start(address string) {
 	}()
 }
 
-// stop ends the node as SIGKILL would: every connection is cut.
+// stop ends the node as SIGKILL would: every connection is cut, and no handler lives on into a restart.
 func (n *fakeNode) stop() {
 	_ = n.http.Close()
 	<-n.done
+	n.serving.Lock()
+	defer n.serving.Unlock()
 }
 
 func (n *fakeNode) restart() { n.start(strings.TrimPrefix(n.url, "http://")) }
