@@ -83,6 +83,17 @@ func (s *service) leaderElsewhere(header http.Header) (url string, err error) {
 	return strings.TrimRight(url, "/"), nil
 }
 
+// leaderless rewords not_leader if no node leads, so that a user does not try the other nodes in vain.
+func (s *service) leaderless(err error) error {
+	if event.CodeOf(err) != event.CodeNotLeader {
+		return err
+	}
+	if id, _ := s.cfg.Node.Leader(); id != "" {
+		return err
+	}
+	return event.Errorf(event.CodeNotLeader, "no leader is known")
+}
+
 func (s *service) epoch() event.Epoch {
 	v := s.cfg.Node.View()
 	defer v.Close()
@@ -116,7 +127,8 @@ func atLeader[M, Res any](s *service, procedure string,
 			return nil, err
 		}
 		if url == "" || f.Err != nil {
-			return here(ctx, f)
+			response, err := here(ctx, f)
+			return response, s.leaderless(err)
 		}
 		ctx, cancel := s.untilStop(ctx)
 		defer cancel()
@@ -140,7 +152,7 @@ func streamAtLeader[M, R any](s *service, procedure string,
 			return err
 		}
 		if url == "" {
-			return here(ctx, in)
+			return s.leaderless(here(ctx, in))
 		}
 		ctx, release := s.untilStop(ctx)
 		defer release()

@@ -111,8 +111,9 @@ func normaliseConsumer(k managers.Consumer) (managers.Consumer, error) {
 // run serves the member until it has left, one stream after another.
 func (m *member) run() error {
 	pause := m.client.newBackoff(maxWriteWait)
+	var tried tries
 	for !m.left() {
-		progress, err := m.serve()
+		progress, f := m.serve()
 		if m.left() {
 			break
 		}
@@ -121,8 +122,11 @@ func (m *member) run() error {
 		}
 		if progress {
 			pause.succeeded()
+			tried = tries{}
 		}
-		m.client.cfg.Logger.Debug("delivery stream ended", "subscription", m.subscription, "error", err)
+		m.client.cfg.Logger.Debug("delivery stream ended", "subscription", m.subscription, "error", f.err)
+		tried.failed(m.life, f)
+		err := tried.explain(f.err)
 		if m.moved || !retryable(err.Code) && !renews(err.Code) {
 			return err
 		}

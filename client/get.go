@@ -132,7 +132,7 @@ func (c *Client) askFrom(ctx context.Context, next func() *server, call func(con
 			}
 			e, said = fromRPC(err), answered(err)
 		}
-		tried.failed(ctx, e, said)
+		tried.failed(ctx, failure{n, e, said})
 		if ctx.Err() != nil {
 			return tried.ended(ctx)
 		}

@@ -39,7 +39,7 @@ type keyReads struct {
 	// quiet: no answer since owesQuietly was last called. patience: see silence.go.
 	quiet    bool
 	patience time.Duration
-	last     *event.Error // why the last stream broke; nil: it has answered since
+	tried    tries // since the last answer
 }
 
 // keyRead is one read. Its result is set before done gets its token.
@@ -69,7 +69,7 @@ func (r *keyReads) get(ctx context.Context, bucket, key string) (KeyEntry, error
 	case <-ctx.Done():
 		r.mu.Lock()
 		read.abandoned = true
-		last := r.last
+		last := r.tried.last
 		r.mu.Unlock()
 		return KeyEntry{}, ended(ctx, last)
 	}
@@ -138,7 +138,7 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	batch := r.sent[0]
 	r.sent = append(r.sent[:0], r.sent[1:]...)
 	r.waiting = append(batch[len(found):len(batch):len(batch)], r.waiting...)
-	r.quiet, r.patience, r.last = false, r.client.silenceAfter, nil
+	r.quiet, r.patience, r.tried = false, r.client.silenceAfter, tries{}
 	r.mu.Unlock()
 	for i := range found {
 		batch[i].settle(&found[i])
@@ -147,9 +147,16 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	return nil
 }
 
-// rewind has all that was sent wait again: the stream is broken by err. It reports whether
-// anybody waits.
-func (r *keyReads) rewind(err *event.Error) bool {
+// broke notes why a stream ended, and returns the error to act on.
+func (r *keyReads) broke(f failure) *event.Error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.tried.failed(r.client.ctx, f)
+	return r.tried.explain(f.err)
+}
+
+// rewind has all that was sent wait again: the stream is broken. It reports whether anybody waits.
+func (r *keyReads) rewind() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []*keyRead
@@ -160,7 +167,7 @@ func (r *keyReads) rewind(err *event.Error) bool {
 			}
 		}
 	}
-	r.sent, r.waiting, r.quiet, r.last = nil, all, false, err
+	r.sent, r.waiting, r.quiet = nil, all, false
 	return len(all) > 0
 }
 
@@ -180,7 +187,7 @@ func (r *keyReads) close() {
 	r.mu.Lock()
 	r.closed = true
 	r.mu.Unlock()
-	r.rewind(nil)
+	r.rewind()
 	r.fail(notSentErr())
 }
 

@@ -38,15 +38,16 @@ func (r *keyReads) run() {
 			case <-r.wake:
 			}
 		}
-		progress, err := r.serve(ctx)
+		progress, f := r.serve(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		if progress {
 			pause.succeeded()
 		}
-		r.client.cfg.Logger.Debug("stream of keys ended", "error", err)
-		if !r.rewind(err) || retryable(err.Code) && pause.pause(ctx, err) {
+		r.client.cfg.Logger.Debug("stream of keys ended", "error", f.err)
+		err := r.broke(f)
+		if !r.rewind() || retryable(err.Code) && pause.pause(ctx, err) {
 			continue
 		}
 		if ctx.Err() == nil {
@@ -57,11 +58,11 @@ func (r *keyReads) run() {
 }
 
 // serve moves reads and answers over one stream until it breaks. It always returns why.
-func (r *keyReads) serve(ctx context.Context) (progress bool, err *event.Error) {
+func (r *keyReads) serve(ctx context.Context) (progress bool, _ failure) {
 	r.client.learnMembers()
 	n := r.client.servers.any()
 	if err := r.client.vet(ctx, n); err != nil {
-		return false, err
+		return false, failure{n, err, false}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -70,7 +71,7 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, err *event.Error) 
 	}
 	go s.receive()
 	go func() { s.silent <- watchSilence(ctx, r, n, r.client.silenceAfter) }()
-	err = s.send(ctx)
+	err := s.send(ctx)
 	// net/http does not see the end of a context while it waits for more of the
 	// request's body: end that too, or receive waits for ever.
 	cancel()
@@ -81,7 +82,7 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, err *event.Error) 
 	<-s.silent
 	_ = s.conn.CloseResponse() // it is cancelled; the error is known
 	r.client.lost(n, err, s.answered)
-	return s.progress, err
+	return s.progress, failure{n, err, s.answered}
 }
 
 // send writes the waiting reads, all in one batch, until the stream ends (nil: receive

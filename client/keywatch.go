@@ -127,7 +127,7 @@ func (w *KeyWatch) disconnect() {
 
 // again waits before another server is tried, unless the error is final.
 func (w *KeyWatch) again(e *event.Error, answered bool) {
-	w.tried.failed(w.ctx, e, answered)
+	w.tried.failed(w.ctx, failure{w.server, e, answered})
 	if w.ctx.Err() == nil && retryable(e.Code) {
 		w.client.lost(w.server, e, answered)
 		w.client.cfg.Logger.Debug("watch goes on elsewhere", "server", w.server.url, "error", e)
@@ -135,7 +135,7 @@ func (w *KeyWatch) again(e *event.Error, answered bool) {
 			return
 		}
 	}
-	w.err = e
+	w.err = w.tried.explain(e)
 	if w.ctx.Err() != nil {
 		w.err = ended(w.ctx, w.tried.last)
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/event"
 )
 
 // Limits of a lane's unanswered calls. The cluster keeps 256 results and 64 KiB of results
@@ -60,8 +59,7 @@ type lane struct {
 	// patience is how long a server that does not say that it is alive may owe
 	// results; see silence.go.
 	patience time.Duration
-	// last is why the last stream ended without a result, nil after one that had some.
-	last *event.Error
+	tried    tries // since the last stream that had results
 }
 
 func newLane(c *Client, producer string) *lane {

@@ -21,12 +21,12 @@ const (
 
 // locate asks who leads, and returns the epoch of the server that it returns. Where the
 // leader is not known, or not to be reached from here, the server that answered will do:
-// it forwards.
+// it forwards. With an error it returns the server that it asked.
 func (c *Client) locate(ctx context.Context) (*server, []byte, *event.Error) {
 	n := c.servers.towardsLeader()
 	status, err := c.consult(ctx, n)
 	if err != nil {
-		return nil, nil, err
+		return n, nil, err
 	}
 	leader := c.servers.named(status.LeaderUrl)
 	if leader == nil || leader == n {

@@ -39,15 +39,15 @@ type memberStream struct {
 
 // serve finds the leader and is a member of the subscription there until the stream
 // breaks, or the member has left. It returns why.
-func (m *member) serve() (progress bool, err *event.Error) {
+func (m *member) serve() (progress bool, _ failure) {
 	began := time.Now()
 	n, epoch, err := m.client.locate(m.life)
 	if err != nil {
-		return false, err
+		return false, failure{n, err, false}
 	}
 	if err := checkEpoch(m.epoch, epoch); err != nil {
 		m.moved = true
-		return false, err
+		return false, failure{n, err, false}
 	}
 	copy(m.epoch[:], epoch)
 	ctx, cancel := context.WithCancel(m.life)
@@ -76,7 +76,7 @@ func (m *member) serve() (progress bool, err *event.Error) {
 	if !m.left() {
 		m.client.lost(n, err, s.answered)
 	}
-	return s.progress || time.Since(began) > longEnough, err
+	return s.progress || time.Since(began) > longEnough, failure{n, err, s.answered}
 }
 
 // send writes all that is pending, in one frame, until the stream ends or the member has

@@ -236,7 +236,7 @@ func (r *Reader) accept(b []byte) bool {
 
 // again waits before another server is tried. False: the error is final.
 func (r *Reader) again(e *event.Error, answered bool) bool {
-	r.tried.failed(r.ctx, e, answered)
+	r.tried.failed(r.ctx, failure{r.server, e, answered})
 	if r.ctx.Err() == nil && retryable(e.Code) {
 		r.client.lost(r.server, e, answered)
 		r.client.cfg.Logger.Debug("read goes on elsewhere", "server", r.server.url, "error", e)
@@ -244,7 +244,7 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 			return true
 		}
 	}
-	r.err = e
+	r.err = r.tried.explain(e)
 	if r.ctx.Err() != nil && !r.done {
 		r.err = ended(r.ctx, r.tried.last)
 	}

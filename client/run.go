@@ -23,17 +23,17 @@ func (l *lane) run() {
 			case <-l.wake:
 			}
 		}
-		progress, err := l.serve(l.ctx)
+		progress, f := l.serve(l.ctx)
 		if l.ctx.Err() != nil {
 			l.leave()
 			l.close(ErrClosed)
 			return
 		}
-		l.broke(progress, err)
+		err := l.broke(progress, f)
 		if progress {
 			pause.succeeded()
 		}
-		l.client.cfg.Logger.Debug("commit stream ended", "producer", l.producer, "error", err)
+		l.client.cfg.Logger.Debug("commit stream ended", "producer", l.producer, "error", f.err)
 		if again := retryable(err.Code) || renews(err.Code); again && pause.pause(l.ctx, err) {
 			continue
 		}
@@ -44,14 +44,16 @@ func (l *lane) run() {
 	}
 }
 
-// broke notes why a stream ended.
-func (l *lane) broke(progress bool, err *event.Error) {
+// broke notes why a stream ended, and returns the error to act on.
+func (l *lane) broke(progress bool, f failure) *event.Error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.last = err
 	if progress {
-		l.last = nil
+		l.tried = tries{}
+	} else {
+		l.tried.failed(l.ctx, f)
 	}
+	return l.tried.explain(f.err)
 }
 
 // leave closes the session, so that it does not stand open until it expires, if
@@ -79,15 +81,15 @@ func renews(code event.Code) bool {
 
 // serve finds the leader, opens the session if there is none, and moves commits
 // and results over one stream until it breaks. It always returns why.
-func (l *lane) serve(ctx context.Context) (progress bool, err *event.Error) {
+func (l *lane) serve(ctx context.Context) (progress bool, _ failure) {
 	n, epoch, err := l.client.locate(ctx)
 	if err != nil {
-		return false, err
+		return false, failure{n, err, false}
 	}
 	if err := l.open(ctx, n, epoch); err != nil {
 		e := fromRPC(err)
 		l.client.lost(n, e, answered(err))
-		return false, e
+		return false, failure{n, e, answered(err)}
 	}
 	l.rewind(n)
 
@@ -118,7 +120,7 @@ func (l *lane) serve(ctx context.Context) (progress bool, err *event.Error) {
 		l.unsent()
 	}
 	l.client.lost(n, err, s.answered)
-	return s.progress, err
+	return s.progress, failure{n, err, s.answered}
 }
 
 // open makes sure that the lane has a session.

@@ -173,9 +173,9 @@ func (l *lane) abandon(ctx context.Context, c *call) {
 		c.settle(Result{}, outcomeUnknown("commit was sent, and no result came in time", context.Cause(ctx)))
 	case c.sends > 0: // it has a sequence, which an empty commit consumes
 		c.abandoned = true
-		c.settle(Result{}, ended(ctx, l.last))
+		c.settle(Result{}, ended(ctx, l.tried.last))
 	default:
-		c.settle(Result{}, ended(ctx, l.last))
+		c.settle(Result{}, ended(ctx, l.tried.last))
 		room = l.removeLocked(c)
 	}
 	l.mu.Unlock()

@@ -8,21 +8,40 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// tries keeps why a call is not served: the last that a server said, else why the last
-// was not reached. Of a server that lives and one that does not, the former knows more.
+// tries keeps the best reason why a call is not served. A server that answers knows more than a
+// failed connection: "no leader is known" tells a user what to do, "connection refused" does not.
+// So its answer stays until another one comes, or until that server is lost too.
 type tries struct {
 	last *event.Error
-	said bool
+	by   *server // answered with last; nil: last is why a server was not reached
 }
 
-// failed notes a try that failed. One that failed since ctx has ended says nothing.
-func (t *tries) failed(ctx context.Context, e *event.Error, answered bool) {
-	if ctx.Err() != nil && (!answered || e.Code == event.CodeDeadlineExceeded) {
-		return
+// failure is a try that failed. answered: err is the server's own.
+type failure struct {
+	server   *server
+	err      *event.Error
+	answered bool
+}
+
+// failed notes a try. One that failed because ctx has ended says nothing.
+func (t *tries) failed(ctx context.Context, f failure) {
+	switch {
+	case ctx.Err() != nil && (!f.answered || f.err.Code == event.CodeDeadlineExceeded):
+	case f.answered:
+		t.last, t.by = f.err, f.server
+	case t.by == nil || t.by == f.server:
+		t.last, t.by = f.err, nil
 	}
-	if answered || !t.said {
-		t.last, t.said = e, answered
+}
+
+// explain returns e, the error of the last try, or a server's better reason why the cluster is
+// unavailable. Both are retried alike.
+func (t *tries) explain(e *event.Error) *event.Error {
+	if t.by != nil && e.Code == event.CodeUnavailable &&
+		(t.last.Code == event.CodeUnavailable || t.last.Code == event.CodeNotLeader) {
+		return event.Errorf(event.CodeUnavailable, "%s", t.last.Message)
 	}
+	return e
 }
 
 // gaveUp is the error of a call that ended before it was served.
@@ -61,7 +80,7 @@ func ended(ctx context.Context, last *event.Error) *gaveUp {
 // ended is the error of a call with these tries that ends with its context.
 func (t *tries) ended(ctx context.Context) error {
 	g := ended(ctx, t.last)
-	g.said = t.said
+	g.said = t.by != nil
 	return g
 }
 

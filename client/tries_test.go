@@ -69,3 +69,30 @@ func TestACallThatAServerHasHasNoLastTry(t *testing.T) {
 		t.Errorf("last try %v, want none", last)
 	}
 }
+
+// A server's answer is the reason until that server is lost too: "the node is stopping" must not
+// explain an outage of hours.
+func TestAnAnswerExplainsUntilItsServerIsLost(t *testing.T) {
+	t.Parallel()
+	living, dead := &server{}, &server{}
+	stopping := event.Errorf(event.CodeUnavailable, "the node is stopping")
+	refused := event.Errorf(event.CodeUnavailable, "connection refused")
+	denied := event.Errorf(event.CodeDenied, "by a proxy")
+	var tried tries
+	for i, step := range []struct {
+		failure
+		want *event.Error
+	}{
+		{failure{dead, refused, false}, refused},
+		{failure{living, stopping, true}, stopping},
+		{failure{dead, refused, false}, stopping},
+		{failure{dead, denied, false}, denied},
+		{failure{living, refused, false}, refused},
+		{failure{dead, refused, false}, refused},
+	} {
+		tried.failed(t.Context(), step.failure)
+		if got := tried.explain(step.err); got.Error() != step.want.Error() {
+			t.Errorf("step %d: got %v, want %v", i, got, step.want)
+		}
+	}
+}
