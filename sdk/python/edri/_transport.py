@@ -34,6 +34,8 @@ class Tries:
     def __init__(self, timeout: float, stopping: Callable[[], bool] = lambda: False) -> None:
         self.in_doubt = False
         """An attempt may have been executed, although no result came."""
+        self.reasons: dict[Server, str] = {}
+        """Why each node failed last. One may refuse connections, while another says that there is no leader."""
         self._deadline = time.monotonic() + timeout
         self._stopping = stopping
         self._failures = 0
@@ -48,7 +50,8 @@ class Tries:
         self._failures += 1
         pause = 0.015 * 2 ** min(self._failures, 6) * random.uniform(0.5, 1)
         if pause >= self.left() or self._stopping():
-            raise Error("unavailable", f"no node answered in time; the last attempt: {error.message}") from error
+            reasons = dict.fromkeys([*self.reasons.values(), error.message])
+            raise Error("unavailable", "no node could answer in time: " + "; ".join(reasons)) from error
         if self._failures % 10 == 0:
             logger.warning("still retrying after %d attempts: %s", self._failures, error)
         time.sleep(pause)
@@ -84,6 +87,7 @@ class Transport:
             with _exchange(self._servers[index], path, body, tries, wait) as response:
                 yield response
         except Error as error:
+            tries.reasons[self._servers[index]] = error.message
             if error.code in _RETRYABLE and index == self._current:
                 self.fail_over()
             raise

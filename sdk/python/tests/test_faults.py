@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from itertools import islice
 
-from harness import Case, control
+from harness import PROXY, Case, control
 
 import edri
 
@@ -41,6 +41,11 @@ class Faults(Case):
     def test_a_silent_node_is_left(self):
         client = self.faulty("Get", "hang", *os.environ["EDRI_URL"].split(","), timeout=4)
         self.assertIsNone(client.get(self.name))
+
+    def test_a_call_that_gives_up_has_the_reason_of_each_node(self):
+        client = self.faulty("Get", "outage", f"http://{PROXY}/second", timeout=2)
+        with self.assertRaisesRegex(edri.Error, f"{PROXY}: .*; .*/second: "):
+            client.get(self.name)
 
     def test_a_broken_read_resumes(self):
         self.client.commit(*(edri.Append(self.name, self.event("x" * 50_000)) for _ in range(20)))

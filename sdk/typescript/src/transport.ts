@@ -17,6 +17,8 @@ export class Tries {
   /** An attempt may have been executed, although no result came. */
   inDoubt = false;
   failures = 0;
+  /** Why each node failed last. One may refuse connections, while another says that there is no leader. */
+  readonly reasons = new Map<Server, string>();
   readonly #deadline: number;
 
   /** After stop, no further attempt begins. */
@@ -86,6 +88,7 @@ export class Transport {
     try {
       yield* this.servers[index].exchange({ path, body, silenceMs, signal, onDoubt: () => (tries.inDoubt = true) });
     } catch (error) {
+      if (error instanceof EdriError) tries.reasons.set(this.servers[index], error.detail);
       if (hasCode(error, ...retryable) && index === this.#current) this.failOver();
       throw error;
     }
@@ -96,7 +99,8 @@ export class Transport {
     if (!(error instanceof EdriError && retryable.includes(error.code))) throw error;
     const pauseMs = 15 * 2 ** Math.min(++tries.failures, 6) * (1 - Math.random() / 2);
     if (pauseMs >= tries.leftMs || tries.stop?.aborted) {
-      throw new EdriError("unavailable", `no node answered in time; the last attempt: ${error.detail}`);
+      const reasons = new Set([...tries.reasons.values(), error.detail]);
+      throw new EdriError("unavailable", `no node could answer in time: ${[...reasons].join("; ")}`);
     }
     if (tries.failures % 10 === 0) this.warn(`edri: still retrying after ${tries.failures} attempts`, error);
     await sleep(pauseMs);

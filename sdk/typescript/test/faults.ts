@@ -35,6 +35,11 @@ test("a silent node is left", async (t) => {
   deepEqual(await (await t.faulty("Get", "hang", 4000, env.EDRI_URL?.split(","))).get(t.name), undefined);
 });
 
+test("a call that gives up has the reason of each node", async (t) => {
+  const client = await t.faulty("Get", "outage", 2000, [`http://${env.EDRI_TEST_PROXY}/second`]);
+  await rejects(client.get(t.name), /:\d+\/?: .*; .*\/second: /);
+});
+
 test("a broken read resumes", async (t) => {
   await t.client.commit(range(20).map(() => ({ op: "append", stream: t.name, event: t.event("x".repeat(50_000)) })));
   const client = await t.faulty("events", "cut-event,cut-cursor,cut-event");
