@@ -27,7 +27,7 @@ const (
 
 // packing is the part of a node that writes sealed segments of the journal anew: compressed, each
 // soon after it was sealed, and in between those from before this was done; and without the events
-// that an erasure ends (erase.go).
+// that an erasure ends (erase.go). It also writes their summaries.
 type packing struct {
 	shared
 	room   func(self raft.ServerID) diskSpace
@@ -48,12 +48,29 @@ func (p *packing) run() {
 		pause := packInterval
 		err := p.erase(p.lifetime)
 		for more := true; more && err == nil; {
-			more, err = p.packOne(p.lifetime)
+			if more, err = p.summarizeOne(p.lifetime); !more && err == nil {
+				more, err = p.packOne(p.lifetime)
+			}
 		}
 		if err != nil {
 			pause = packPause
 		}
 		timer.Reset(pause)
+	}
+}
+
+// summarizeOne writes the summary of one segment. Then it rests as long as that took, since a long
+// history may have none yet.
+func (p *packing) summarizeOne(ctx context.Context) (more bool, err error) {
+	state, began := p.core.Load(), time.Now()
+	if more, err = state.Journal().Summarize(); !more {
+		return false, p.written(ctx, state, err)
+	}
+	select {
+	case <-time.After(time.Since(began)):
+		return true, nil
+	case <-ctx.Done():
+		return false, nil
 	}
 }
 

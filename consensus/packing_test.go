@@ -90,3 +90,29 @@ func TestSegmentsArePackedOnceEveryNodeReadsThem(t *testing.T) {
 		}
 	})
 }
+
+// Older nodes ignore the folder of the summaries, so no node waits for a feature level.
+func TestEachNodeSummarizesItsSealedSegments(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		c.segmentBytes = 4 << 10
+		c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = 2 }
+		c.startAll()
+		c.eventually("all are ready", c.allReady)
+		l := &simLedger{acked: map[string]event.Position{}}
+		session := c.openSession()
+		for i := range uint64(60) {
+			c.append(l, session, i+1)
+		}
+		time.Sleep(time.Minute) // of the test's own clock
+		for _, name := range c.names {
+			summaries, err := filepath.Glob(filepath.Join(c.dir, name, "data-*", "journal.summaries", "*"))
+			if _, sealed := c.packed(name); len(summaries) != sealed {
+				t.Errorf("%s has %d summaries of %d sealed segments: %v", name, len(summaries), sealed, err)
+			}
+		}
+		c.verify(l)
+	})
+}

@@ -39,6 +39,10 @@ func TestReadersSeeWholeBatchesWhileTheJournalGrowsRollsAndSeals(t *testing.T) {
 				t.Error(err)
 				return
 			}
+			if _, err := j.Summarize(); err != nil {
+				t.Error(err)
+				return
+			}
 		}
 	})
 	for _, q := range []Query{{}, {Reverse: true}, {Stream: "a"}, {Subject: "b", Types: []string{"typ"}, Reverse: true}, {TypePrefix: "t", Since: 0}, {StreamPrefix: "a"}} {

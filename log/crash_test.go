@@ -49,7 +49,7 @@ type play struct {
 	state int // records that the state has durably; survives the life
 	// pieces is how many pieces are sealed after each flush.
 	pieces int
-	packs  bool // sealed segments are packed after each flush
+	packs  bool // sealed segments are summarized and packed after each flush
 }
 
 func (p *play) live(seam fault.Seam, steps ...int) (err error) {
@@ -79,6 +79,11 @@ func (p *play) live(seam fault.Seam, steps ...int) (err error) {
 				if again := j.Flush(event.Position(to)); again == nil {
 					return errors.New("a flush succeeded after sealing had failed")
 				}
+				return err
+			}
+		}
+		if p.packs {
+			if _, err := summarizeAll(j); err != nil {
 				return err
 			}
 		}

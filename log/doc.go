@@ -68,6 +68,15 @@
 // A file says the oldest version that reads it: 1 if it is plain, 2 if it is packed or its
 // records have fields beside the event (record.go). Version 1 is written and read for ever.
 //
+// # Summaries
+//
+// A search in each sealed segment would make a query as slow as the history is long. So Summarize
+// writes a Bloom filter of a segment's names and types (summary.go), and a Reader skips the segments
+// that lack its name. Summaries are a cache beside the journal's folder: no backup or transfer has them,
+// and a missing, damaged or outdated one is written again.
+//
+//	journal.summaries/00000000000000000001
+//
 // # Crashes
 //
 // The journal is flushed before the state, and the state holds the Mark up to which it
@@ -121,8 +130,8 @@
 //
 // # Concurrency
 //
-// Append is for one goroutine, Flush, and Pack or Erase, for one at a time, all else for any. Locks, in
-// order: Journal.packing (a whole Pack or Erase), Journal.flushing (a whole Flush or Remove), Journal.holding,
+// Append is for one goroutine, Flush, and Pack, Erase or Summarize, for one at a time, all else for any. Locks, in
+// order: Journal.packing (a whole Pack, Erase or Summarize), Journal.flushing (a whole Flush or Remove), Journal.holding,
 // Journal.mu (replacing the snapshot; a few microseconds), segment.mu, pool.mu; no two segments' at
-// once, and pool.mu never while a segment's is held. streamSets.mu is taken alone.
+// once, and pool.mu never while a segment's is held. No lock is taken while streamSets.mu or summary.mu is held.
 package log

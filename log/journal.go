@@ -85,8 +85,9 @@ type Journal struct {
 	signer  signer        // guarded by mu
 	changed chan struct{} // guarded by mu; nil: nobody asked
 
-	packing sync.Mutex  // held for a whole Pack or Erase; taken before flushing
-	ending  atomic.Bool // Close waits for Pack or Erase to end
+	packing sync.Mutex     // held for a whole Pack, Erase or Summarize; taken before flushing
+	sweptAt event.Position // guarded by packing: where the oldest segment began at the last sweepSummaries
+	ending  atomic.Bool    // Close waits for Pack or Erase to end
 	erased  atomic.Uint64
 
 	flushing sync.Mutex   // held for a whole Flush; taken before mu

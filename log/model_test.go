@@ -213,6 +213,13 @@ func (m *journalModel) want(q Query) []Record {
 	return want
 }
 
+// summarize leaves files that a restart may outdate: it appends other records at the same positions.
+func (m *journalModel) summarize(t *rapid.T) {
+	if _, err := summarizeAll(m.j); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // get reads by position.
 func (m *journalModel) get(t *rapid.T) {
 	if len(m.all) == 0 {
@@ -318,7 +325,7 @@ func TestTheJournalEqualsAModelOverFlushesAndRestarts(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"append": m.append, "append more": m.append, "flush": m.flush, "seal": m.seal, "restart": m.restart,
 			"query": m.query, "query again": m.query, "and again": m.query,
-			"retain": m.retain, "purge": m.purge, "remove": m.remove, "get": m.get,
+			"retain": m.retain, "purge": m.purge, "remove": m.remove, "get": m.get, "summarize": m.summarize,
 		})
 	})
 }

@@ -51,7 +51,7 @@ func (j *Journal) open(mark Mark) error {
 	if j.cfg.InMemory {
 		return errors.Join(new(openPlan).missing(mark), j.start(mark, nil))
 	}
-	if err := j.makeDir(); err != nil {
+	if err := j.makeDir(j.dir); err != nil {
 		return err
 	}
 	firsts, err := j.list()
@@ -186,16 +186,16 @@ func (j *Journal) sign(lo, hi event.Position) error {
 	})
 }
 
-// makeDir makes the journal's directory durable.
-func (j *Journal) makeDir() error {
-	if _, err := os.Stat(j.dir); err == nil {
+// makeDir makes a directory, durably, if it is missing.
+func (j *Journal) makeDir(dir string) error {
+	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
-	err := j.cfg.Seam.Do(fault.OpCreate, j.dir, func() error { return os.MkdirAll(j.dir, 0o700) })
+	err := j.cfg.Seam.Do(fault.OpCreate, dir, func() error { return os.MkdirAll(dir, 0o700) })
 	if err != nil {
-		return fmt.Errorf("create journal directory: %w: %w", store.ErrIO, err)
+		return fmt.Errorf("create directory: %w: %w", store.ErrIO, err)
 	}
-	return store.SyncDir(j.cfg.Seam, filepath.Dir(j.dir))
+	return store.SyncDir(j.cfg.Seam, filepath.Dir(dir))
 }
 
 // list returns the first positions of the segment files, ascending, and deletes

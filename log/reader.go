@@ -98,6 +98,10 @@ func (r *Reader) step(p event.Position) (found bool) {
 			return false
 		}
 	}
+	if r.part.find == (nothing{}) {
+		r.skip()
+		return false
+	}
 	if r.part.tail {
 		found, r.err = r.look(p)
 		return found
@@ -155,6 +159,10 @@ func (r *Reader) enter(p event.Position) error {
 		return (&View{snapshot: s}).missing(p)
 	}
 	segment := &s.segments[i]
+	if h := &segment.header; h.sealed && i < maxSummaries && segment.summary.excludes(h, &r.query) {
+		r.part = part{lo: h.first, hi: h.last, find: nothing{}}
+		return nil
+	}
 	if r.file.segment != segment.segment {
 		r.file.close()
 		if err := r.file.open(segment.segment); err != nil {

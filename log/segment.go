@@ -41,6 +41,8 @@ type segment struct {
 	pool  *pool
 	seam  fault.Seam
 
+	summary summary
+
 	mu       sync.Mutex
 	idle     sync.Cond // signalled when pins reaches 0
 	db       *bbolt.DB // guarded by mu; nil: not open
@@ -61,6 +63,7 @@ type segment struct {
 func newSegment(dir string, first event.Position, p *pool, seam fault.Seam) *segment {
 	s := &segment{first: first, path: filepath.Join(dir, segmentName(first)), pool: p, seam: seam}
 	s.idle.L = &s.mu
+	s.summary.path = summaryPath(dir, first)
 	return s
 }
 
@@ -201,6 +204,7 @@ func (s *segment) reopen() error {
 // retire says that the file is about to be removed, since the journal begins at
 // first now. Who reads it may finish; nobody opens it again.
 func (s *segment) retire(first event.Position) error {
+	s.summary.close()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.retired, s.leaving = first, true
@@ -212,6 +216,7 @@ func (s *segment) retire(first event.Position) error {
 
 // close waits for those who read and closes the file for good.
 func (s *segment) close() error {
+	s.summary.close()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.shut = true

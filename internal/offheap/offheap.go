@@ -12,7 +12,11 @@ func Make[T any](n int) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(&b[0])), n)
 }
 
-// Free gives back the memory of a slice that Make returned, which is given whole. To
+// Map returns the bytes of a file, only to be read. The system loads them when they are used, so
+// reading them faults if the disk fails or the file is cut.
+func Map(path string) ([]byte, error) { return mapFile(path) }
+
+// Free gives back the memory of a slice that Make or Map returned, which is given whole. To
 // read or write it afterwards ends the process.
 func Free[T any](s []T) {
 	if len(s) > 0 {
