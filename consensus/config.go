@@ -57,8 +57,8 @@ type Config struct {
 	ScrubRate     int64         // bytes a second that are read in the background; default 4 MiB
 	ScrubInterval time.Duration // from one reading of everything to the next; default 24 h
 
-	// Raft's timeouts; default 350, 350 and 200 ms, with which a killed leader
-	// is replaced in about one second.
+	// Raft's timeouts. By default the first two are 350 ms, with which a lost leader is
+	// replaced in about one second, and the lease is as long as HeartbeatTimeout.
 	HeartbeatTimeout, ElectionTimeout, LeaseTimeout time.Duration
 
 	// First are commits with which a new cluster begins, made by core.InternalCommit. Every member
@@ -129,7 +129,7 @@ func (c Config) normalise() (Config, error) {
 	c.ScrubInterval = cmp.Or(c.ScrubInterval, scrubInterval)
 	c.HeartbeatTimeout = cmp.Or(c.HeartbeatTimeout, 350*time.Millisecond)
 	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, 350*time.Millisecond)
-	c.LeaseTimeout = cmp.Or(c.LeaseTimeout, 200*time.Millisecond)
+	c.LeaseTimeout = cmp.Or(c.LeaseTimeout, c.HeartbeatTimeout)
 	c.FeatureLevel = cmp.Or(c.FeatureLevel, core.FeatureLevel)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.DiskSpace == nil {
@@ -216,3 +216,7 @@ func (c Config) coreConfig() core.Config {
 		Logger:       c.Logger,
 	}
 }
+
+// beat is the time between two heartbeats, by default 100 ms. It is part of each pause that the
+// lease and the followers' timeouts measure, so it must be well below both.
+func (c *Config) beat() time.Duration { return min(c.LeaseTimeout/2, c.HeartbeatTimeout*2/7) }

@@ -81,3 +81,34 @@ func TestAFollowerThatOnlyAnswersHeartbeatsIsAnAlarm(t *testing.T) {
 		c.eventually("all are ready", c.allReady)
 	})
 }
+
+// A node on a busy disk stands still for that long. The followers wait longer, so the leader must too.
+func TestALeaderOutlastsShortPauses(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		c.startAll()
+		c.eventually("all are ready", c.allReady)
+		leader := c.leader()
+		pause := func(paused bool) {
+			c.net.mu.Lock()
+			defer c.net.mu.Unlock()
+			c.net.slow[leader] = paused
+		}
+		before, err := c.node(leader).Status()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range time.Duration(30) {
+			time.Sleep(2*time.Second + i*7*time.Millisecond) // at any time between two heartbeats
+			pause(true)
+			time.Sleep(230 * time.Millisecond)
+			pause(false)
+		}
+		c.eventually("all are ready", c.allReady)
+		if after, err := c.node(leader).Status(); err != nil || after.Term != before.Term {
+			t.Errorf("the term went from %d to %d: %v", before.Term, after.Term, err)
+		}
+	})
+}

@@ -59,7 +59,7 @@ type Config struct {
 
 	HeartbeatTimeout time.Duration
 	ElectionTimeout  time.Duration
-	LeaseTimeout     time.Duration
+	LeaseTimeout     time.Duration // 0: HeartbeatTimeout
 
 	Gateway Gateway
 	Workers []Worker // only in the file, under "workers"

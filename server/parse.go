@@ -93,6 +93,24 @@ func formatReserve(n int64) string {
 	return formatBytes(n)
 }
 
+func parseLease(s string) (time.Duration, error) {
+	if s == "auto" {
+		return 0, nil
+	}
+	d, err := parseDuration(s, 50*time.Millisecond, time.Minute)
+	if err != nil {
+		return 0, fmt.Errorf("%w; auto is also allowed", err)
+	}
+	return d, nil
+}
+
+func formatLease(d time.Duration) string {
+	if d == 0 {
+		return "auto"
+	}
+	return event.FormatDuration(d)
+}
+
 // parseBytes reads a number of bytes, with a unit or without.
 func parseBytes(s string, lo, hi int64) (int64, error) {
 	n, err := event.ParseSize(s)

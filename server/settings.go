@@ -154,9 +154,10 @@ var settings = []Setting{
 	interval("election-timeout", "350ms", 50*time.Millisecond, time.Minute,
 		"time after which an undecided election is repeated; not below heartbeat-timeout",
 		func(c *Config) *time.Duration { return &c.ElectionTimeout }),
-	interval("lease-timeout", "200ms", 50*time.Millisecond, time.Minute,
-		"time without a majority after which a leader steps down; not above heartbeat-timeout",
-		func(c *Config) *time.Duration { return &c.LeaseTimeout }),
+	{Name: "lease-timeout", Value: "DURATION|auto", Default: "auto",
+		Doc: "time without a majority after which a leader steps down (50ms to heartbeat-timeout; auto is the latter)",
+		set: func(c *Config, s string) (err error) { c.LeaseTimeout, err = parseLease(s); return err },
+		get: func(c *Config) string { return formatLease(c.LeaseTimeout) }},
 }
 
 // Settings returns all settings.

@@ -4,5 +4,5 @@
 //	edri-server run    a node of a cluster
 //
 // Configuration, start and stop are in package server; here are the flags, the
-// signals, and the tuning of the process: its garbage collector and its timers.
+// signals, and the tuning of the process: its garbage collector, threads and timers.
 package main

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -26,6 +27,7 @@ func main() {
 		if os.Getenv("GOGC") == "" {
 			paceCollector()
 		}
+		runtime.GOMAXPROCS(threadsFor(os.Getenv("GOMAXPROCS"), runtime.GOMAXPROCS(0)))
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 2)
