@@ -156,6 +156,7 @@ func (h *Hub) attend(ctx context.Context, v *viewer) {
 		}
 		select {
 		case <-v.wake:
+			v.room.leave(v) // after a beat, it may have joined again since the call
 			continue
 		case <-tick:
 		case <-ctx.Done():
