@@ -53,7 +53,8 @@
 // needs no journal commit of the file system, which halves the time of a sync
 // here) and synced with its directory before its first append. Beyond the last
 // batch there are zeros only. This is what makes a torn write recognisable: what did
-// not arrive is still zero.
+// not arrive is still zero. The next segment's zeros are written in small pieces while the
+// tail fills (spare.go).
 //
 // # Concurrency
 //

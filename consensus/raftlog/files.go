@@ -54,7 +54,7 @@ func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, erro
 		return nil, err
 	}
 	if !took {
-		if err := writeZeroFile(fs.seam, path, int64(size), nil); err != nil {
+		if err := growZeroFile(fs.seam, path, 0, int64(size)); err != nil {
 			return nil, err
 		}
 		if err := store.SyncDir(fs.seam, dir); err != nil {
@@ -131,9 +131,7 @@ func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	}
 	end := offset + int64(n)
 	f.end.Store(end)
-	if end > f.size/2 {
-		f.spare.prepare()
-	}
+	f.spare.follow(end)
 	return n, nil
 }
 
@@ -157,105 +155,23 @@ func (f *segmentFile) sync() error {
 	return nil
 }
 
-// spare prepares the next segment file while the current one fills, so that a
-// rotation is a rename. One goroutine does that; a nil *spare prepares nothing.
-type spare struct {
-	path string
-	size int64
-	seam fault.Seam
-	warn func(error)
-
-	want chan struct{} // capacity 1
-	stop chan struct{}
-	done chan struct{}
-
-	mu    sync.Mutex // held while the file is written, so that take waits for it
-	ready bool
-}
-
-func startSpare(dir string, size int64, seam fault.Seam, warn func(error)) *spare {
-	s := &spare{
-		path: store.TempPath(filepath.Join(dir, spareName)), size: size, seam: seam, warn: warn,
-		want: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
-	}
-	go s.run()
-	return s
-}
-
-// prepare asks for a file to be made ready. It never blocks.
-func (s *spare) prepare() {
-	if s == nil {
-		return
-	}
-	select {
-	case s.want <- struct{}{}:
-	default:
-	}
-}
-
-// take renames the prepared file to path; false where there is none of that size.
-func (s *spare) take(path string, size int64) (bool, error) {
-	if s == nil || size != s.size {
-		return false, nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.ready {
-		return false, nil
-	}
-	s.ready = false
-	return true, store.Rename(s.seam, s.path, path)
-}
-
-func (s *spare) run() {
-	defer close(s.done)
-	for {
-		select {
-		case <-s.stop:
-			return
-		case <-s.want:
-		}
-		s.mu.Lock()
-		if !s.ready {
-			err := writeZeroFile(s.seam, s.path, s.size, s.stop)
-			s.ready = err == nil
-			if err != nil && s.warn != nil {
-				s.warn(err) // the rotation will make its own file, or fail loudly
-			}
-		}
-		s.mu.Unlock()
-	}
-}
-
-// close stops the goroutine and removes the file.
-func (s *spare) close() {
-	if s == nil {
-		return
-	}
-	close(s.stop)
-	<-s.done
-	_ = os.Remove(s.path)
-}
-
-// zeroChunk is written at a time, so that a segment being prepared does not hold the
-// disk for long in one request.
+// zeroChunk is what one system call writes.
 var zeroChunk [256 << 10]byte
 
-// writeZeroFile creates path, or empties it, with size zero bytes, synced. It gives
-// up when stop is closed.
-func writeZeroFile(seam fault.Seam, path string, size int64, stop <-chan struct{}) error {
+// growZeroFile extends a file of zeros from one size to another, synced. From 0 it creates the
+// file, or empties it.
+func growZeroFile(seam fault.Seam, path string, from, to int64) error {
+	flag := os.O_WRONLY | os.O_APPEND
+	if from == 0 {
+		flag |= os.O_CREATE | os.O_TRUNC
+	}
 	err := seam.Do(fault.OpCreate, path, func() (err error) {
-		f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+		f, err := os.OpenFile(path, flag, 0o600)
 		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, f.Close()) }()
-		for left := size; left > 0; {
-			select {
-			case <-stop:
-				return ErrClosed
-			default:
-			}
+		for left := to - from; left > 0; {
 			n, err := f.Write(zeroChunk[:min(left, int64(len(zeroChunk)))])
 			if err != nil {
 				return err

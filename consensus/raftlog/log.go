@@ -387,7 +387,5 @@ func (l *Log) locate(index uint64, cause error) error {
 }
 
 func (l *Log) warnSpare(err error) {
-	if !errors.Is(err, ErrClosed) {
-		l.cfg.Logger.Warn("next raft log segment could not be prepared", slog.Any("error", err))
-	}
+	l.cfg.Logger.Warn("next raft log segment could not be prepared", slog.Any("error", err))
 }

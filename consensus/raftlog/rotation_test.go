@@ -149,49 +149,6 @@ func TestControlRawWALNeedsTheWrappers(t *testing.T) {
 	}
 }
 
-func TestSpareSegmentIsUsedAndRemoved(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	cfg := Config{SegmentBytes: spareFromBytes}
-	l := mustOpen(t, dir, cfg)
-	path := l.files.spare.path
-	for i := range uint64(12) { // beyond half of a segment
-		mustStore(t, l, 1+i, 1, 60_000)
-	}
-	l.files.spare.await()
-	if info, err := os.Stat(path); err != nil || info.Size() != spareFromBytes {
-		t.Fatalf("no next segment was prepared: %v", err)
-	}
-	for i := range uint64(12) {
-		mustStore(t, l, 13+i, 1, 60_000)
-	}
-	l.filer.awaitRotation(l.broken)
-	if got := len(l.meta.segments()); got != 2 {
-		t.Fatalf("got %d segments, want 2", got)
-	}
-	wantEntries(t, l, 1, 24, 60_000)
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(path); !os.IsNotExist(err) {
-		t.Fatalf("the prepared file is still there: %v", err)
-	}
-	wantEntries(t, mustOpen(t, dir, cfg), 1, 24, 60_000)
-}
-
-// await waits until a file is ready.
-func (s *spare) await() {
-	for {
-		s.prepare()
-		s.mu.Lock()
-		ready := s.ready
-		s.mu.Unlock()
-		if ready {
-			return
-		}
-	}
-}
-
 func TestUnexplainedFilesAreNotDeleted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
