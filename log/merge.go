@@ -9,6 +9,10 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
+// mergePositions is how many positions of a list stand in memory before they are written. A list
+// of a type may have all of a segment's.
+const mergePositions = 16 << 10
+
 // merger merges the runs of a segment into one bucket, list by list. It can stop
 // after any list and go on in a later transaction, so that a segment with
 // millions of names does not have to stand in memory.
@@ -42,16 +46,44 @@ func (m *merger) step(tx *bbolt.Tx, maxRows int) (all bool, err error) {
 			return true, nil
 		}
 		m.done = append(m.done[:0], list...)
-		if m.scratch, err = collect(m.scratch[:0], sources, m.done); err != nil {
-			return false, corrupt(m.path, "run", m.done, err.Error())
-		}
-		n, err := putPostings(target.Put, m.buffer, m.done, m.scratch)
+		n, err := m.mergeList(target, sources, m.done)
 		if err != nil {
-			return false, fmt.Errorf("merge posting lists of %s: %w", m.path, err)
+			return false, err
 		}
 		rows += n
 	}
 	return false, nil
+}
+
+// mergeList writes a list's positions out of all sources, which are in order, and moves them past it.
+func (m *merger) mergeList(target *bbolt.Bucket, sources []*source, list []byte) (rows int, err error) {
+	write := func() error {
+		n, err := putPostings(target.Put, m.buffer, list, m.scratch)
+		if err != nil {
+			return fmt.Errorf("merge posting lists of %s: %w", m.path, err)
+		}
+		rows, m.scratch = rows+n, m.scratch[:0]
+		return nil
+	}
+	var last event.Position
+	for _, s := range sources {
+		for ; bytes.Equal(s.list(), list); s.key, s.value = s.cursor.Next() {
+			before := len(m.scratch)
+			if m.scratch, err = decodePostings(m.scratch, s.key, s.value); err == nil && m.scratch[before] <= last {
+				err = errPostings
+			}
+			if err != nil {
+				return 0, corrupt(m.path, "run", list, err.Error())
+			}
+			if last = m.scratch[len(m.scratch)-1]; len(m.scratch) >= mergePositions {
+				if err := write(); err != nil {
+					return 0, err
+				}
+			}
+		}
+	}
+	err = write()
+	return rows, err
 }
 
 // target returns the bucket to merge into. The first step makes it anew and deletes the
@@ -117,22 +149,4 @@ func smallest(sources []*source) []byte {
 		}
 	}
 	return least
-}
-
-// collect appends a list's positions out of all sources, which are in order, and
-// moves them past it.
-func collect(dst []event.Position, sources []*source, list []byte) (_ []event.Position, err error) {
-	for _, s := range sources {
-		for bytes.Equal(s.list(), list) {
-			before := len(dst)
-			if dst, err = decodePostings(dst, s.key, s.value); err != nil {
-				return nil, err
-			}
-			if before > 0 && dst[before] <= dst[before-1] {
-				return nil, errPostings
-			}
-			s.key, s.value = s.cursor.Next()
-		}
-	}
-	return dst, nil
 }

@@ -69,6 +69,33 @@ func TestASegmentIsReadWhileItIsSealedInPieces(t *testing.T) {
 	}
 }
 
+func TestALongListIsSealedWithoutStandingInMemory(t *testing.T) {
+	t.Parallel()
+	n := newNode(4 << 20)
+	j := mustOpen(t, t.TempDir(), Mark{}, Config{RunBytes: 1 << 20})
+	var all []Record
+	for n.mark.Segment <= 1 {
+		all = append(all, n.record(spec{stream: []string{"a", "b", "b"}[len(all)%3]}))
+	}
+	if len(all) < 3*mergePositions {
+		t.Fatalf("a segment has %d records, too few for this test", len(all))
+	}
+	j.Append(all, n.mark)
+	if err := j.Flush(n.mark.Last); err != nil {
+		t.Fatal(err)
+	}
+	merge := &j.sealing.merge
+	if _, err := j.Settle(); err != nil {
+		t.Fatal(err)
+	}
+	if got := cap(merge.scratch); got > 2*mergePositions {
+		t.Errorf("the merge had room for %d positions, want at most %d", got, 2*mergePositions)
+	}
+	for _, q := range []Query{{Types: []string{"typ"}}, {Stream: "b"}, {Stream: "b", Reverse: true}} {
+		requireSame(t, mustCollect(t, j, q), (&journalModel{all: all}).want(q))
+	}
+}
+
 func TestSealingBeginsAnewAtOpen(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
