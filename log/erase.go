@@ -23,8 +23,8 @@ var errNothingToErase = errors.New("the segment has no event to erase")
 // again. A segment must begin at the position, and the state on disk must know that, since opening
 // the journal may have to write to the segment that the state ends in.
 func (j *Journal) Erase(ctx context.Context, before event.Position, pace store.Pace) error {
-	j.packing.Lock()
-	defer j.packing.Unlock()
+	j.packing.take()
+	defer j.packing.release()
 	snapshot := j.current.Load()
 	for _, s := range snapshot.segments {
 		if s.header.first >= before {

@@ -85,7 +85,7 @@ type Journal struct {
 	signer  signer        // guarded by mu
 	changed chan struct{} // guarded by mu; nil: nobody asked
 
-	packing sync.Mutex     // held for a whole Pack, Erase or Summarize; taken before flushing
+	packing turn           // held for a whole Pack, Erase or Summarize; taken before flushing
 	sweptAt event.Position // guarded by packing: where the oldest segment began at the last sweepSummaries
 	ending  atomic.Bool    // Close waits for Pack or Erase to end
 	erased  atomic.Uint64
@@ -209,12 +209,18 @@ func (j *Journal) CopySegment(first event.Position, w io.Writer) (int64, error) 
 	return 0, event.Errorf(event.CodeNotFound, "no segment begins at position %d", first)
 }
 
+// turn is a lock whose holder may sleep. Waiting for a mutex would stop the time of simulations.
+type turn chan struct{}
+
+func (t turn) take()    { t <- struct{}{} }
+func (t turn) release() { <-t }
+
 // Close waits for a Flush that runs, ends a Pack, waits for readers to be closed, and closes the
 // files. Records that were not flushed are gone. It is safe to call twice.
 func (j *Journal) Close() error {
 	j.ending.Store(true)
-	j.packing.Lock()
-	defer j.packing.Unlock()
+	j.packing.take()
+	defer j.packing.release()
 	j.flushing.Lock()
 	defer j.flushing.Unlock()
 	if j.closed {

@@ -32,7 +32,7 @@ func Open(dir string, mark Mark, cfg Config) (*Journal, error) {
 	if err := mark.check(); err != nil {
 		return nil, err
 	}
-	j := &Journal{dir: dir, cfg: cfg, pool: newPool(cfg.MaxOpen), sealRows: defaultSealRows}
+	j := &Journal{dir: dir, cfg: cfg, pool: newPool(cfg.MaxOpen), sealRows: defaultSealRows, packing: make(turn, 1)}
 	if err := j.open(mark); err != nil {
 		err = fmt.Errorf("open journal: %w", err)
 		if j.active.segment != nil {

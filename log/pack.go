@@ -20,8 +20,8 @@ import (
 // goroutine calls Pack. Damage of the plain file is store.ErrCorrupt. Any other error leaves the
 // journal as it was.
 func (j *Journal) Pack(ctx context.Context, durable Mark, pace store.Pace) (packed bool, err error) {
-	j.packing.Lock()
-	defer j.packing.Unlock()
+	j.packing.take()
+	defer j.packing.release()
 	s := j.current.Load().packable(durable)
 	if s == nil {
 		return false, nil

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/edri-io/edri/store"
 )
@@ -251,4 +253,31 @@ func plainRow(t testing.TB, records []Record) (c chunk) {
 		t.Fatal(err)
 	}
 	return c
+}
+
+// Simulated time goes on only if Close waits in a way that synctest knows of. Otherwise this hangs.
+func TestCloseEndsAPackThatSleepsOnSimulatedTime(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := newPlay(t)
+		if err := p.live(nil, 20, 50, 90); err != nil {
+			t.Fatal(err)
+		}
+		j := mustOpen(t, p.dir, p.mark(90), p.cfg)
+		ended := make(chan error, 1)
+		go func() {
+			_, err := j.Pack(t.Context(), p.mark(90), func(context.Context, int) error {
+				time.Sleep(time.Second)
+				return nil
+			})
+			ended <- err
+		}()
+		synctest.Wait()
+		if err := j.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-ended; !errors.Is(err, store.ErrClosed) {
+			t.Errorf("Pack: got %v, want %v", err, store.ErrClosed)
+		}
+	})
 }

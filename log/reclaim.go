@@ -17,8 +17,8 @@ const reclaimedPart = 4
 // anew, as Erase does, if rules have passed the whole segment and ended a quarter of its events. It
 // reports whether there was such a segment before that of durable, the mark of the state on disk.
 func (j *Journal) Reclaim(ctx context.Context, durable Mark, pace store.Pace) (more bool, err error) {
-	j.packing.Lock()
-	defer j.packing.Unlock()
+	j.packing.take()
+	defer j.packing.release()
 	snapshot := j.current.Load()
 	if snapshot.purges == nil || j.held() {
 		return false, nil

@@ -40,8 +40,8 @@ func (s *snapshot) summarized() []segmentState {
 // One goroutine calls Summarize and Pack. Damage of the segment is store.ErrCorrupt. After any
 // other error the journal works as before.
 func (j *Journal) Summarize() (wrote bool, err error) {
-	j.packing.Lock()
-	defer j.packing.Unlock()
+	j.packing.take()
+	defer j.packing.release()
 	if j.ending.Load() {
 		return false, fmt.Errorf("summarize segment: %w", store.ErrClosed)
 	}
