@@ -65,7 +65,7 @@ func (d *tlsDialer) dial(ctx context.Context, network, address string) (net.Conn
 	}
 	within, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	conn := tls.Client(&newConn{raw, time.Now()}, cfg)
+	conn := tls.Client(&quietWriter{Conn: raw}, cfg)
 	if err := conn.HandshakeContext(within); err != nil {
 		_ = raw.Close()
 		if ctx.Err() != nil {
@@ -101,25 +101,27 @@ func (d *tlsDialer) config(address string) (*tls.Config, error) {
 	return cfg, nil
 }
 
-// newConn is a connection whose server may refuse this client's certificate: it says so only
-// when the client takes the handshake for done and sends its first call.
-type newConn struct {
+// quietWriter is a connection whose writes never fail, so that its reader says why it has ended.
+// Only the reader can learn that the server refused this client's certificate. And net/http gives
+// the error of a read to all calls on the connection, but that of a write to only one.
+type quietWriter struct {
 	net.Conn
-	since time.Time
+	broken atomic.Bool // a write has failed, so no later one may arrive
 }
 
-const (
-	newFor    = time.Second
-	hearItOut = 50 * time.Millisecond
-)
+// hearItOut is how long the reader may go on after a write has failed.
+const hearItOut = time.Second
 
-// Write implements net.Conn. It fails after a moment, in which the reader learns why.
-func (c *newConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
-	if err != nil && time.Since(c.since) < newFor {
-		time.Sleep(hearItOut)
+// Write implements net.Conn.
+func (c *quietWriter) Write(b []byte) (int, error) {
+	if c.broken.Load() {
+		return len(b), nil
 	}
-	return n, err
+	if _, err := c.Conn.Write(b); err != nil {
+		c.broken.Store(true)
+		_ = c.SetReadDeadline(time.Now().Add(hearItOut)) // fails only if it is closed
+	}
+	return len(b), nil
 }
 
 // plainDialer connects without TLS. A server that ends such a connection without a word may
@@ -140,7 +142,7 @@ func (d *plainDialer) dial(ctx context.Context, network, address string) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	return &plainConn{Conn: conn, dialer: d, address: address}, nil
+	return &plainConn{Conn: &quietWriter{Conn: conn}, dialer: d, address: address}, nil
 }
 
 // speaksTLS asks a server by the beginning of a handshake.
@@ -173,6 +175,7 @@ type plainConn struct {
 	dialer  *plainDialer
 	address string
 	heard   atomic.Bool // something of the server
+	refused atomic.Bool // by a server that speaks TLS
 }
 
 // Read implements net.Conn.
@@ -185,16 +188,13 @@ func (c *plainConn) Read(b []byte) (int, error) {
 	return n, c.why(err)
 }
 
-// Write implements net.Conn.
-func (c *plainConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
-	return n, c.why(err)
-}
-
 // why returns the error of a connection. A server of HTTP/2 speaks before it reads a call, so
 // that one which was never heard has none.
 func (c *plainConn) why(err error) error {
 	if err != nil && !c.heard.Load() && !errors.Is(err, net.ErrClosed) && c.dialer.speaksTLS(c.address) {
+		c.refused.Store(true)
+	}
+	if c.refused.Load() {
 		return &tlsError{c.address, errExpectsTLS}
 	}
 	return err

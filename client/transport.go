@@ -3,9 +3,9 @@ package client
 import (
 	"context"
 	"crypto/tls"
-
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"strings"
 	"time"
 )
@@ -56,12 +56,19 @@ type ownTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := t.Transport.RoundTrip(r)
-	// net/http does not export this error, of a connection that ended before its first request.
-	if err == nil || !strings.HasSuffix(err.Error(), "client conn could not be established") {
-		return response, err
+	var conn net.Conn
+	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { conn = got.Conn }}
+	response, err := t.Transport.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
+	if err == nil {
+		return response, nil
 	}
-	switch {
+	switch text := err.Error(); {
+	case strings.HasSuffix(text, endedDuringCall) && conn != nil:
+		// A connection that has ended repeats its error to each reader.
+		if _, why := conn.Read(make([]byte, 1)); refusalOfTLS(why) != nil {
+			err = why
+		}
+	case !strings.HasSuffix(text, endedBeforeCall):
 	case r.URL.Scheme == "https":
 		err = &tlsError{r.URL.Host, errNotServed}
 	case t.refusals.of(r.URL.String()):
@@ -71,6 +78,12 @@ func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	return nil, err
 }
+
+// With these errors net/http hides why a connection has ended. It does not export them.
+const (
+	endedBeforeCall = "client conn could not be established"
+	endedDuringCall = "client conn is closed"
+)
 
 // newSocketClient returns a client that sends all requests to a socket.
 func newSocketClient(path string) *http.Client {
