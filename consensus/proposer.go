@@ -120,6 +120,13 @@ func (p *proposer) setTerm(term uint64) {
 	}
 }
 
+// openIn reports whether this node may propose in the term.
+func (p *proposer) openIn(term uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.term == term
+}
+
 // close refuses the queued commits and waits for the entries in flight, which end
 // with Raft at the latest.
 func (p *proposer) close() {

@@ -217,5 +217,8 @@ func TestALeaderThatIsNotReadyNamesNobody(t *testing.T) {
 		})
 		leader.CloseProposer() // it has applied its command, and is not open yet
 		refused(t, leader)
+		if leader.Ready() == nil {
+			t.Error("a leader that refuses all commits says that it is ready")
+		}
 	})
 }

@@ -167,6 +167,9 @@ func (n *Node) Ready() error {
 	if err := n.inTouch(); err != nil {
 		return err
 	}
+	if term := n.leadsIn(); term != 0 && !n.writes.proposer.openIn(term) {
+		return errNotReadyToLead()
+	}
 	votes, err := n.members.hasVote()
 	if err == nil && !votes {
 		err = ErrNoVote
