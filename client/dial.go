@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -169,33 +170,52 @@ func (d *plainDialer) speaksTLS(address string) bool {
 	return secured
 }
 
-// plainConn is a connection without TLS.
+// plainConn is a connection without TLS. A server of HTTP/2 speaks before it reads a call. So a
+// server that is never heard, or that speaks another protocol, has got no call.
 type plainConn struct {
 	net.Conn
 	dialer  *plainDialer
 	address string
-	heard   atomic.Bool // something of the server
-	refused atomic.Bool // by a server that speaks TLS
+	http2   atomic.Bool // the client has begun with HTTP/2, and has not asked a proxy for a tunnel
+
+	mu      sync.Mutex
+	heard   bool  // something of the server
+	refusal error // why the server has got no call; each later Read returns it too
+}
+
+// Write implements net.Conn.
+func (c *plainConn) Write(b []byte) (int, error) {
+	if !c.http2.Load() && bytes.HasPrefix(b, []byte("PRI * HTTP/2.0")) {
+		c.http2.Store(true)
+	}
+	return c.Conn.Write(b)
 }
 
 // Read implements net.Conn.
 func (c *plainConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if n > 0 && !c.heard.Load() {
-		c.heard.Store(true)
-		c.dialer.refusals.note("http", c.address, false)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.heard && c.refusal == nil {
+		c.heard, c.refusal = n > 0, c.judge(b[:n], err)
 	}
-	return n, c.why(err)
+	if c.refusal != nil {
+		return 0, c.refusal
+	}
+	return n, err
 }
 
-// why returns the error of a connection. A server of HTTP/2 speaks before it reads a call, so
-// that one which was never heard has none.
-func (c *plainConn) why(err error) error {
-	if err != nil && !c.heard.Load() && !errors.Is(err, net.ErrClosed) && c.dialer.speaksTLS(c.address) {
-		c.refused.Store(true)
-	}
-	if c.refused.Load() {
+// judge takes the result of the first read, and returns why the server gets no calls, or nil.
+func (c *plainConn) judge(said []byte, err error) error {
+	switch {
+	case len(said) > 0:
+		c.dialer.refusals.note("http", c.address, false)
+		if c.http2.Load() && said[0] != 0 { // the first frame of HTTP/2 is short, and begins with its length
+			return &unsentError{fmt.Errorf("%s does not speak HTTP/2 without TLS: check the node's URL; "+
+				"if this is the proxy in HTTP_PROXY, add the nodes to NO_PROXY", c.address)}
+		}
+	case err != nil && !errors.Is(err, net.ErrClosed) && c.dialer.speaksTLS(c.address):
 		return &tlsError{c.address, errExpectsTLS}
 	}
-	return err
+	return nil
 }

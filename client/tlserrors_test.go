@@ -44,7 +44,11 @@ func TestErrorsOfTLSSayWhatToDo(t *testing.T) {
 	plain := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(plain.Close)
 
-	const judged = "wants a certificate that it trusts" // after the handshake
+	// The client tries again after these.
+	const (
+		judged  = "wants a certificate that it trusts" // after the handshake
+		noHTTP2 = "does not speak HTTP/2 without TLS: check the node's URL"
+	)
 	https := func(url string) string { return strings.Replace(url, "http://", "https://", 1) }
 	for _, c := range []struct {
 		name   string
@@ -54,6 +58,7 @@ func TestErrorsOfTLSSayWhatToDo(t *testing.T) {
 	}{
 		{"plain text where TLS is spoken", Config{}, secured.url, "requires TLS: use https://"},
 		{"TLS where plain text is spoken", folder(ours), https(plain.URL), "does not use TLS: use http://"},
+		{"a proxy or another server of HTTP/1.1", Config{}, plain.URL, noHTTP2},
 		{"the system's authorities", Config{}, https(secured.url), "needs the ca.crt of its cluster"},
 		{"another host", folder(ours), strings.Replace(https(secured.url), "127.0.0.1", "localhost", 1), "for other hosts, 127.0.0.1: call it by one of these"},
 		{"an expired server", folder(ours), https(expired.url), "renew it with 'edri certs renew', or set the clock"},
@@ -64,7 +69,7 @@ func TestErrorsOfTLSSayWhatToDo(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			c.cfg.Servers, c.cfg.GiveUpAfter = []string{c.server}, time.Hour // in vain, and so not waited for
-			if c.want == judged {
+			if c.want == judged || c.want == noHTTP2 {
 				c.cfg.GiveUpAfter = 100 * time.Millisecond
 			}
 			client, err := New(c.cfg)

@@ -62,21 +62,21 @@ func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err == nil {
 		return response, nil
 	}
-	switch text := err.Error(); {
-	case strings.HasSuffix(text, endedDuringCall) && conn != nil:
+	before := strings.HasSuffix(err.Error(), endedBeforeCall)
+	if conn != nil && (before || strings.HasSuffix(err.Error(), endedDuringCall)) {
 		// A connection that has ended repeats its error to each reader.
-		if _, why := conn.Read(make([]byte, 1)); refusalOfTLS(why) != nil {
-			err = why
+		if _, why := conn.Read(make([]byte, 1)); neverSent(why) {
+			return nil, why
 		}
-	case !strings.HasSuffix(text, endedBeforeCall):
-	case r.URL.Scheme == "https":
-		err = &tlsError{r.URL.Host, errNotServed}
-	case t.refusals.of(r.URL.String()):
-		err = &tlsError{r.URL.Host, errExpectsTLS}
-	default:
-		err = &unsentError{err}
 	}
-	return nil, err
+	switch {
+	case !before:
+		return nil, err
+	case r.URL.Scheme == "https":
+		return nil, &tlsError{r.URL.Host, errNotServed}
+	default:
+		return nil, &unsentError{err}
+	}
 }
 
 // With these errors net/http hides why a connection has ended. It does not export them.
