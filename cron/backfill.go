@@ -38,17 +38,17 @@ func (b backfillRow) append(dst []byte) []byte {
 }
 
 func parseBackfill(row []byte) (backfillRow, error) {
-	r := reader{rest: row}
-	version := r.byte()
-	b := backfillRow{cursor: int64(r.be8()), to: int64(r.be8())}
+	r := wire.ReadRow(row)
+	version := r.Byte()
+	b := backfillRow{cursor: int64(r.BE8()), to: int64(r.BE8())}
 	switch version {
 	case rowVersion:
 	case backfillVersion:
-		b.overlap, b.waits = overlap(r.byte()), r.byte() != 0
+		b.overlap, b.waits = overlap(r.Byte()), r.Byte() != 0
 	default:
-		r.bad = true
+		r.Fail()
 	}
-	return b, r.done("backfill")
+	return b, r.Done(errRow, "backfill")
 }
 
 // backfill executes backfill_schedule: the leader goes on with it.

@@ -1,6 +1,10 @@
 package cron
 
-import "github.com/edri-io/edri/core"
+import (
+	"github.com/edri-io/edri/core"
+
+	"github.com/edri-io/edri/internal/wire"
+)
 
 // maxEarlier is how many changes of a schedule may follow each other while a time that had
 // come before the first of them waits.
@@ -23,11 +27,11 @@ func (e *earlier) append(dst []byte) []byte {
 
 // parseEarlier reads a row, which the spec aliases.
 func parseEarlier(key, row []byte) (e earlier, err error) {
-	r := reader{rest: row}
-	r.version()
-	e = earlier{until: int64(second(key)), paused: r.byte() != 0}
-	e.wire, r.rest = r.rest, nil
-	if err := r.done("earlier spec"); err != nil {
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	e = earlier{until: int64(second(key)), paused: r.Byte() != 0}
+	e.wire = r.Rest()
+	if err := r.Done(errRow, "earlier spec"); err != nil {
 		return e, err
 	}
 	e.spec, err = storedSpec(e.wire)

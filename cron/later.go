@@ -37,18 +37,18 @@ type laterRow struct {
 func (l *laterRow) append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint64(append(dst, rowVersion), uint64(l.at))
 	dst = append(binary.BigEndian.AppendUint64(dst, l.timer), l.digest[:]...)
-	return append(appendText(dst, l.stream), l.event...)
+	return append(wire.AppendText(dst, l.stream), l.event...)
 }
 
 // parseLater reads a row, which stream and event alias.
 func parseLater(row []byte) (laterRow, error) {
-	r := reader{rest: row}
-	r.version()
-	l := laterRow{at: int64(r.be8()), timer: r.be8()}
-	binary.BigEndian.PutUint64(l.digest[:], r.be8())
-	l.stream = r.text()
-	l.event, r.rest = r.rest, nil
-	return l, r.done("delayed event")
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	l := laterRow{at: int64(r.BE8()), timer: r.BE8()}
+	binary.BigEndian.PutUint64(l.digest[:], r.BE8())
+	l.stream = r.Text()
+	l.event = r.Rest()
+	return l, r.Done(errRow, "delayed event")
 }
 
 // laterKey returns the key of an event's row, and its digest.

@@ -30,11 +30,11 @@ func (d *definition) append(dst []byte) []byte {
 // parseDefinition reads a row, which the spec aliases.
 func parseDefinition(row []byte) (definition, error) {
 	actor, row := wire.CutActor(row)
-	r := reader{rest: row}
-	r.version()
-	d := definition{actor: actor, incarnation: r.uvarint(), created: int64(r.be8())}
-	d.spec, r.rest = r.rest, nil
-	return d, r.done("schedule")
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	d := definition{actor: actor, incarnation: r.Uvarint(), created: int64(r.BE8())}
+	d.spec = r.Rest()
+	return d, r.Done(errRow, "schedule")
 }
 
 // state is the row of a schedule that changes with each fire:
@@ -72,27 +72,27 @@ func (s *state) append(dst []byte) []byte {
 	for _, n := range []uint64{s.left, s.Fired, s.Skipped, s.Missed, s.Late, s.Failed, s.buffered} {
 		dst = binary.AppendUvarint(dst, n)
 	}
-	return append(appendText(dst, s.note), s.name...)
+	return append(wire.AppendText(dst, s.note), s.name...)
 }
 
 // parseState reads a row, which note and name alias.
 func parseState(row []byte) (state, error) {
-	r := reader{rest: row}
-	r.version()
-	flags := r.byte()
-	s := state{paused: flags&1 != 0, ended: flags&2 != 0, changed: flags&4 != 0, revision: r.uvarint()}
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	flags := r.Byte()
+	s := state{paused: flags&1 != 0, ended: flags&2 != 0, changed: flags&4 != 0, revision: r.Uvarint()}
 	for _, t := range []*int64{&s.through, &s.next, &s.due} {
-		*t = int64(r.be8())
+		*t = int64(r.BE8())
 	}
 	for _, n := range []*uint64{&s.left, &s.Fired, &s.Skipped, &s.Missed, &s.Late, &s.Failed, &s.buffered} {
-		*n = r.uvarint()
+		*n = r.Uvarint()
 	}
-	s.note = r.text()
-	s.name, r.rest = r.rest, nil
+	s.note = r.Text()
+	s.name = r.Rest()
 	if flags > 7 {
-		r.bad = true
+		r.Fail()
 	}
-	return s, r.done("state of a schedule")
+	return s, r.Done(errRow, "state of a schedule")
 }
 
 // schedule is a schedule while an operation changes it. Its bytes are its own.

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // maxBuffered is how many fires of a schedule may wait for the end of another.
@@ -76,11 +77,11 @@ func ownerOf(tx *core.Tx, r run) (o owner, found bool, err error) {
 }
 
 func parseOwner(row []byte) (o owner, err error) {
-	b := reader{rest: row}
-	if o.incarnation = b.be8(); len(b.rest) > 0 {
-		o.batch = b.be8()
+	b := wire.ReadRow(row)
+	if o.incarnation = b.BE8(); b.More() {
+		o.batch = b.BE8()
 	}
-	return o, b.done("run of a schedule")
+	return o, b.Done(errRow, "run of a schedule")
 }
 
 // running returns the first keys of a schedule's runs.
@@ -237,12 +238,13 @@ func (f fire) appendTo(dst []byte) []byte {
 }
 
 func parseFire(incarnation uint64, row []byte) (fire, error) {
-	r := reader{rest: row}
-	f := fire{incarnation: incarnation, kind: kind(r.byte()), batch: r.be8(), nominal: int64(r.be8())}
+	r := wire.ReadRow(row)
+	f := fire{incarnation: incarnation, kind: kind(r.Byte()), batch: r.BE8(), nominal: int64(r.BE8())}
 	if f.kind > kindBackfilled {
-		r.bad, f.kind = true, kindScheduled
+		r.Fail()
+		f.kind = kindScheduled
 	}
-	return f, r.done("fire that waits")
+	return f, r.Done(errRow, "fire that waits")
 }
 
 // ended is called in apply where something ends that a fire may have begun, whatever it

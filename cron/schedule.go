@@ -224,9 +224,9 @@ func parseCount(row []byte) (uint64, error) {
 	if row == nil {
 		return 0, nil
 	}
-	r := reader{rest: row}
-	n := r.uvarint()
-	return n, r.done("number of schedules")
+	r := wire.ReadRow(row)
+	n := r.Uvarint()
+	return n, r.Done(errRow, "number of schedules")
 }
 
 // changed is an edri.v1.OpResult with schedule_changed.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // A barrier is the row of a dead letter behind which the later events of its ordering key are
@@ -42,9 +43,9 @@ func takeBarrier(tx *core.Tx, generation uint64, position event.Position) (uint6
 }
 
 func parseBarrier(row []byte) (uint64, error) {
-	r := reader{rest: row}
-	key := r.be8()
-	return key, r.done("barrier")
+	r := wire.ReadRow(row)
+	key := r.BE8()
+	return key, r.Done(errRow, "barrier")
 }
 
 // anyBarrier reports whether a generation has a barrier.

@@ -2,9 +2,10 @@ package router
 
 import (
 	"encoding/binary"
-	"math"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/edri-io/edri/internal/wire"
 )
 
 const (
@@ -32,26 +33,26 @@ func (f failures) append(dst []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(f.count)), f.list...)
 }
 
-// failures reads the rest of a row.
-func (r *reader) failures() failures {
-	count := r.uvarint()
-	if count > math.MaxInt32 {
-		r.bad = true
+// readFailures reads the rest of a row.
+func readFailures(r *wire.Row) failures {
+	count, list := r.Uvarint(), r.Rest()
+	each, n := wire.ReadRow(list), 0
+	for ; each.More(); n++ {
+		each.Uvarint()
+		each.Text()
+	}
+	if uint64(n) != count || each.Done(errRow, "failures") != nil {
+		r.Fail()
 		return failures{}
 	}
-	list := r.rest
-	for i := uint64(0); i < count && !r.bad; i++ {
-		r.uvarint()
-		r.text()
-	}
-	return failures{count: int(count), list: list[:len(list)-len(r.rest)]}
+	return failures{count: n, list: list}
 }
 
 // all takes the failures apart.
 func (f failures) all() []failure {
 	list := make([]failure, 0, f.count)
-	for r := (reader{rest: f.list}); len(r.rest) > 0; {
-		list = append(list, failure{stamp: int64(r.uvarint()), reason: string(r.text())})
+	for r := wire.ReadRow(f.list); r.More(); {
+		list = append(list, failure{stamp: int64(r.Uvarint()), reason: string(r.Text())})
 	}
 	return list
 }
@@ -72,7 +73,7 @@ func (f failures) with(stamp int64, reason []byte) failures {
 func joinFailures(list []failure) failures {
 	f := failures{count: len(list)}
 	for _, one := range list {
-		f.list = appendText(binary.AppendUvarint(f.list, uint64(one.stamp)), one.reason)
+		f.list = wire.AppendText(binary.AppendUvarint(f.list, uint64(one.stamp)), one.reason)
 	}
 	return f
 }

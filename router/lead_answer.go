@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // answerType is the type of a response that says that its request was given up.
@@ -50,8 +51,8 @@ func (d *dispatcher) loadUnanswered(v *core.View) error {
 	it := v.Scan(machineName, []byte{kindUnanswered}, []byte{kindUnanswered + 1}, false)
 	defer it.Close()
 	for it.Next() {
-		r := reader{rest: it.Key()[1:]}
-		d.answering.lookAt(event.Position(r.be8()))
+		r := wire.ReadRow(it.Key()[1:])
+		d.answering.lookAt(event.Position(r.BE8()))
 	}
 	return it.Err()
 }

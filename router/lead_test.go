@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // post is a node whose operations a goroutine of its own applies, as they come: Lead and
@@ -173,7 +174,7 @@ func (g *guest) visit(until time.Time) {
 	}
 	m, err := g.router.Join(Join{Subscription: "s", Name: "guest", Held: held, Encode: func(dst []byte, d *Delivery) []byte {
 		dst = binary.AppendUvarint(dst, uint64(d.Record.Position))
-		return appendText(dst, string(d.Token))
+		return wire.AppendText(dst, string(d.Token))
 	}})
 	if err != nil {
 		time.Sleep(time.Millisecond) // nobody leads
@@ -200,8 +201,8 @@ func (g *guest) visit(until time.Time) {
 				delete(g.held, h.Position)
 			}
 		}
-		for r := (reader{rest: deliveries}); len(r.rest) > 0; {
-			g.held[event.Position(r.uvarint())] = slices.Clone([]byte(r.text()))
+		for r := wire.ReadRow(deliveries); r.More(); {
+			g.held[event.Position(r.Uvarint())] = slices.Clone([]byte(r.Text()))
 		}
 		if err != nil {
 			return

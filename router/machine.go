@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -34,32 +35,32 @@ func (m *Machine) Name() string { return machineName }
 
 // Fire implements timers.Owner.
 func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
-	r := reader{rest: payload}
-	switch r.byte() {
+	r := wire.ReadRow(payload)
+	switch r.Byte() {
 	case timerWait:
-		generation, position := r.be8(), event.Position(r.be8())
-		if err := r.done("timer of a wait"); err != nil {
+		generation, position := r.BE8(), event.Position(r.BE8())
+		if err := r.Done(errRow, "timer of a wait"); err != nil {
 			return err
 		}
 		return m.endWait(tx, t, generation, position)
 	case timerDeadline:
-		position, until := event.Position(r.be8()), int64(0)
-		if len(r.rest) > 0 {
-			until = int64(r.be8())
+		position, until := event.Position(r.BE8()), int64(0)
+		if r.More() {
+			until = int64(r.BE8())
 		}
-		if err := r.done("timer of a deadline"); err != nil {
+		if err := r.Done(errRow, "timer of a deadline"); err != nil {
 			return err
 		}
 		return m.expire(tx, t, position, until)
 	case timerForget:
-		position := event.Position(r.be8())
-		if err := r.done("timer of a request's end"); err != nil {
+		position := event.Position(r.BE8())
+		if err := r.Done(errRow, "timer of a request's end"); err != nil {
 			return err
 		}
 		forget(tx, position)
 		return nil
 	case timerUsed:
-		return endUse(tx, r.rest)
+		return endUse(tx, r.Rest())
 	}
 	return fmt.Errorf("%w: timer of the router with payload %x", core.ErrUndecodable, payload)
 }

@@ -77,11 +77,11 @@ func (u usedRow) append(dst []byte) []byte {
 }
 
 func parseUsed(row []byte) (usedRow, error) {
-	r := reader{rest: row}
-	r.version()
-	u := usedRow{first: event.Position(r.uvarint())}
-	u.digest, r.rest = r.rest, nil
-	return u, r.done("idempotency key")
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	u := usedRow{first: event.Position(r.Uvarint())}
+	u.digest = r.Rest()
+	return u, r.Done(errRow, "idempotency key")
 }
 
 // usedKey is the key of the row. It is short, however long the names are.
@@ -91,7 +91,7 @@ func usedKey(principal string, key []byte) []byte {
 	if strings.HasPrefix(principal, nodes) {
 		principal = nodes
 	}
-	sum := sha256.Sum256(appendText(appendText(nil, principal), key))
+	sum := sha256.Sum256(wire.AppendText(wire.AppendText(nil, principal), key))
 	return append([]byte{kindUsed}, sum[:16]...)
 }
 

@@ -50,7 +50,7 @@ func (o *sendOp) setDigest() error {
 	}
 	var b []byte
 	for _, part := range [][]byte{h.Type, o.stream, h.Subject, h.Data} {
-		b = appendText(b, part)
+		b = wire.AppendText(b, part)
 	}
 	sum := sha256.Sum256(b)
 	o.once.digest = sum[:16]

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // dead is the row of a dead letter:
@@ -24,10 +25,10 @@ func (d *dead) append(dst []byte) []byte {
 
 // parseDead reads a row, which the failures alias.
 func parseDead(row []byte) (dead, error) {
-	r := reader{rest: row}
-	r.version()
-	d := dead{generation: r.uvarint(), stamp: int64(r.uvarint()), failures: r.failures()}
-	return d, r.done("dead letter")
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	d := dead{generation: r.Uvarint(), stamp: int64(r.Uvarint()), failures: readFailures(&r)}
+	return d, r.Done(errRow, "dead letter")
 }
 
 // putDead writes a dead letter and pins its event.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // The row of an event of a generation begins with its state.
@@ -43,18 +44,18 @@ func (p *pending) append(dst []byte) []byte {
 
 // parsePending reads a row, which the failures alias.
 func parsePending(row []byte) (pending, error) {
-	r := reader{rest: row}
+	r := wire.ReadRow(row)
 	var p pending
-	switch r.byte() {
+	switch r.Byte() {
 	case stateDone:
-		p.done, p.settled = true, event.Position(r.uvarint())
+		p.done, p.settled = true, event.Position(r.Uvarint())
 	case statePending:
-		p.key, p.due, p.timer = r.be8(), int64(r.uvarint()), r.uvarint()
-		p.failures = r.failures()
+		p.key, p.due, p.timer = r.BE8(), int64(r.Uvarint()), r.Uvarint()
+		p.failures = readFailures(&r)
 	default:
-		r.bad = true
+		r.Fail()
 	}
-	return p, r.done("event of a generation")
+	return p, r.Done(errRow, "event of a generation")
 }
 
 // isPending looks at the state alone.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // progress is the row of a generation, small since each advance writes it:
@@ -34,14 +35,14 @@ func (g *progress) append(dst []byte) []byte {
 }
 
 func parseProgress(row []byte) (progress, error) {
-	r := reader{rest: row}
-	r.version()
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
 	g := progress{
-		cursor: event.Position(r.be8()), trimmed: event.Position(r.be8()),
-		pin: event.Position(r.be8()), relics: event.Position(r.be8()),
+		cursor: event.Position(r.BE8()), trimmed: event.Position(r.BE8()),
+		pin: event.Position(r.BE8()), relics: event.Position(r.BE8()),
 	}
-	g.name, r.rest = r.rest, nil
-	return g, r.done("progress")
+	g.name = r.Rest()
+	return g, r.Done(errRow, "progress")
 }
 
 // getProgress reads the progress of a generation, false if there is no such generation

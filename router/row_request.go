@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // States of a request, with the numbers of edri.v1.RequestOutcome.State.
@@ -33,29 +34,31 @@ func (r *request) append(dst []byte) []byte {
 		dst = binary.AppendUvarint(dst, uint64(p))
 	}
 	if r.sender != "" {
-		dst = appendText(dst, r.sender)
+		dst = wire.AppendText(dst, r.sender)
 	}
 	return dst
 }
 
 func parseRequest(row []byte) (request, error) {
-	r := reader{rest: row}
-	r.version()
-	q := request{state: r.byte(), deadline: int64(r.be8()), gather: int(r.uvarint())}
-	count := r.uvarint()
-	if count > uint64(len(r.rest)) {
-		r.bad = true
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	q := request{state: r.Byte(), deadline: int64(r.BE8()), gather: int(r.Uvarint())}
+	count := r.Uvarint()
+	if count > uint64(r.Len()) {
+		r.Fail()
 		count = 0
 	}
 	q.responses = make([]event.Position, count)
 	for i := range q.responses {
-		q.responses[i] = event.Position(r.uvarint())
+		q.responses[i] = event.Position(r.Uvarint())
 	}
-	if len(r.rest) > 0 {
-		q.sender = string(r.text())
-		r.bad = r.bad || q.sender == ""
+	if r.More() {
+		q.sender = string(r.Text())
+		if q.sender == "" {
+			r.Fail()
+		}
 	}
-	return q, r.done("request")
+	return q, r.Done(errRow, "request")
 }
 
 // getRequest reads the request at a position, false if there is none.

@@ -32,17 +32,17 @@ func (s *subscription) append(dst []byte) []byte {
 	if s.paused {
 		paused = 1
 	}
-	return append(appendText(append(dst, paused), s.note), s.config...)
+	return append(wire.AppendText(append(dst, paused), s.note), s.config...)
 }
 
 // parseSubscription reads a row, which note and config alias.
 func parseSubscription(row []byte) (subscription, error) {
 	actor, row := wire.CutActor(row)
-	r := reader{rest: row}
-	r.version()
-	s := subscription{actor: actor, generation: r.uvarint(), id: r.uvarint(), paused: r.byte() != 0, note: r.text()}
-	s.config, r.rest = r.rest, nil
-	return s, r.done("subscription")
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	s := subscription{actor: actor, generation: r.Uvarint(), id: r.Uvarint(), paused: r.Byte() != 0, note: r.Text()}
+	s.config = r.Rest()
+	return s, r.Done(errRow, "subscription")
 }
 
 // getSubscription reads the subscription of a name, false if there is none. The result

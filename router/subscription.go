@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // maxSubscriptions is how many subscriptions there may be.
@@ -215,9 +216,9 @@ func countRows(tx *core.Tx, key []byte, what string, by, most int) error {
 	}
 	n := 0
 	if row != nil {
-		r := reader{rest: row}
-		n = int(r.uvarint())
-		if err := r.done("number of " + what); err != nil {
+		r := wire.ReadRow(row)
+		n = int(r.Uvarint())
+		if err := r.Done(errRow, "number of "+what); err != nil {
 			return err
 		}
 	}

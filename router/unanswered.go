@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
 )
 
 // unanswered is the row of a request that is open and was given up:
@@ -21,10 +22,10 @@ func (u unanswered) append(dst []byte) []byte {
 }
 
 func parseUnanswered(row []byte) (unanswered, error) {
-	r := reader{rest: row}
-	r.version()
-	u := unanswered{id: r.uvarint()}
-	return u, r.done("request without an answer")
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	u := unanswered{id: r.Uvarint()}
+	return u, r.Done(errRow, "request without an answer")
 }
 
 func unansweredKey(p event.Position) []byte { return numberKey(kindUnanswered, uint64(p)) }

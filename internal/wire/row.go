@@ -77,6 +77,9 @@ func (r *Row) Rest() []byte {
 // More reports whether something is left.
 func (r *Row) More() bool { return len(r.rest) > 0 }
 
+// Len returns how many bytes are left.
+func (r *Row) Len() int { return len(r.rest) }
+
 // Fail marks the row as invalid.
 func (r *Row) Fail() { r.bad, r.rest = true, nil }
 
