@@ -42,24 +42,24 @@ func (a *applyState) set(t Table, key string, value []byte) {
 	a.dirty |= 1 << t
 }
 
-// delete leaves a tombstone only where a layer below has the row. One that was
-// made and removed since the last flush costs the flush nothing.
-func (a *applyState) delete(t Table, key []byte) {
-	value, known := a.frozen.get(t, key)
-	below := value != nil
-	if !known {
-		// A row that cannot be read is there.
-		value, err := a.fileGet(t, key)
-		below = value != nil || err != nil
+// delete leaves a tombstone, unless the row was made since the last Freeze: that row costs the
+// flush nothing. Any other row is almost always in a layer below, and to look would cost as much
+// as the flush's own search.
+func (a *applyState) delete(t Table, key string) {
+	was := a.active.set(t, key, nil)
+	a.dirty |= 1 << t
+	if (was != nil || a.file == nil) && !a.below(t, viewBytes(key)) {
+		a.active.remove(t, key)
 	}
-	if below {
-		a.set(t, a.arena.key(key), nil)
-		return
+}
+
+// below reports whether a layer below the active one has the row.
+func (a *applyState) below(t Table, key []byte) bool {
+	if value, known := a.frozen.get(t, key); known {
+		return value != nil
 	}
-	if _, known := a.active.get(t, key); known {
-		a.active.remove(t, viewString(key))
-		a.dirty |= 1 << t
-	}
+	value, err := a.fileGet(t, key)
+	return value != nil || err != nil // a row that cannot be read is there
 }
 
 // takeRows and giveRows keep the rows' slice of one finished scratch for the

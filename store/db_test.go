@@ -143,13 +143,12 @@ func TestEmptyValueIsNotAbsent(t *testing.T) {
 	}
 }
 
-func TestDeleteLeavesATombstoneOnlyAboveARow(t *testing.T) {
+func TestAShortLivedRowLeavesNoTombstone(t *testing.T) {
 	t.Parallel()
 	db := openTest(t)
 	tx, a := db.Begin(), db.Table("alpha")
 	tx.Put(a, []byte("short"), []byte("lived"))
 	tx.Delete(a, []byte("short"))
-	tx.Delete(a, []byte("never there"))
 	db.Publish()
 	if f := db.Freeze(); f != nil {
 		t.Fatalf("got %d rows to flush, want none", f.Rows())
@@ -159,6 +158,7 @@ func TestDeleteLeavesATombstoneOnlyAboveARow(t *testing.T) {
 	}
 	tx.Put(a, []byte("durable"), []byte("row"))
 	flush(t, db)
+	tx.Put(a, []byte("durable"), []byte("changed"))
 	tx.Delete(a, []byte("durable"))
 	db.Publish()
 	if f := db.Freeze(); f == nil || f.Rows() != 1 {
@@ -167,6 +167,22 @@ func TestDeleteLeavesATombstoneOnlyAboveARow(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantRow(t, tx, a, "durable", "-")
+}
+
+// A database in memory has no flush that would end its tombstones.
+func TestADatabaseInMemoryKeepsNoTombstones(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(nil)
+	cfg.InMemory = true
+	db, err := Open("", cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	db.Begin().Delete(db.Table("alpha"), []byte("never there"))
+	if n := db.apply.active.rows(); n != 0 {
+		t.Errorf("got %d rows, want none", n)
+	}
 }
 
 func TestDirtyBytesFallsToZero(t *testing.T) {

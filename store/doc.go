@@ -7,7 +7,7 @@
 // # Layers
 //
 // A row is looked up from the top down; the first layer that knows the key
-// decides. A deleted row is a tombstone in a layer above one that has it.
+// decides. A deleted row is a tombstone, which hides the row in the layers below.
 //
 //	scratch    one commit's changes, merged on success, else dropped    ┐ owned by the
 //	active     changes since the last Freeze, a copy-on-write B-tree    ┘ apply goroutine

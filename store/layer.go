@@ -38,11 +38,13 @@ func (l layer) get(t Table, key []byte) (value []byte, known bool) {
 	return l[t].Get(viewString(key))
 }
 
-func (l layer) set(t Table, key string, value []byte) {
+// set returns the value that the layer had before, nil if none.
+func (l layer) set(t Table, key string, value []byte) (was []byte) {
 	if l[t] == nil {
 		l[t] = btree.NewMap[string, []byte](treeDegree)
 	}
-	l[t].Set(key, value)
+	was, _ = l[t].Set(key, value)
+	return was
 }
 
 func (l layer) remove(t Table, key string) {

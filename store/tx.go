@@ -54,11 +54,7 @@ func (tx *Tx) Put(t Table, key, value []byte) {
 // Delete removes a row; one that does not exist is fine.
 func (tx *Tx) Delete(t Table, key []byte) {
 	checkRow(key, nil)
-	if tx.parent == nil {
-		tx.db.apply.delete(t, key)
-		return
-	}
-	tx.set(t, tx.db.apply.arena.key(key), nil)
+	tx.move(t, tx.db.apply.arena.key(key), nil)
 }
 
 // Scratch returns an empty layer above tx. It costs one small allocation, and
@@ -143,7 +139,7 @@ func (tx *Tx) set(t Table, key string, value []byte) {
 // move takes over a row or tombstone of a scratch layer above.
 func (tx *Tx) move(t Table, key string, value []byte) {
 	if tx.parent == nil && value == nil {
-		tx.db.apply.delete(t, viewBytes(key))
+		tx.db.apply.delete(t, key)
 		return
 	}
 	tx.set(t, key, value)
