@@ -79,7 +79,7 @@ var layers = map[string][]string{
 var testLayers = map[string][]string{
 	"timers":              {"core/coretest"},
 	"event":               {"api/edriv1/..."},
-	"core":                {"core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron", "workflows/engine"},
+	"core":                {"core/coretest", "api/edriv1/...", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine"},
 	"consensus":           {"core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron"},
 	"router":              {"api/edriv1/..."},
 	"registry":            {"api/edriv1/..."},

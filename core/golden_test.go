@@ -19,22 +19,23 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/managers/kv"
+	"github.com/edri-io/edri/registry"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// Golden entries hold apply to released versions. The file testdata/entries-f55ea19.gz has
+// Golden entries hold apply to released versions. Each file testdata/entries-VERSION.gz has
 // entries of every operation, and the results, rows and state hashes that the version
-// f55ea19 made of them. Today's code must make the same: nodes of both versions may be in
+// made of them. Today's code must make the same: nodes of both versions may be in
 // one cluster, and a node of today applies the log of an older one.
 //
 // When this test fails, entries that exist have got another effect. To change an effect on
-// purpose, keep the old one where tx.Feature() < 2 (in this package: c.meta.Feature), and
-// test the new one in your package. All entries of f55ea19 are applied at level 1, so this
+// purpose, keep the old one while tx.Feature() (in this package: c.meta.Feature) is below
+// FeatureLevel, and test the new one in your package. No release has reached that level, so this
 // test then passes again. Never change a golden file.
 //
-// A failure names the test of f55ea19 that made the entries. That test is most likely still
+// A failure names the test of the release that made the entries. That test is most likely still
 // there, and shows the situation.
 //
 // Each release gets a file of its own: run core/testdata/record/entries COMMIT. It
@@ -166,7 +167,7 @@ func golden(t testing.TB) *core.Mux {
 	requests.Tell(runs)
 	schedules.Runs = runs
 	runs.Tell(schedules)
-	mux, err := core.NewMux(table, requests, keys, schedules, runs, access.New())
+	mux, err := core.NewMux(table, requests, keys, schedules, runs, access.New(), registry.New())
 	if err != nil {
 		t.Fatal(err)
 	}

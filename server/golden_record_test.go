@@ -55,6 +55,9 @@ func TestRecordData(t *testing.T) {
 	s.get(t, "/readyz", isOK)
 	story{t, clientOf(t, s)}.goOn()
 	writeFile(t, "data.txt", []byte(contents(t, s)))
+	if err := os.RemoveAll(filepath.Join(cfg.DataDir, "admin.sock")); err != nil { // an archive holds no socket
+		t.Fatal(err)
+	}
 	writeFile(t, "data.tar.gz", pack(t, archive(t, cfg.DataDir)))
 }
 
@@ -119,6 +122,46 @@ func (s story) tell() {
 	s.ok(err)
 	p.Close()
 	s.runs()
+	s.rightsAndTypes()
+	s.erase()
+}
+
+// rightsAndTypes defines a role, a token and an event type, and appends by them.
+func (s story) rightsAndTypes() {
+	ctx := s.Context()
+	grant := client.Grant{May: []string{"append", "read"}, Names: map[string][]string{"streams": {"parcels/*"}}}
+	s.ok(s.c.SetRole(ctx, client.Role{Name: "packer", Grants: []client.Grant{grant}}))
+	s.ok(s.c.BindRole(ctx, "token/desk", "packer"))
+	token, err := s.c.CreateToken(ctx, "desk", time.Time{})
+	s.ok(err)
+	s.ok(s.c.RevokeKey(ctx, [32]byte{7}, "lost"))
+	_, err = s.c.ApplyTypes(ctx, []byte(goldenTypes), client.ApplyTypesOptions{Name: "types.yaml"})
+	s.ok(err)
+
+	desk, err := client.New(client.Config{Servers: s.c.Servers(), Token: func(context.Context) (string, error) { return token, nil }})
+	s.ok(err)
+	defer desk.Close()
+	story{s.T, desk}.append("parcels/1", 1, "parcel.sent")
+}
+
+const goldenTypes = `set: shop
+types:
+  parcel.sent:
+    data: {$ref: "#/schemas/Parcel"}
+closed: [parcel.]
+schemas:
+  Parcel: {type: object, required: [n], properties: {n: {type: integer}}}
+`
+
+// erase sets a rule of retention, and leaves segments that are packed and have holes.
+func (s story) erase() {
+	ctx := s.Context()
+	_, err := s.c.SetRetentionRule(ctx, client.RetentionRule{StreamPrefix: "clicks/", Age: 200 * 365 * 24 * time.Hour})
+	s.ok(err)
+	position, err := s.c.Erase(ctx)
+	s.ok(err)
+	s.ok(s.c.WaitErased(ctx, position, func([]string) {}))
+	time.Sleep(3 * time.Second) // a node looks for segments to pack once a second, and tells nobody
 }
 
 // consume handles some events, and gives one of them up and one back.

@@ -157,6 +157,29 @@ func contents(t *testing.T, s running) string {
 		ok(err)
 		fmt.Fprintf(&b, "run %v of %s: advance %d, attributes %v\n", r.RunID, r.Type, r.Advance, r.Attributes)
 	}
+	rights, err := c.Access(ctx)
+	ok(err)
+	for _, r := range rights.Roles {
+		if !r.ReadyMade {
+			fmt.Fprintf(&b, "role %s: %v\n", r.Name, r.Grants)
+		}
+	}
+	for _, token := range rights.Tokens {
+		fmt.Fprintf(&b, "token %s of %s: %v\n", token.ID, token.Name, rights.Bindings["token/"+token.Name])
+	}
+	for _, k := range rights.Revoked {
+		fmt.Fprintf(&b, "revoked key %x of %s\n", k.Key, k.Name)
+	}
+	types, _, err := c.EventTypes(ctx)
+	ok(err)
+	for _, typ := range types {
+		fmt.Fprintf(&b, "type %s, version %d: %s\n", typ.Name, typ.Number, typ.Definition)
+	}
+	rules, err := c.RetentionRules(ctx, client.Linearizable)
+	ok(err)
+	for _, r := range rules {
+		fmt.Fprintf(&b, "rule for %s: %v\n", r.StreamPrefix, r.Age)
+	}
 	p, err := c.Producer(ctx, "import")
 	ok(err)
 	fmt.Fprintf(&b, "producer import at %d\n", p.Last())
@@ -165,6 +188,9 @@ func contents(t *testing.T, s running) string {
 		ok(err)
 		fmt.Fprintf(&b, "event %d %s@%d %s %s %s, %d bytes %08x\n", e.Position, e.Stream, e.Revision, e.Source, e.ID, e.Type,
 			len(e.Data), crc32.ChecksumIEEE(e.Data))
+		if e.Actor != "" {
+			fmt.Fprintf(&b, "  by %s\n", e.Actor)
+		}
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
