@@ -9,7 +9,7 @@ import (
 )
 
 // FeatureLevel is the newest level of commands that this binary can apply.
-const FeatureLevel uint32 = 3
+const FeatureLevel uint32 = 4
 
 const (
 	entryVersion     = 1

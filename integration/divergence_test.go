@@ -13,7 +13,7 @@ func TestANodeWhoseStateDiffersStopsAndIsReplaced(t *testing.T) {
 	t.Parallel()
 	// A checkpoint in a second or so; in a second at most 16, or nodes could not
 	// find one that they have both kept.
-	c := prepare(t, 3, "--trial-level", "4", "--trial-hash-interval", "500")
+	c := prepare(t, 3, "--trial-level", nextLevel, "--trial-hash-interval", "500")
 	wrong := c.Nodes()[2]
 	for _, n := range c.Nodes() {
 		n.SetProgram("trial")

@@ -10,18 +10,24 @@ import (
 	"time"
 )
 
-// released is the version with which nodes of today must get along.
-const released = "f55ea19"
+// releases are the versions with which nodes of today must get along, and their feature levels.
+var releases = map[string]uint32{"f55ea19": 1, "7da67d52": 3}
 
-// A cluster of the released version is upgraded node by node under load. It stays at that
+// A cluster of a released version is upgraded node by node under load. It stays at that
 // version's feature level until the last node is of today.
 func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
 	t.Parallel()
 	if !soak() {
 		t.Skip("compiles another version: set EDRI_SOAK=1")
 	}
-	ctx := within(t, 5*time.Minute)
-	program := buildReleased(t, ctx)
+	for version, itsLevel := range releases {
+		t.Run(version, func(t *testing.T) { upgradeFrom(t, version, itsLevel) })
+	}
+}
+
+func upgradeFrom(t *testing.T, version string, itsLevel uint32) {
+	ctx := within(t, 10*time.Minute)
+	program := buildReleased(t, ctx, version)
 	c := prepare(t, 3)
 	nodes := c.Nodes()
 	for _, n := range nodes {
@@ -32,22 +38,22 @@ func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
 	w, l := load(t, c, 4)
 	must(t, w.WaitFor(ctx, 1000))
 	for _, n := range nodes {
-		expectLevel(t, ctx, nodes, 1)
+		expectLevel(t, ctx, nodes, itsLevel)
 		restartAs(t, ctx, n, "edri-server")
 		must(t, w.WaitFor(ctx, 1000))
 	}
 	waitUntil(t, ctx, func() bool {
 		s, err := nodes[0].Status(ctx)
-		return err == nil && s.FeatureLevel == 3
+		return err == nil && s.FeatureLevel == level
 	})
 	must(t, w.WaitFor(ctx, 1000))
 	stop(t, w)
 	check(t, c, l)
 }
 
-// buildReleased compiles edri-server of the released version from the history of this
+// buildReleased compiles edri-server of a released version from the history of this
 // checkout and returns its name in the folder of binaries.
-func buildReleased(t *testing.T, ctx context.Context) (program string) {
+func buildReleased(t *testing.T, ctx context.Context, released string) (program string) {
 	t.Helper()
 	source := t.TempDir()
 	archive := exec.CommandContext(ctx, "git", "-C", "..", "archive", released)

@@ -11,7 +11,7 @@ import (
 // edit them: users have such programs.
 func TestReleasedProgramsWork(t *testing.T) {
 	t.Parallel()
-	tests := exec.CommandContext(within(t, 5*time.Minute), "go", "test", "-vet=off", "./testdata/"+released+"/...")
+	tests := exec.CommandContext(within(t, 5*time.Minute), "go", "test", "-vet=off", "./testdata/f55ea19/...")
 	tests.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := tests.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

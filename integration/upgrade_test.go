@@ -3,6 +3,7 @@ package integration
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -10,6 +11,11 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 )
+
+// level is the feature level of edri-server.
+const level = 4
+
+var nextLevel = fmt.Sprint(level + 1)
 
 // A version that is to come knows a command that edri-server does not, and every
 // node of it sends that all the time. See integration/trial.
@@ -22,17 +28,17 @@ func TestRollingUpgradeNeverMeetsAnUnknownCommand(t *testing.T) {
 
 	nodes := c.Nodes()
 	for i, n := range nodes {
-		restartAs(t, ctx, n, "trial", "--trial-level", "4")
+		restartAs(t, ctx, n, "trial", "--trial-level", nextLevel)
 		must(t, w.WaitFor(ctx, 100))
 		if i < len(nodes)-1 {
-			waitLogged(t, ctx, n, "newer command refused: invalid: the commit needs feature level 4 and the cluster has 3")
-			expectLevel(t, ctx, nodes, 3)
+			waitLogged(t, ctx, n, fmt.Sprintf("newer command refused: invalid: the commit needs feature level %d and the cluster has %d", level+1, level))
+			expectLevel(t, ctx, nodes, level)
 		}
 	}
 	for _, n := range nodes {
 		waitLogged(t, ctx, n, "newer command executed")
 	}
-	expectLevel(t, ctx, nodes, 4)
+	expectLevel(t, ctx, nodes, level+1)
 	t.Logf("edri cluster status:\n%s", edri(t, nodes[0].URL(), nil, "cluster", "status").stdout)
 
 	// The older binary is told that it is too old, as an earlier member and as a new one.
@@ -49,7 +55,7 @@ func TestRollingUpgradeNeverMeetsAnUnknownCommand(t *testing.T) {
 	expectTooOld(t, ctx, first)
 
 	first.SetProgram("trial")
-	first.SetArgs(func([]string) []string { return append(args, "--trial-level", "4") })
+	first.SetArgs(func([]string) []string { return append(args, "--trial-level", nextLevel) })
 	must(t, first.Start())
 	must(t, first.WaitReady(ctx))
 	stop(t, w)
@@ -98,7 +104,7 @@ func expectTooOld(t *testing.T, ctx context.Context, n *cluster.Node) {
 		t.Fatalf("the older binary ended with exit code %d, %v; want 12", code, err)
 	}
 	said := logOf(t, n)[before:]
-	if !bytes.Contains(said, []byte("the cluster has feature level 4, this binary knows up to 3: run a newer one")) {
+	if !bytes.Contains(said, fmt.Appendf(nil, "the cluster has feature level %d, this binary knows up to %d: run a newer one", level+1, level)) {
 		t.Errorf("the older binary does not say what it is:\n%s", said)
 	}
 	t.Logf("%s", said[bytes.LastIndexByte(bytes.TrimSpace(said), '\n')+1:])

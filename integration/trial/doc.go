@@ -2,7 +2,7 @@
 // something is as it should not be, or not yet:
 //
 //	trial run [flags of edri-server run] [--trial-clock-ahead 2s]
-//	          [--trial-level 3 [--trial-wrong]] [--trial-hash-interval 500] [--trial-deadly]
+//	          [--trial-level 5 [--trial-wrong]] [--trial-hash-interval 500] [--trial-deadly]
 //
 // Its clock may be wrong. It may be of a version that is to come, with a command
 // that edri-server does not know and that every such node sends again and again.
