@@ -91,6 +91,7 @@ func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
+	w.Header().Add("Vary", "Accept")
 	batch := strings.Contains(r.Header.Get("Accept"), mediaBatch)
 	switch {
 	case cursors && (batch || wantsEventStream(r)):

@@ -20,6 +20,13 @@ import (
 // codeHeader has edri's own code in an error of any protocol, whose statuses each stand for several.
 const codeHeader = "Edri-Error-Code"
 
+// challenge adds the header that every 401 must have (RFC 9110, 15.5.2).
+func challenge(h http.Header, code event.Code) {
+	if code == event.CodeUnauthenticated {
+		h.Set("WWW-Authenticate", `Bearer realm="edri"`)
+	}
+}
+
 // status is the wire status of an error code.
 type status struct {
 	rpc  connect.Code
@@ -125,6 +132,7 @@ func refusal() func(http.ResponseWriter, *http.Request, *event.Error) {
 func rpcError(e *event.Error) *connect.Error {
 	out := connect.NewError(statusOf(e.Code).rpc, e)
 	out.Meta().Set(codeHeader, string(e.Code))
+	challenge(out.Meta(), e.Code)
 	message := &edriv1.Error{}
 	if err := proto.Unmarshal(event.AppendError(nil, e), message); err == nil {
 		if detail, err := connect.NewErrorDetail(message); err == nil {

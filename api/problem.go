@@ -61,6 +61,7 @@ func newProblem(e *event.Error) problem {
 func writeProblem(w http.ResponseWriter, p problem) {
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.Header().Set(codeHeader, string(p.Code))
+	challenge(w.Header(), p.Code)
 	if p.Status == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", retryAfter(p.retryAfter))
 	}
