@@ -7,14 +7,16 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 // tokenLook is how long a changed file may go unnoticed.
 const tokenLook = time.Second
 
-// TokenFile returns a [Config.Token] that reads a file, with or without a newline at its end. It is
-// read again within a second of a change. If the file then is unreadable or has no token, the
-// previous token stays in use.
+// TokenFile returns a [Config.Token] that reads a file, with or without a newline at its end, in
+// UTF-8 or UTF-16. It is read again within a second of a change. If the file then is unreadable or
+// has no token, the previous token stays in use.
 func TokenFile(path string) (func(context.Context) (string, error), error) {
 	token, err := readToken(path)
 	if err != nil {
@@ -39,6 +41,9 @@ func readToken(path string) (string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return "", fmt.Errorf("read token: %w", err)
+	}
+	if text, err = textfile.Decode(text); err != nil {
+		return "", fmt.Errorf("read token from %s: %w", path, err)
 	}
 	token := string(bytes.TrimSpace(text))
 	if err := checkToken(token); err != nil {

@@ -17,6 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 const (
@@ -143,7 +144,7 @@ func (g *received) addBody(r *http.Request) error {
 	case media == "multipart/form-data":
 		return g.addParts(multipart.NewReader(bytes.NewReader(body), parameters["boundary"]))
 	case media != "" && event.IsJSONType(media):
-		return g.addJSON(body)
+		return g.addJSON(textfile.Unmark(body))
 	}
 	return errMedia
 }

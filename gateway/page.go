@@ -36,6 +36,9 @@ func (l *loader) loadPages() {
 	parts := template.New("").Funcs(pageFunctions)
 	err := l.walk(pageFolder, func(file string) {
 		text, err := l.read(file)
+		if err == nil {
+			text, err = decodePage(file, text)
+		}
 		name := strings.TrimPrefix(file, pageFolder+"/")
 		switch {
 		case err != nil:

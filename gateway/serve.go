@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // stopTime is how long a stopping gateway waits for its requests.
@@ -106,7 +107,7 @@ func (p *keyPair) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if time.Since(p.read) < time.Minute {
 		return p.loaded, nil
 	}
-	pair, err := tls.LoadX509KeyPair(p.cert, p.key)
+	pair, err := pki.LoadKeyPair(p.cert, p.key)
 	if err == nil {
 		p.loaded = &pair
 	}

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 // Parts of a site's folder.
@@ -110,14 +111,28 @@ func (l *loader) read(name string) ([]byte, error) {
 	return text, err
 }
 
+// readText returns a file in UTF-8, or notes a fault and reports false. A missing file is a fault only
+// if it is required.
+func (l *loader) readText(name string, required bool) ([]byte, bool) {
+	text, err := l.read(name)
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
+	switch {
+	case err == nil:
+		return text, true
+	case !errors.Is(err, fs.ErrNotExist):
+		l.faults.add(name, 0, "%v", err)
+	case required:
+		l.faults.add(name, 0, "is missing")
+	}
+	return nil, false
+}
+
 // loadSite reads site.yaml, after the types and pages that it names.
 func (l *loader) loadSite() {
-	text, err := l.read(siteFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		err = errors.New("is missing")
-	}
-	if err != nil {
-		l.faults.add(siteFile, 0, "%v", err)
+	text, ok := l.readText(siteFile, true)
+	if !ok {
 		return
 	}
 	r := reader{siteFile, &l.faults}

@@ -2,8 +2,6 @@ package gateway
 
 import (
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"slices"
 	"strings"
 
@@ -26,12 +24,8 @@ type eventType struct {
 // loadTypes reads types.yaml, if the site has one.
 func (l *loader) loadTypes() {
 	l.site.types = map[string]*eventType{}
-	text, err := l.read(typesFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
-	if err != nil {
-		l.faults.add(typesFile, 0, "%v", err)
+	text, ok := l.readText(typesFile, false)
+	if !ok {
 		return
 	}
 	file, err := check.Parse(typesFile, text)

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 // file is the content of the YAML file.
@@ -25,6 +27,9 @@ func readFile(path string) (f file, err error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return f, fmt.Errorf("read configuration file: %w", err)
+	}
+	if data, err = textfile.Decode(data); err != nil {
+		return f, fmt.Errorf("%s: %w", path, err)
 	}
 	var documents []yaml.Node
 	if err := yaml.Load(data, &documents, yaml.WithAllDocuments()); err != nil {

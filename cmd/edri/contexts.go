@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 const (
@@ -60,6 +61,9 @@ func (a *app) readContexts() (contexts, error) {
 	}
 	if err != nil {
 		return all, fmt.Errorf("read contexts: %w", err)
+	}
+	if text, err = textfile.Decode(text); err != nil {
+		return all, fmt.Errorf("read contexts in %s: %w", path, err)
 	}
 	if err := yaml.Load(text, &all, yaml.WithKnownFields()); err != nil {
 		return all, fmt.Errorf("read contexts in %s: %w", path, err)

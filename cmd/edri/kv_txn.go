@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 func (a *app) kvTxnCommand() *cobra.Command {
@@ -71,7 +72,7 @@ func (a *app) transactionText(args []string) ([]byte, error) {
 		path = args[0]
 	}
 	text, err := a.readInput("the transaction", path)
-	return utf8Of(text), err
+	return textfile.Unmark(text), err
 }
 
 type transactionJSON struct {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 func (a *app) rolesCommand() *cobra.Command {
@@ -141,6 +142,9 @@ func (a *app) applyRoles(ctx context.Context, path string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("read roles: %w", err)
+	}
+	if text, err = textfile.Decode(text); err != nil {
+		return usagef("roles in %s: %w", path, err)
 	}
 	var file rolesFile
 	if err := yaml.Load(text, &file, yaml.WithKnownFields()); err != nil {

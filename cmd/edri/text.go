@@ -2,17 +2,16 @@ package main
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 )
 
 // maxInput is more than any commit may have.
@@ -50,37 +49,11 @@ func namesInput(text string) bool {
 	return name != "" && err == nil
 }
 
-// utf8Of returns text that begins with a byte-order mark, as editors and PowerShell write it,
-// in UTF-8 without the mark. It returns any other text as it is.
-func utf8Of(b []byte) []byte {
-	if text, ok := bytes.CutPrefix(b, []byte("\xef\xbb\xbf")); ok && utf8.Valid(text) {
-		return text
-	}
-	var order binary.ByteOrder = binary.LittleEndian
-	switch {
-	case len(b)%2 != 0 || len(b) == 0:
-		return b
-	case bytes.HasPrefix(b, []byte("\xfe\xff")):
-		order = binary.BigEndian
-	case !bytes.HasPrefix(b, []byte("\xff\xfe")):
-		return b
-	}
-	units := make([]uint16, 0, len(b)/2-1)
-	for i := 2; i < len(b); i += 2 {
-		units = append(units, order.Uint16(b[i:]))
-	}
-	text := string(utf16.Decode(units))
-	if strings.ContainsAny(text, "\x00\ufffd") {
-		return b // binary data that happens to begin so
-	}
-	return []byte(text)
-}
-
 // typedData returns the data of an event or a value with its content type: the declared one,
 // else the type that the data looks like. Broken JSON is refused: stored as text, it would
 // fail only when somebody reads it.
 func typedData(data []byte, declared string) ([]byte, string, error) {
-	text := utf8Of(data)
+	text := textfile.Unmark(data)
 	switch {
 	case data == nil:
 		return nil, declared, nil

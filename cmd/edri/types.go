@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 	"github.com/edri-io/edri/schema/check"
 )
 
@@ -78,6 +79,9 @@ func (a *app) applyTypes(ctx context.Context, path string, o client.ApplyTypesOp
 	o.Name = path
 	if path == "-" {
 		o.Name = "stdin"
+	}
+	if file, err = textfile.Decode(file); err != nil {
+		return event.Errorf(event.CodeInvalid, "%s: %v", o.Name, err)
 	}
 	return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 		differences, err := c.ApplyTypes(ctx, file, o)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/textfile"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -133,7 +134,7 @@ func (a *app) jsonFrom(flag, text string) ([]byte, error) {
 	case isFile:
 		b, err = a.readInput("--"+flag, name)
 	}
-	if b = utf8Of(b); err == nil && !json.Valid(b) {
+	if b = textfile.Unmark(b); err == nil && !json.Valid(b) {
 		err = usagef("--%s: invalid JSON: %s; a string needs double quotes, as in '\"text\"'", flag, whyNotJSON(b))
 	}
 	if err == nil {

@@ -73,7 +73,7 @@ func load(files Files) (*loaded, error) {
 	var pair tls.Certificate
 	if files.Cert != "" {
 		var err error
-		if pair, err = tls.LoadX509KeyPair(files.Cert, files.Key); err != nil {
+		if pair, err = LoadKeyPair(files.Cert, files.Key); err != nil {
 			return nil, fmt.Errorf("read certificate %s with its key: %w", files.Cert, err)
 		}
 	}

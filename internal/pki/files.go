@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
@@ -62,9 +63,32 @@ func AuthorityFiles(dir string) Files {
 	return Files{Cert: filepath.Join(dir, AuthorityFile), Key: filepath.Join(dir, AuthorityKeyFile)}
 }
 
+// LoadKeyPair is tls.LoadX509KeyPair for files that may begin with a byte-order mark.
+func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, err := readPEM(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := readPEM(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
+// readPEM reads a file without its byte-order marks; joined files have several. It refuses UTF-16,
+// because the other programs that share certificates with edri cannot read it.
+func readPEM(path string) ([]byte, error) {
+	text, err := os.ReadFile(path)
+	if bytes.Contains(text, []byte("B\x00E\x00G\x00I\x00N")) {
+		return nil, fmt.Errorf("%s is UTF-16: save the file as UTF-8", path)
+	}
+	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err
+}
+
 // ReadPair reads a certificate with its key.
 func ReadPair(certFile, keyFile string) (Pair, error) {
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	pair, err := LoadKeyPair(certFile, keyFile)
 	if err != nil {
 		return Pair{}, fmt.Errorf("read certificate %s with its key: %w", certFile, err)
 	}
@@ -90,7 +114,7 @@ func ReadAuthority(dir string) (*Authority, error) {
 
 // ReadCertificates reads a file of one or more certificates and nothing else.
 func ReadCertificates(path string) ([]*x509.Certificate, error) {
-	text, err := os.ReadFile(path)
+	text, err := readPEM(path)
 	if err != nil {
 		return nil, fmt.Errorf("read certificates: %w", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -242,5 +243,28 @@ func TestFilesThatAreNoCredentialsAreRefused(t *testing.T) {
 	}
 	if _, err := ReadAuthority(dir); err == nil {
 		t.Error("a client's folder was read as an authority's")
+	}
+}
+
+func TestFilesMayBeginWithAByteOrderMark(t *testing.T) {
+	t.Parallel()
+	a, files := newAuthority(t), FilesOf(t.TempDir(), Client)
+	write(t, files, issue(t, a, Holder{Client, "x"}), a)
+	change := func(path string, f func(string) string) {
+		text, err := os.ReadFile(path)
+		if err == nil {
+			err = os.WriteFile(path, []byte(f(string(text))), 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, path := range []string{files.Cert, files.Key, files.CA} {
+		change(path, func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") })
+	}
+	open(t, files)
+	change(files.CA, func(text string) string { return strings.Join(strings.Split(text, ""), "\x00") })
+	if _, err := ReadCertificates(files.CA); err == nil || !strings.Contains(err.Error(), "is UTF-16") {
+		t.Errorf("got %v, want an error that names the encoding", err)
 	}
 }
