@@ -56,7 +56,7 @@ var layers = map[string][]string{
 	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":          {"api/edriv1/..."},
 	"api":                     {"event", "internal/...", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema/check", "timers", "router", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"client":                  {"event", "internal/ops", "internal/pki", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
+	"client":                  {"event", "internal/abort", "internal/ops", "internal/pki", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/live":            {"event", "internal/...", "client"},
 	"gateway":                 {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live"},
 	"bench":                   {"event", "managers", "workflows", "client", "gateway"},

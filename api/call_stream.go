@@ -83,7 +83,7 @@ func (c *callStream) receive(stream *connect.BidiStream[callFrame, callResultFra
 			select {
 			case c.slots <- struct{}{}:
 			case <-c.ctx.Done():
-				return nil
+				return c.service.whyEnded(c.ctx.Err())
 			}
 			c.begin(call)
 		}

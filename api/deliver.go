@@ -46,7 +46,7 @@ type deliverStream struct {
 func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[deliverFrame, deliveredFrame]) error {
 	first, err := receiveDeliver(stream)
 	if err != nil {
-		return err
+		return noFirstFrame(err)
 	}
 	if err := s.cfg.Node.Paused(); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 	}
 	received := make(chan error, 1)
 	stop := make(chan struct{})
-	go func() { received <- d.receive(stop, stream) }()
+	go func() { received <- d.receive(ctx, stop, stream) }()
 	graceful, ended, err := d.send(ctx, stream, received)
 	if !ended {
 		close(stop)
@@ -97,9 +97,6 @@ func heldOf(list []wire.Held) []router.Held {
 
 func receiveDeliver(stream *connect.BidiStream[deliverFrame, deliveredFrame]) (*wire.DeliverRequest, error) {
 	frame, err := stream.Receive()
-	if errors.Is(err, io.EOF) {
-		return nil, io.EOF
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -114,12 +111,12 @@ func receiveDeliver(stream *connect.BidiStream[deliverFrame, deliveredFrame]) (*
 }
 
 // receive takes frames in until the member ends its side.
-func (d *deliverStream) receive(stop <-chan struct{}, stream *connect.BidiStream[deliverFrame, deliveredFrame]) error {
+func (d *deliverStream) receive(ctx context.Context, stop <-chan struct{}, stream *connect.BidiStream[deliverFrame, deliveredFrame]) error {
 	for {
 		r, err := receiveDeliver(stream)
 		switch {
 		case errors.Is(err, io.EOF):
-			return nil
+			return awaitReset(ctx)
 		case err != nil:
 			return err
 		case r.Subscription != "" && r.Subscription != d.subscription || len(r.Held) > 0:

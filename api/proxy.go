@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/abort"
 )
 
 // proxiedHeader marks a call that another node passed on: it goes no further.
@@ -157,7 +158,7 @@ func streamAtLeader[M, R any](s *service, procedure string,
 		ctx, release := s.untilStop(ctx)
 		defer release()
 		ctx, end := context.WithCancelCause(ctx)
-		out := connect.NewClient[wire.Frame[M], wire.Frame[R]](s.leader, url+procedure, leaderOptions).CallBidiStream(ctx)
+		out := connect.NewClient[wire.Frame[M], wire.Frame[R]](abort.Client{Next: s.leader}, url+procedure, leaderOptions).CallBidiStream(ctx)
 		s.passedOn(ctx, out.RequestHeader())
 		if worker := in.RequestHeader().Get(wire.WorkerHeader); worker != "" {
 			out.RequestHeader().Set(wire.WorkerHeader, worker)
@@ -166,13 +167,11 @@ func streamAtLeader[M, R any](s *service, procedure string,
 		go func() {
 			defer close(requests)
 			if err := passRequests(in, out); err != nil {
-				end(err)
-				_ = out.CloseRequest() // or net/http waits for more of it, though its context has ended
+				end(err) // aborts the stream to the leader
 			}
 		}()
 		err = s.leaderError(ctx, passResponses(in, out))
 		end(nil)
-		_ = out.CloseRequest() // as above
 		stopReading(ctx)
 		<-requests
 		_ = out.CloseResponse() // it is over; the error is known

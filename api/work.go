@@ -46,7 +46,7 @@ type workStream struct {
 func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame, workedFrame]) error {
 	first, err := stream.Receive()
 	if err != nil {
-		return err
+		return noFirstFrame(err)
 	}
 	hello, err := first.Message()
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame
 	defer func() { w.session.Leave(graceful) }()
 	received := make(chan error, 1)
 	stop := make(chan struct{})
-	go func() { received <- w.receive(stop, stream) }()
+	go func() { received <- w.receive(ctx, stop, stream) }()
 	graceful, ended, err := w.send(ctx, stream, received)
 	if !ended {
 		close(stop)
@@ -94,12 +94,12 @@ func addHeader(hello *edriv1.WorkRequest, header string) error {
 }
 
 // receive takes frames in until the worker ends its side.
-func (w *workStream) receive(stop <-chan struct{}, stream *connect.BidiStream[workFrame, workedFrame]) error {
+func (w *workStream) receive(ctx context.Context, stop <-chan struct{}, stream *connect.BidiStream[workFrame, workedFrame]) error {
 	for {
 		frame, err := stream.Receive()
 		switch {
 		case errors.Is(err, io.EOF):
-			return nil
+			return awaitReset(ctx)
 		case err != nil:
 			return err
 		case frame.Err != nil:
@@ -255,6 +255,8 @@ func (w *workStream) send(ctx context.Context, stream *connect.BidiStream[workFr
 	var spare []workflows.Message
 	for {
 		runtime.Gosched() // so that more gets ready for the same frame
+		// Asked before Take, which then returns the last result.
+		over := ended && w.idle()
 		messages, err := w.session.Take(spare)
 		spare = messages // the session has the old slice now
 		if len(messages) > 0 {
@@ -269,7 +271,7 @@ func (w *workStream) send(ctx context.Context, stream *connect.BidiStream[workFr
 		if err != nil {
 			return false, ended, err
 		}
-		if ended && w.idle() {
+		if over {
 			return true, ended, nil
 		}
 		select {

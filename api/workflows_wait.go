@@ -2,13 +2,8 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"sync"
 	"time"
-
-	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -115,105 +110,4 @@ func (s *service) comesSoon(ctx context.Context, number uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, soonKnown)
 	defer cancel()
 	return s.cfg.Workflows.AwaitStart(ctx, s.cfg.Node, number)
-}
-
-// maxWaits is how many runs one stream may wait for at a time.
-const maxWaits = 10_000
-
-// waitMany answers for each run once it has ended; outcomes that are ready together
-// share a frame.
-func (s *service) waitMany(ctx context.Context, stream *connect.BidiStream[wire.Frame[edriv1.WaitRunsRequest], wire.Frame[edriv1.RunOutcomes]]) error {
-	ctx, cancel := s.untilStop(ctx)
-	defer cancel()
-	ready := make(chan struct{}, 1)
-	var mu sync.Mutex
-	var frame []byte
-	var failed error
-	var waits sync.WaitGroup
-	defer waits.Wait()
-	defer cancel()
-	room := make(chan struct{}, maxWaits)
-	answer := func(m *edriv1.WaitRunRequest) {
-		defer waits.Done()
-		defer func() { <-room }()
-		o, err := s.knownOutcomeOf(ctx, m)
-		if ctx.Err() != nil {
-			return
-		}
-		if err != nil {
-			// As the outcome of this run alone.
-			o = &edriv1.RunOutcome{Tag: m.Tag, Error: string(waitFailure(err))}
-		}
-		b, err := proto.Marshal(o)
-		mu.Lock()
-		if err != nil {
-			failed = err
-		}
-		frame = wire.AppendMessage(frame, 1, b)
-		mu.Unlock()
-		signal(ready)
-	}
-	received := make(chan error, 1)
-	go func() {
-		for {
-			f, err := stream.Receive()
-			if err != nil {
-				received <- err
-				return
-			}
-			m, err := f.Message()
-			if err != nil {
-				received <- invalid(err)
-				return
-			}
-			for _, run := range m.Runs {
-				select {
-				case room <- struct{}{}:
-				case <-ctx.Done():
-					received <- ctx.Err()
-					return
-				}
-				waits.Add(1)
-				go answer(run)
-			}
-		}
-	}()
-	var spare []byte
-	for {
-		mu.Lock()
-		out, err := frame, failed
-		frame, spare = spare[:0], nil
-		mu.Unlock()
-		if err != nil {
-			return err
-		}
-		if len(out) > 0 {
-			if err := stream.Send(&wire.Frame[edriv1.RunOutcomes]{Bytes: out}); err != nil {
-				return err
-			}
-			spare = bounded(out)
-			continue
-		}
-		spare = out
-		select {
-		case <-ready:
-		case <-received:
-			return nil
-		case <-s.cfg.Lifetime.Done():
-			stopReading(ctx)
-			return event.Errorf(event.CodeUnavailable, "the node is stopping")
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
-// waitFailure is the error of a wait as that of a run.
-func waitFailure(err error) []byte {
-	typ := "edri." + string(event.CodeOf(err))
-	b, merr := json.Marshal(workflows.Error{Type: typ, Message: err.Error()})
-	if merr != nil {
-		return []byte(`{"type":"edri.internal"}`)
-	}
-	return b
 }

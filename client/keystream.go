@@ -72,10 +72,8 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, _ failure) {
 	go s.receive()
 	go func() { s.silent <- watchSilence(ctx, r, n, r.client.silenceAfter) }()
 	err := s.send(ctx)
-	// net/http does not see the end of a context while it waits for more of the
-	// request's body: end that too, or receive waits for ever.
 	cancel()
-	_ = s.conn.CloseRequest()
+	_ = s.conn.CloseRequest() // if nothing was sent, receive waits for the request to begin
 	if last := <-s.ended; err == nil {
 		err = last
 	}

@@ -60,7 +60,7 @@ func (m *member) serve() (progress bool, _ failure) {
 	go func() { s.silent <- watchSilence(ctx, m, n, m.client.silenceAfter) }()
 	err = s.send()
 	if err != nil || !m.left() {
-		cancel() // or net/http waits for more of the request's body
+		cancel() // aborts the stream: the member has not left
 	} else {
 		// It leaves: the server ends the stream.
 		stop := time.AfterFunc(farewell, cancel)

@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/abort"
 )
 
 // A node's procedures are functions, not values of connect.Client. Go compiles the methods of every generic
@@ -38,8 +39,9 @@ func newDownload[Req, Res any](at endpoint, procedure string) download[Req, Res]
 	}
 }
 
+// newDuplex returns a procedure whose streams are aborted when their contexts end.
 func newDuplex[Req, Res any](at endpoint, procedure string) duplex[Req, Res] {
-	return connect.NewClient[Req, Res](at.http, at.url+procedure, procedureOptions).CallBidiStream
+	return connect.NewClient[Req, Res](abort.Client{Next: at.http}, at.url+procedure, procedureOptions).CallBidiStream
 }
 
 // anyFrame is any encoded message, so that all unary procedures share one type of connect.Client.

@@ -104,10 +104,8 @@ func (l *lane) serve(ctx context.Context) (progress bool, _ failure) {
 	go func() { s.moved <- l.watch(streamCtx, n) }()
 	go func() { s.silent <- watchSilence(streamCtx, l, n, l.client.silenceAfter) }()
 	err = s.send(ctx)
-	// net/http does not see the end of a context while it waits for more of the
-	// request's body: end that too, or receive waits for ever.
 	cancel()
-	_ = s.conn.CloseRequest()
+	_ = s.conn.CloseRequest() // if nothing was sent, receive waits for the request to begin
 	if last := <-s.ended; err == nil {
 		err = last
 	}

@@ -206,7 +206,6 @@ func (s *workSession) Close(graceful bool) {
 	s.signal()
 	if !graceful {
 		s.cancel()
-		_ = s.conn.CloseRequest() // it is over
 		return
 	}
 	go func() {
