@@ -19,7 +19,8 @@ const filterHelp = `A filter compares fields with values, as in: type = "fulfil"
   fields     status, type, id, started, ended, version, paused, error (the error's type),
              and the attributes that workflows declare
   values     strings and times need double quotes; a time is RFC 3339 or a date
-  status     running, completed, failed, canceled, terminated, timed_out or continued
+  status     running, paused, completed, failed, canceled, terminated, timed_out or
+             continued; running includes paused
   paused     true or false`
 
 func (a *app) workflowListCommand() *cobra.Command {
@@ -62,7 +63,7 @@ run.
 		}),
 	}
 	cmd.Flags().StringVar(&filter, "filter", "", "only runs that match")
-	cmd.Flags().StringVar(&status, "status", "", "only runs of this status")
+	cmd.Flags().StringVar(&status, "status", "", "only runs of this status; running includes paused")
 	cmd.Flags().StringVar(&since, "since", "", "only runs that started or ended since this time, or within this duration, such as 1d")
 	cmd.Flags().StringVar(&by, "by", "", "with the value \"error\", count the runs by error instead of listing them")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")

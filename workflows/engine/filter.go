@@ -26,6 +26,10 @@ const (
 	wordForError = "error"
 )
 
+// pausedStatus is the status that commands print for a paused run. A filter finds such a run by
+// this status, and by "running".
+const pausedStatus = "paused"
+
 // Bounds of a filter.
 const (
 	maxFilterBytes = 8 << 10
@@ -155,6 +159,9 @@ func (c *condition) holds(s *subject) (bool, error) {
 	case opNot:
 		ok, err := c.parts[0].holds(s)
 		return !ok, err
+	}
+	if c.field == fieldOfStatus && c.op == opEqual && s.run.is(flagPaused) && slices.Contains(c.values, value(pausedStatus)) {
+		return true, nil
 	}
 	have, err := s.field(c.field)
 	if err != nil {

@@ -264,8 +264,11 @@ func (p *filterParser) value(c *condition, types []attributeType) error {
 	if t.kind == tokenEnd || t.kind == tokenMark {
 		return p.unexpected("a value")
 	}
-	if c.field == fieldOfStatus && c.op == opEqual && !slices.Contains(statuses[1:], workflows.Status(t.text)) {
-		return filterError(t.column, "there is no status %q", t.text)
+	if c.field == fieldOfStatus && c.op == opEqual {
+		t.text = strings.ToLower(t.text) // the API's JSON has them in capitals
+		if t.text != pausedStatus && !slices.Contains(statuses[1:], workflows.Status(t.text)) {
+			return filterError(t.column, "there is no status %q; there are %s", p.token.text, statusNames())
+		}
 	}
 	found := false
 	for _, typ := range types {
@@ -289,6 +292,15 @@ func (p *filterParser) value(c *condition, types []attributeType) error {
 		return filterError(t.column, "%s is no value that %s, a %s, can be compared with so%s", t.text, strings.TrimPrefix(c.field, "."), typeNames[types[0]], hint)
 	}
 	return p.next()
+}
+
+// statusNames lists the statuses that a filter takes.
+func statusNames() string {
+	var names []string
+	for _, s := range statuses[1:] {
+		names = append(names, string(s))
+	}
+	return strings.Join(names, ", ") + " and " + pausedStatus
 }
 
 // value converts a token to a value of a type.

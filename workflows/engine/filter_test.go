@@ -29,7 +29,7 @@ func TestParseFilter(t *testing.T) {
 
 		{`status`, "column 7: ends where =, !=, <, <=, >, >=, in or prefix is expected"},
 		{`status = `, "column 10: ends where a value is expected"},
-		{`status = "runing"`, `column 10: there is no status "runing"`},
+		{`status = "runing"`, `column 10: there is no status "runing"; there are running, completed, failed, canceled, terminated, timed_out, continued and paused`},
 		{`nothing = 1`, "column 1: nothing is neither a field nor an attribute that a workflow declares"},
 		{`status = "running" type = "a"`, `column 20: "type" stands where and, or, or the end is expected`},
 		{`status = "running" and`, "column 23: ends where a field, not or ( is expected"},

@@ -163,6 +163,9 @@ func driveEqual(v *core.View, c *condition) (sources []*source, rank int, err er
 		rank = rankAttribute
 	}
 	for _, want := range c.values {
+		if c.field == fieldOfStatus && want == value(pausedStatus) {
+			want = statusRunning.String()
+		}
 		sources = append(sources, &source{prefix: indexPrefix(field, want)})
 	}
 	return sources, rank, nil

@@ -107,6 +107,10 @@ func drawClaim(t *rapid.T, depth int) claim {
 	case 8:
 		return []claim{
 			{"paused = true", func(k *known) bool { return k.paused }},
+			{`status = "paused"`, func(k *known) bool { return k.paused }},
+			{`status in ("paused", "RUNNING")`, func(k *known) bool { return k.status == "running" }},
+			{`status in ("paused", "completed")`, func(k *known) bool { return k.paused || k.status == "completed" }},
+			{`status != "paused"`, func(k *known) bool { return !k.paused }},
 			{"rush != false", func(k *known) bool { return !k.hasRush || k.rush }},
 			{"version in (2, 3)", func(k *known) bool { return k.version >= 2 }},
 			{"customer = 7", func(k *known) bool { return k.customer == 7.0 }},
@@ -115,7 +119,7 @@ func drawClaim(t *rapid.T, depth int) claim {
 			{`id in ("r1", "r2", "r1")`, func(k *known) bool { return k.id == "r1" || k.id == "r2" }},
 			{`customer in ("a", 7)`, func(k *known) bool { return k.customer == "a" || k.customer == 7.0 }},
 			{`name > "a" and name <= "b"`, func(k *known) bool { return k.typ == "order" && k.customer2 > "a" && k.customer2 <= "b" }},
-		}[rapid.IntRange(0, 8).Draw(t, "fixed")]
+		}[rapid.IntRange(0, 12).Draw(t, "fixed")]
 	case 9:
 		a := drawClaim(t, depth+1)
 		return claim{"not (" + a.text + ")", func(k *known) bool { return !a.holds(k) }}
