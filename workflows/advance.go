@@ -50,7 +50,7 @@ func (r *live) advance() *Advance {
 			m.blocks = nil
 		}
 	}
-	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil {
+	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
 		r.batch = nil
 		return nil
 	}
@@ -60,6 +60,15 @@ func (r *live) advance() *Advance {
 		a.Signals = m.awaitedSignals()
 	}
 	return a
+}
+
+// beginsByWaiting reports whether a run's first advance is needed although it has no records. Until
+// then the cluster takes the run to be busy, and does not know which signals it waits for.
+func (r *live) beginsByWaiting(a *Advance) bool {
+	if r.run.Advance > 0 || r.m.halted() {
+		return false
+	}
+	return !a.Busy || r.run.Feature >= 2 && len(r.m.awaitedSignals()) > 0
 }
 
 // callEach calls the code with each input that waits, as rules 1 want.

@@ -153,10 +153,6 @@ func (r *live) goOn() {
 			r.h.rests(r)
 		case atRest && r.h.isClosing():
 			r.drop()
-		case atRest && r.evicted && r.m.underway == 0 && r.run.Advance == 0:
-			// Until its first advance a run counts as one that has to begin.
-			r.sent = r.newAdvance()
-			r.resend()
 		case atRest && (r.draining || r.evicted && r.m.underway == 0):
 			r.give("at rest")
 		}
