@@ -26,7 +26,7 @@ const flowEnv = "EDRI_TEST_FLOWS"
 
 // flowRoles are the roles of workers, with their workflows.
 var flowRoles = map[string]func(c *client.Client) []workflows.Defined{
-	"trial": trialFlows, "slow": slowFlows, "strict": strictFlows,
+	"trial": trialFlows, "slow": slowFlows, "strict": strictFlows, "tally": tallyFlows,
 	"broken": fragileFlows(true), "mended": fragileFlows(false),
 	"v1": versionFlows(1), "v2": versionFlows(2),
 }

@@ -118,7 +118,9 @@ func (m *machine) giveLate(l late) bool {
 	switch {
 	case m.halt != nil:
 		return !isNew
-	case m.end != nil && isNew:
+	case isNew && (m.end != nil || m.drainsUpdates):
+		// By these very words the cluster defers the update: if the run continues as new, the next
+		// run gets it.
 		m.out[l.record].Reject = &Error{Type: ErrorUnhandled, Message: "the run ended before it had an answer"}
 		return true
 	case isNew:

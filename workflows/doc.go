@@ -46,7 +46,8 @@
 //   - do work: [Step]; [Request], by a worker in any language; [Function.StartChild]
 //   - get input from outside: [SignalOf], [QueryOf], [UpdateOf], [NextEvent]
 //   - several things at once: [Future], [All], [First], [FirstN], [Go]
-//   - undo, continue as new, set search attributes: [Compensate], [ContinueAsNew], [Upsert]
+//   - undo, continue as new, set search attributes: [Compensate], [ContinueAsNew], [DrainUpdates],
+//     [Upsert]
 //   - values that vary: [Now], [Random], [NewID], [Version]
 //
 // The function does all of this through its [Context]. The rest of its code must be deterministic:

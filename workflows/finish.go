@@ -18,8 +18,9 @@ func (c *continued) Error() string { return "continues as a new run" }
 
 // ContinueAsNew returns a special error for the workflow's function to return. It ends the run and
 // starts a new one with the same ID and the given input, which keeps histories short. The new run
-// gets the memo, the attributes and all unreceived signals. in must have the function's input type.
-// An input of up to 956 KiB always fits.
+// gets the memo, the attributes, all unreceived signals, and the updates whose handlers have not
+// begun (see DrainUpdates). in must have the function's input type. An input of up to 956 KiB always
+// fits.
 func ContinueAsNew(in any) error { return &continued{input: in} }
 
 // ContinueAsVersion is ContinueAsNew with another version of the workflow's code. in must have that

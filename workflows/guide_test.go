@@ -91,6 +91,22 @@ var Counter = workflows.Define("counter", 1, func(ctx workflows.Context, n int) 
 	return 0, workflows.ContinueAsNew(n)
 })
 
+var Till = workflows.Define("till", 1, func(ctx workflows.Context, sum int) (int, error) {
+	sales := 0
+	workflows.HandleUpdate(ctx, "sell", func(ctx workflows.Context, item string) (int, error) {
+		p, err := price.Do(ctx, item)
+		sum, sales = sum+p, sales+1
+		return sum, err
+	}, nil)
+	if err := workflows.Await(ctx, func() bool { return sales >= 500 }); err != nil {
+		return sum, err
+	}
+	if err := workflows.DrainUpdates(ctx); err != nil {
+		return sum, err
+	}
+	return 0, workflows.ContinueAsNew(sum)
+})
+
 var Count = workflows.Define("count", 1, func(ctx workflows.Context, _ struct{}) (int, error) {
 	clicks := workflows.Signals[string](ctx, "click")
 	_, err := clicks.Receive(ctx)

@@ -45,7 +45,7 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 //
 // A run keeps the answers, so that a repeated update gets the same answer. It accepts at most 2,000
 // updates, including refused ones, and no more once its answers reach 16 MiB. A long-lived run must
-// call ContinueAsNew before that.
+// call ContinueAsNew before that. If handlers wait, for a step for example, call [DrainUpdates] first.
 func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In) (Out, error), validate func(In) error) {
 	m := ctx.s.m
 	m.enterChanging()
@@ -78,6 +78,20 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 			return encode("result of update "+name, out)
 		},
 	}
+}
+
+// DrainUpdates stops the run from accepting updates, and waits until the handlers of all accepted
+// updates have returned. Call it in the workflow's function, before you compute the result or the
+// input of [ContinueAsNew]. Otherwise an update whose handler still waits at the run's end fails with
+// ErrorUnhandled. A handler must not call it: it would wait for itself.
+//
+// Updates that arrive afterwards go to the run that continues this one. If the run ends in another
+// way, they fail with ErrorUnhandled. It returns an *Error if ctx is canceled first.
+func DrainUpdates(ctx Context) error {
+	m := ctx.s.m
+	m.enterChanging()
+	m.drainsUpdates = true
+	return Await(ctx, func() bool { return len(m.openUpdates) == 0 })
 }
 
 // query answers a query.

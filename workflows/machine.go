@@ -58,11 +58,13 @@ type machine struct {
 	queries     map[string]queryHandler
 	updates     map[string]updateHandler
 	openUpdates []string // ids, accepted and not answered
-	versions    map[string]int
-	undo        []func(Context) error
-	undoing     bool // the functions of undo run
-	resolved    bool // a person gave a step its result
-	cancelled   bool // the run was asked to end
+	// drainsUpdates: the code takes no more updates.
+	drainsUpdates bool
+	versions      map[string]int
+	undo          []func(Context) error
+	undoing       bool // the functions of undo run
+	resolved      bool // a person gave a step its result
+	cancelled     bool // the run was asked to end
 
 	// The output.
 	out    []Record

@@ -97,10 +97,15 @@ func (w *work) consume(r *run, o *record) error {
 	if o.entry != r.read+1 || !r.unread() {
 		return event.Errorf(event.CodeInvalid, "records: entry %d of run %s is not the next; it has consumed %d of %d", o.entry, r.name(), r.read, r.last)
 	}
-	e, err := w.take(r)
+	key := r.readNext()
+	e, err := w.entry(key)
 	if err != nil {
 		return err
 	}
+	if string(e.kind) == workflows.KindUpdate && w.defers(o.reject) {
+		return nil
+	}
+	w.remove(r, key, &e)
 	if len(o.reject) > 0 {
 		id, ok := updateID(&e)
 		if !ok {

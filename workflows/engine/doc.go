@@ -26,7 +26,8 @@
 //   - The history of a run (its ranges of the stream run/ID) is all that its code needs to
 //     be run again; it is pinned from its first event until the run is forgotten, and
 //     until then a purge of it is refused.
-//   - Entries are numbered without a gap; read up to `read`, come up to `last`.
+//   - Entries are numbered without a gap; read up to `read`, come up to `last`. Of the
+//     entries that were read, only deferred updates still have rows (carry_updates.go).
 //   - Each wait of a run has one row, whose end puts one entry into the inbox, in
 //     the commit that made it: a response, an event, a child's end, the time.
 //   - A run that has ended has no entries, timers, requests or waits. Entries of none are
@@ -60,6 +61,8 @@
 //	'p' BE8 position                   the same by its position: BE8 number, BE8 seq
 //	'c' BE8 number, BE8 seq            child: BE8 number, BE8 close policy
 //	'u' BE8 number, update id          update and its answer
+//	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
+//	                                   that of the first of its chain; see carry_updates.go
 //	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see awaited.go
 //	'x' field 0 value BE8 number       index, see attributes.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended

@@ -159,7 +159,7 @@ func (w *work) clear(r *run, continues bool) (moved []entry, err error) {
 		return nil, err
 	}
 	if r.is(flagUpdated) {
-		if err := w.clearUpdates(r, moved); err != nil {
+		if err := w.clearUpdates(r, moved, continues); err != nil {
 			return nil, err
 		}
 	}
@@ -195,11 +195,22 @@ func (w *work) clear(r *run, continues bool) (moved []entry, err error) {
 
 // clearInbox takes all entries out of a run's inbox. Entries that do not move on are recorded.
 func (w *work) clearInbox(r *run, continues bool) (moved []entry, err error) {
-	for r.unread() {
-		e, err := w.take(r)
+	deferred, err := w.deferred(r)
+	if err != nil {
+		return nil, err
+	}
+	for len(deferred) > 0 || r.unread() { // a record may bring another entry
+		var key []byte
+		if len(deferred) > 0 {
+			key, deferred = deferred[0], deferred[1:]
+		} else {
+			key = r.readNext()
+		}
+		e, err := w.entry(key)
 		if err != nil {
 			return nil, err
 		}
+		w.remove(r, key, &e)
 		if kind := string(e.kind); continues && (e.mail && kind != workflows.KindStepResolved || kind == workflows.KindCancelRequested) {
 			moved = append(moved, e)
 			continue
@@ -216,8 +227,8 @@ func (w *work) clearInbox(r *run, continues bool) (moved []entry, err error) {
 }
 
 // clearUpdates answers the updates of a run that are open, but for those that move on,
-// which go on there.
-func (w *work) clearUpdates(r *run, moved []entry) error {
+// which go on there. If the run continues, its chain remembers the others.
+func (w *work) clearUpdates(r *run, moved []entry, continues bool) error {
 	keep := map[string]bool{}
 	for i := range moved {
 		if id, ok := updateID(&moved[i]); ok {
@@ -226,15 +237,19 @@ func (w *work) clearUpdates(r *run, moved []entry) error {
 	}
 	lo, hi := pairsOf(kindUpdate, r.number)
 	it := w.tx.Scan(lo, hi, false)
-	var open [][]byte
+	var open, answered [][]byte
 	for it.Next() {
 		u, err := parseUpdate(it.Value())
 		if err != nil {
 			it.Close()
 			return err
 		}
-		if id := it.Key()[9:]; !u.done && !keep[string(id)] {
+		id := it.Key()[9:]
+		if !u.done && !keep[string(id)] {
 			open = append(open, clone(id))
+		}
+		if continues && !keep[string(id)] {
+			answered = append(answered, clone(id))
 		}
 	}
 	it.Close()
@@ -242,10 +257,11 @@ func (w *work) clearUpdates(r *run, moved []entry) error {
 		return err
 	}
 	for _, id := range open {
-		if err := w.answer(r, id, outcome{failure: failure(workflows.ErrorUnhandled, "the run ended before it had an answer")}); err != nil {
+		if err := w.answer(r, id, outcome{failure: failure(workflows.ErrorUnhandled, unanswered)}); err != nil {
 			return err
 		}
 	}
+	w.leaveAnswered(r, answered)
 	return nil
 }
 

@@ -81,6 +81,9 @@ func (w *work) forget(r *run) error {
 		}
 		for _, key := range keys {
 			w.tx.Delete(key)
+			if err := w.forgetAnswered(r, key[len(lo):]); err != nil {
+				return err
+			}
 		}
 		if len(keys) < maxClosed {
 			break

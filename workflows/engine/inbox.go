@@ -69,26 +69,29 @@ func (w *work) deliverMail(r *run, kind string, data []byte) error {
 	return nil
 }
 
-// take takes the next entry out of the inbox.
-func (w *work) take(r *run) (entry, error) {
-	key := pairKey(kindEntry, r.number, r.read+1)
+// readNext counts the next entry of the inbox as read, and returns the key of its row.
+func (r *run) readNext() []byte {
+	r.dirty = true
+	r.read++
+	return pairKey(kindEntry, r.number, r.read)
+}
+
+// entry returns a copy of an entry.
+func (w *work) entry(key []byte) (entry, error) {
 	row, err := w.tx.Get(key)
 	if err != nil {
 		return entry{}, err
 	}
-	e, err := parseEntry(row)
-	if err != nil {
-		return e, err
-	}
-	e.kind, e.data = append([]byte(nil), e.kind...), append([]byte(nil), e.data...)
+	return parseEntry(clone(row))
+}
+
+// remove deletes an entry that was read.
+func (w *work) remove(r *run, key []byte, e *entry) {
 	w.tx.Delete(key)
-	r.dirty = true
-	r.read++
 	if e.mail && !e.carried {
 		r.mail--
 		r.mailBytes -= uint64(len(e.data))
 	}
-	return e, nil
 }
 
 func signalData(s *signal) []byte {
@@ -105,7 +108,7 @@ func (w *work) signal(o signalOp) ([]byte, error) {
 	return changed(r), w.sendSignal(r, o.signal)
 }
 
-// update executes update_run. One with an id that was there is the same.
+// update executes update_run. An update whose id the run or its chain knows is a repeat.
 func (w *work) update(o updateOp) ([]byte, error) {
 	r, err := w.find(o.target)
 	if err != nil {
@@ -114,6 +117,9 @@ func (w *work) update(o updateOp) ([]byte, error) {
 	key := updateKey(r.number, o.updateID)
 	if row, err := w.tx.Get(key); row != nil || err != nil {
 		return changed(r), err
+	}
+	if number, err := w.answeredBefore(r, o.updateID); number != 0 || err != nil {
+		return changed(&run{number: number}), err
 	}
 	if r, err = w.running(o.target); err != nil {
 		return nil, err

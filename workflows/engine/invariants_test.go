@@ -157,6 +157,9 @@ func (c *census) run(r *run) {
 			c.Errorf("%s has ended, and its update %q has no answer", r.name(), key[9:])
 		}
 		c.need([]byte(key))
+		if left := answeredKey(r.first, []byte(key[9:])); u.done && r.status == statusContinued && c.rows[string(left)] != nil && second(c.rows[string(left)]) == r.number {
+			c.need(left)
+		}
 		updates++
 		answers += uint64(len(u.result) + len(u.failure))
 	}
@@ -169,9 +172,15 @@ func (c *census) run(r *run) {
 func (c *census) inbox(r *run) {
 	c.Helper()
 	var mail, size uint64
-	for n := r.read + 1; n <= r.last; n++ {
+	first := r.read + 1
+	if r.is(flagUpdated) && r.status == statusRunning {
+		first = 1 // some may be deferred
+	}
+	for n := first; n <= r.last; n++ {
 		key := pairKey(kindEntry, r.number, n)
-		c.need(key)
+		if e, err := parseEntry(c.rows[string(key)]); n > r.read || err == nil && string(e.kind) == workflows.KindUpdate {
+			c.need(key)
+		}
 		if c.rows[string(key)] == nil {
 			continue
 		}

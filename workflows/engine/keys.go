@@ -22,6 +22,7 @@ const (
 	kindPosition   = 'p'
 	kindChild      = 'c'
 	kindUpdate     = 'u'
+	kindAnswered   = 'U'
 	kindAwait      = 'v'
 	kindWaiter     = 'w'
 	kindWanted     = 'k'

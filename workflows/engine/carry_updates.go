@@ -1,0 +1,77 @@
+package engine
+
+import (
+	"encoding/binary"
+
+	"github.com/edri-io/edri/workflows"
+)
+
+// The runs of a chain execute an update once, whichever of them it is sent to.
+//
+// An update may reach the code after it has continued as new, in the same call. The worker cannot
+// leave that entry in the inbox, since it consumes entries without gaps. So it rejects the update
+// as unhandled, and the machine defers it: the entry counts as read, but its row stays. The run's
+// end treats it like an entry that was never read.
+//
+// A caller that has lost its answer sends the update again, perhaps to a later run. So a run that
+// continues leaves a row 'U' for each update that it has answered, until it is forgotten.
+
+// chainUpdatesLevel is the feature level that defers updates, and has rows 'U'.
+const chainUpdatesLevel = 4
+
+// unanswered is the message of an update that the run has ended without.
+const unanswered = "the run ended before it had an answer"
+
+// defers reports whether a worker's rejection of an update says that the code takes no more updates.
+// The words are part of the workers' protocol.
+func (w *work) defers(reject []byte) bool {
+	if len(reject) == 0 || w.tx.Feature() < chainUpdatesLevel {
+		return false
+	}
+	typ, message := member(reject, "type"), member(reject, "message")
+	return typ.kind == '"' && typ.text() == workflows.ErrorUnhandled && message.kind == '"' && message.text() == unanswered
+}
+
+// deferred returns the keys of a run's deferred updates, in their order.
+func (w *work) deferred(r *run) ([][]byte, error) {
+	if r.mail == 0 || !r.is(flagUpdated) {
+		return nil, nil
+	}
+	return w.keysIn(pairKey(kindEntry, r.number, 0), pairKey(kindEntry, r.number, r.read+1), int(r.mail))
+}
+
+func answeredKey(chain uint64, id []byte) []byte {
+	return append(numberKey(kindAnswered, chain), id...)
+}
+
+// answeredBefore returns the number of the run that has answered an update, and was continued by r
+// or by a run before r; 0: there is none.
+func (w *work) answeredBefore(r *run, id []byte) (uint64, error) {
+	if r.first == r.number {
+		return 0, nil
+	}
+	return w.numberOf(answeredKey(r.first, id))
+}
+
+// leaveAnswered lets the later runs of r's chain find updates that r has answered.
+func (w *work) leaveAnswered(r *run, ids [][]byte) {
+	if w.tx.Feature() < chainUpdatesLevel {
+		return
+	}
+	for _, id := range ids {
+		w.tx.Put(answeredKey(r.first, id), binary.BigEndian.AppendUint64(nil, r.number))
+	}
+}
+
+// forgetAnswered removes the row 'U' of an update, if r has left it.
+func (w *work) forgetAnswered(r *run, id []byte) error {
+	if r.status != statusContinued {
+		return nil
+	}
+	key := answeredKey(r.first, id)
+	number, err := w.numberOf(key)
+	if number == r.number {
+		w.tx.Delete(key)
+	}
+	return err
+}

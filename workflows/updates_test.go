@@ -1,0 +1,183 @@
+package workflows_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/workflowstest"
+)
+
+// tally counts updates, answers each with the count, and continues as new after ten. Its handler
+// calls wait first, if that is not nil.
+func tally(wait func(workflows.Context) error) workflows.Defined {
+	return workflows.Define("tally", 1, func(ctx workflows.Context, n int) (int, error) {
+		begin := n
+		workflows.HandleUpdate(ctx, "count", func(ctx workflows.Context, _ struct{}) (int, error) {
+			if wait != nil {
+				if err := wait(ctx); err != nil {
+					return 0, err
+				}
+			}
+			n++
+			return n, nil
+		}, nil)
+		err := workflows.Await(ctx, func() bool { return n-begin >= 10 })
+		if err == nil && wait != nil {
+			err = workflows.DrainUpdates(ctx)
+		}
+		if err != nil {
+			return 0, err
+		}
+		return 0, workflows.ContinueAsNew(n)
+	})
+}
+
+// count sends the update of an id to the run "r", and returns the answer.
+func (w *world) count(id string) int {
+	ctx, cancel := context.WithTimeout(w.Context(), time.Hour)
+	defer cancel()
+	answer, err := w.UpdateRun(ctx, workflows.RunID{ID: "r"}, id, "count", nil)
+	if err != nil {
+		w.Errorf("update %s: %v", id, err)
+	}
+	n, _ := strconv.Atoi(string(answer))
+	return n
+}
+
+// sendInOrder sends updates that are applied in their order, and returns a wait for the answers.
+func (w *world) sendInOrder(n int, between func()) (answers func() []int) {
+	got := make([]int, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { got[i] = w.count(fmt.Sprint("u", i)) })
+		synctest.Wait()
+		between()
+	}
+	return func() []int { wg.Wait(); return got }
+}
+
+func oneTo(n int) (list []int) {
+	for i := range n {
+		list = append(list, i+1)
+	}
+	return list
+}
+
+// The updates wait for a worker, so the code is called with all of them at once. Many signals make
+// the end an advance of its own, behind those that carry the signals.
+func TestUpdatesBehindAContinuationGoOnInTheirOrder(t *testing.T) {
+	for _, signals := range []int{0, 1, 15} {
+		t.Run(fmt.Sprint(signals, " signals between"), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.stop()
+				w.start("tally", "r", 0)
+				answers := w.sendInOrder(35, func() {
+					for range signals {
+						_ = w.Signal("r", "noise", nil)
+					}
+				})
+				w.work()
+				if got := answers(); !slices.Equal(got, oneTo(35)) {
+					w.Errorf("answers %v", got)
+				}
+			}, tally(nil))
+		})
+	}
+}
+
+func TestEachUpdateCountsOnceAcrossRunsAndFaults(t *testing.T) {
+	step := workflows.NewStep("work", func(context.Context, struct{}) (struct{}, error) {
+		time.Sleep(time.Millisecond)
+		return struct{}{}, nil
+	})
+	for name, wait := range map[string]func(workflows.Context) error{
+		"at once": nil,
+		"timer":   func(ctx workflows.Context) error { return workflows.Sleep(ctx, time.Second) },
+		"step":    func(ctx workflows.Context) error { _, err := step.Do(ctx, struct{}{}); return err },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				advances := 0
+				w.OnAdvance(func(*workflows.Advance) workflowstest.Fate {
+					advances++
+					return workflowstest.Fate{LoseAnswer: advances%5 == 0, LoseBefore: advances%17 == 0, LoseAfter: advances%23 == 0}
+				})
+				w.start("tally", "r", 0)
+				got := make([]int, 200)
+				var clients sync.WaitGroup
+				for c := range 10 {
+					clients.Go(func() {
+						for i := c; i < len(got); i += 10 {
+							if got[i] = w.count(fmt.Sprint("u", i)); i%47 == 0 {
+								w.CutSessions()
+							}
+						}
+					})
+				}
+				clients.Wait()
+				for i, first := range got { // as a client does that has lost the answer
+					if again := w.count(fmt.Sprint("u", i)); again != first {
+						w.Fatalf("update %d is answered with %d, and then with %d", i, first, again)
+					}
+				}
+				if slices.Sort(got); !slices.Equal(got, oneTo(len(got))) {
+					w.Errorf("answers %v", got)
+				}
+			}, tally(wait))
+		})
+	}
+}
+
+func TestAnUpdateBehindTheDrainFailsIfNoRunFollows(t *testing.T) {
+	flow := workflows.Define("last", 1, func(ctx workflows.Context, _ struct{}) (int, error) {
+		workflows.HandleUpdate(ctx, "slow", func(ctx workflows.Context, n int) (int, error) {
+			return n, workflows.Sleep(ctx, time.Hour)
+		}, nil)
+		if err := workflows.Sleep(ctx, time.Minute); err != nil {
+			return 0, err
+		}
+		return 0, workflows.DrainUpdates(ctx)
+	})
+	inWorld(t, func(w *world) {
+		w.start("last", "r", nil)
+		var early sync.WaitGroup
+		early.Go(func() {
+			if got, err := w.Update(w.Context(), "r", "slow", 7); string(got) != "7" {
+				t.Errorf("the early update: %s, %v", got, err)
+			}
+		})
+		time.Sleep(2 * time.Minute)
+		w.crash() // a replay must come to the drain too
+		if _, err := w.Update(w.Context(), "r", "slow", 8); !errors.Is(err, &workflows.Error{Type: workflows.ErrorUnhandled}) {
+			t.Errorf("the late update: %v", err)
+		}
+		early.Wait()
+		completed[int](w, "r")
+	}, flow)
+}
+
+func TestTheGuidesTillCountsEachSale(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.start("till", "r", 0)
+		var sales sync.WaitGroup
+		for range 520 {
+			sales.Go(func() {
+				if _, err := w.Update(w.Context(), "r", "sell", "tea"); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		sales.Wait()
+		if sum, err := w.Update(w.Context(), "r", "sell", "tea"); string(sum) != "521" {
+			t.Errorf("sum %s, %v", sum, err)
+		}
+	}, Till)
+}
