@@ -55,7 +55,7 @@ race: ## Run all tests with the race detector (needs a C compiler)
 	@set -e; for m in $(NESTED); do (cd $$m && CGO_ENABLED=1 $(GO) test -race -timeout 10m ./...); done
 
 .PHONY: lint
-lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, and whether generated code is up to date
+lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, generated code; ruff, mypy, eslint and tsc on the other languages
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	  if [ -n "$$unformatted" ]; then echo "not formatted by gofmt:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
@@ -66,6 +66,7 @@ lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, and whethe
 	  for f in $$(cd "$$fresh" && find . -name '*.go'); do \
 	    diff -u "$$f" "$$fresh/$$f" || { echo "generated code is out of date: run make generate"; exit 1; }; \
 	  done
+	.ci/lint/run
 	@echo "lint: ok"
 
 # Where the time ends while a worker is busy, go test before 1.27 says "context
