@@ -100,8 +100,9 @@ func TestHowTwoWayStreamsEnd(t *testing.T) {
 			s := f.rawStreams(url, codec)
 			s.refusesBadFrames()
 			s.answersAfterAHalfClose()
-			for i := range 10 {
-				aborts.Go(func() { s.countsAnAbortedWorkerAsLost(fmt.Sprint(node, codec, i), i%2 == 0) })
+			for i := range 6 {
+				aborts.Go(func() { s.countsAnAbortedWorkerAsLost(fmt.Sprint("w", node, codec, i), i%2 == 0) })
+				aborts.Go(func() { s.countsAnAbortedMemberAsLost(fmt.Sprint("m", node, codec, i), i%2 == 0) })
 			}
 		}
 	}
@@ -154,15 +155,13 @@ func (s rawStreams) answersAfterAHalfClose() {
 	}
 }
 
-// countsAnAbortedWorkerAsLost takes a run and resets the stream. With endFirst, it sends the regular
-// end of the request right before, as Go's HTTP/2 client does.
 func (s rawStreams) countsAnAbortedWorkerAsLost(name string, endFirst bool) {
 	err := s.api.Define(s.ctx, workflows.Definition{Name: name, Version: 1})
 	if err == nil {
 		_, _, err = s.api.StartRun(s.ctx, workflows.Start{ID: name, Type: name})
 	}
 	if err == nil {
-		err = s.takeAndAbort(name, endFirst)
+		_, err = s.takeAndAbort("Workflows/Work", s.worker(name), name, endFirst)
 	}
 	for err == nil {
 		var r client.Run
@@ -174,22 +173,47 @@ func (s rawStreams) countsAnAbortedWorkerAsLost(name string, endFirst bool) {
 	s.Errorf("the worker of %s is not counted as lost: %v", name, err)
 }
 
-func (s rawStreams) takeAndAbort(workflow string, endFirst bool) error {
+func (s rawStreams) countsAnAbortedMemberAsLost(name string, endFirst bool) {
+	member := func(s rawStreams) []byte {
+		return s.frame(fmt.Sprintf(`{"subscription":%q,"credits":1}`, name), field(1, name)+"\x18\x01")
+	}
+	filter, err := event.ParseFilter(fmt.Appendf(nil, `{"exact":{"type":%q}}`, name))
+	if err == nil {
+		_, err = s.api.CreateSubscription(s.ctx, event.Subscription{Name: name, Filter: filter}, managers.Start{First: true})
+	}
+	if err == nil {
+		_, err = s.api.Append(s.ctx, name, event.ExpectAny, event.Event{ID: name, Source: "test", Type: name})
+	}
+	if err == nil {
+		_, err = s.takeAndAbort("Subscriptions/Deliver", member(s), name, endFirst)
+	}
+	var again []byte
+	if s.codec = "json"; err == nil {
+		again, err = s.takeAndAbort("Subscriptions/Deliver", member(s), `"attempt"`, false)
+	}
+	if !bytes.Contains(bytes.ReplaceAll(again, []byte(" "), nil), []byte(`"attempt":2`)) {
+		s.Errorf("the member of %s is not counted as lost: %q, %v", name, again, err)
+	}
+}
+
+// takeAndAbort sends a first frame, reads until the answer has a text, and resets the stream. With
+// endFirst, it sends the regular end of the request right before, as Go's HTTP/2 client does.
+func (s rawStreams) takeAndAbort(procedure string, first []byte, text string, endFirst bool) (got []byte, err error) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	request, more := io.Pipe()
 	defer more.Close()
-	go func() { _, _ = more.Write(s.worker(workflow)) }()
-	body, err := s.open(ctx, "Workflows/Work", request)
+	context.AfterFunc(s.ctx, func() { _ = more.Close() }) // or net/http ignores the test's timeout
+	go func() { _, _ = more.Write(first) }()
+	body, err := s.open(ctx, procedure, request)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer body.Close()
-	for got := []byte{}; !bytes.Contains(got, []byte(workflow)); {
-		buffer := make([]byte, 4096)
+	for buffer := make([]byte, 4096); !bytes.Contains(got, []byte(text)); {
 		n, err := body.Read(buffer)
 		if err != nil {
-			return err
+			return got, err
 		}
 		got = append(got, buffer[:n]...)
 	}
@@ -198,5 +222,5 @@ func (s rawStreams) takeAndAbort(workflow string, endFirst bool) error {
 		_ = more.Close()
 		_, _ = io.Copy(io.Discard, body) // until the reset
 	}
-	return nil
+	return got, nil
 }
