@@ -53,7 +53,7 @@ func newEventType(t *check.Type) *eventType {
 		Response any            `json:"response"`
 		Schemas  map[string]any `json:"schemas"`
 	}
-	_ = json.Unmarshal(t.Encode(), &encoded) // it is JSON
+	_ = json.Unmarshal(t.Bundle(), &encoded) // it is JSON
 	e := &eventType{
 		name: t.Name(), checks: t, data: encoded.Data, response: encoded.Response,
 		properties: map[string]any{}, schemas: encoded.Schemas,

@@ -31,6 +31,9 @@ type Change struct {
 	Closed   []string // of the set from then on
 	Gone     bool     // the set has no types any more, and goes too
 	Reason   string   // why events that were accepted may be refused, for the history
+
+	// level is the feature level at which all nodes can decode Puts, if it is above since; else 0.
+	level uint32
 }
 
 // Apply makes a change. *event.Error check_failed says that another one came first.
@@ -46,7 +49,8 @@ func Apply(ctx context.Context, p Proposer, c Change) error {
 }
 
 // encode writes operation 80: 1 expected number, 2 set, 3 names and types with their lengths, in the
-// order of the names, 4 names that go, 5 closed prefixes, 6 whether the set goes, 7 reason of a break.
+// order of the names, 4 names that go, 5 closed prefixes, 6 whether the set goes, 7 reason of a break,
+// 8 the feature level that the types need, if it is above the operation's.
 func (c *Change) encode() []byte {
 	b := wire.AppendUint(nil, 1, c.Expected)
 	b = wire.AppendBytes(b, 2, c.Set)
@@ -58,8 +62,13 @@ func (c *Change) encode() []byte {
 	b = wire.AppendBytes(b, 4, texts(c.Deletes))
 	b = wire.AppendBytes(b, 5, texts(c.Closed))
 	b = wire.AppendBool(b, 6, c.Gone)
-	return wire.AppendBytes(b, 7, c.Reason)
+	b = wire.AppendBytes(b, 7, c.Reason)
+	return wire.AppendUint(b, 8, uint64(c.level))
 }
+
+// levelOf returns the feature level that a change needs. A node that cannot decode a type would refuse
+// all its events.
+func levelOf(c Change) uint32 { return c.level }
 
 func texts(list []string) (b []byte) {
 	for _, text := range list {
@@ -89,6 +98,10 @@ func decodeApply(b []byte) (c Change, err error) {
 			f.SetBool(&c.Gone)
 		case 7:
 			f.SetString(&c.Reason)
+		case 8:
+			if f.WantVarint() {
+				c.level = uint32(f.Value)
+			}
 		default:
 			f.Unknown()
 		}

@@ -90,6 +90,9 @@ func (p *Plan) put(ctx context.Context, v *core.View, t *check.Type, encoded []b
 	if bytes.Equal(next, encoded) {
 		return nil
 	}
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("compare event types: %w", err)
+	}
 	d := Difference{Name: t.Name(), Is: "new"}
 	if encoded != nil {
 		d.Is = "changed"
@@ -102,6 +105,9 @@ func (p *Plan) put(ctx context.Context, v *core.View, t *check.Type, encoded []b
 		}
 	}
 	p.Puts[t.Name()] = next
+	if level := t.FeatureLevel(); level > since {
+		p.level = max(p.level, level)
+	}
 	alone := (&known{}).with(change{puts: map[string][]byte{t.Name(): next}})
 	failure, err := try(ctx, v, log.Query{Types: []string{t.Name()}}, alone)
 	if err == nil && failure == "" && t.Kind() == event.KindRequest {

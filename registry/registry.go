@@ -31,7 +31,7 @@ func New() *Registry {
 // StateMachine returns the machine with its table of operations.
 func (r *Registry) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Opened: r.opened, Observe: r.observe, Rules: r.rules, Ops: []core.Row{
-		core.Op(ops.ApplyTypes, "apply_types", decodeApply, nil, apply).Since(since),
+		core.Op(ops.ApplyTypes, "apply_types", decodeApply, nil, apply).Since(since).SinceFor(levelOf),
 	}}
 }
 

@@ -12,7 +12,7 @@ import (
 //
 // Each type is a channel with its name as the address. The application that the document describes
 // sends notifications, and receives requests and tunnels. Programs read the schemas as draft 7 of
-// JSON Schema: they ignore the few keywords that are younger, such as prefixItems.
+// JSON Schema: they ignore the few keywords that are younger, such as unevaluatedProperties.
 func (f *File) AsyncAPI(version string) ([]byte, error) {
 	document, err := f.asyncAPI(version)
 	if err != nil {
@@ -35,7 +35,7 @@ func (f *File) AsyncAPIJSON(version string) ([]byte, error) {
 }
 
 func (f *File) asyncAPI(version string) ([]member, error) {
-	schemas, err := f.schemas()
+	schemas, err := f.schemas((*Type).bundled)
 	if err != nil {
 		return nil, err
 	}
@@ -68,9 +68,9 @@ const (
 )
 
 func (t *Type) channel() map[string]any {
-	messages := map[string]any{eventMessage: message(t.name, t.data)}
+	messages := map[string]any{eventMessage: message(t.name, t.forData)}
 	if t.kind == event.KindRequest {
-		messages[responseMessage] = message(t.name+".response", t.response)
+		messages[responseMessage] = message(t.name+".response", t.forResponse)
 	}
 	channel := map[string]any{"messages": messages}
 	if !strings.ContainsAny(t.name, "{}") { // they stand for parameters in an address
@@ -79,10 +79,10 @@ func (t *Type) channel() map[string]any {
 	return channel
 }
 
-func message(name string, schema any) map[string]any {
+func message(name string, p *part) map[string]any {
 	m := map[string]any{"name": name}
-	if schema != nil {
-		m["payload"] = payload(schema)
+	if p != nil {
+		m["payload"] = payload(p.schema)
 	}
 	return m
 }
@@ -124,7 +124,8 @@ func payload(schema any) any {
 	return moveReferences(schema)
 }
 
-// moveReferences returns a schema whose references lead to the components of the document.
+// moveReferences returns a schema of a bundle whose references lead to the components of the document, and
+// whose tuples are those of draft 7.
 func moveReferences(v any) any {
 	schema, ok := v.(map[string]any)
 	if !ok {
@@ -133,10 +134,12 @@ func moveReferences(v any) any {
 	out := map[string]any{}
 	for word, value := range schema {
 		value = mapSchemas(word, value, moveReferences)
-		switch word {
-		case "$schema":
-			continue
-		case "$ref":
+		switch {
+		case word == "prefixItems":
+			word = "items"
+		case word == "items" && schema["prefixItems"] != nil:
+			word = "additionalItems"
+		case word == "$ref":
 			value = "#/components/schemas/" + strings.TrimPrefix(value.(string), schemasPrefix)
 		}
 		out[word] = value

@@ -23,7 +23,7 @@ func BenchmarkCheck(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	l, err := newLibrary(schema, nil, nil)
+	l, err := newLibrary(&part{schema: schema})
 	if err != nil {
 		b.Fatal(err)
 	}

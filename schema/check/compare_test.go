@@ -71,16 +71,15 @@ func TestCompareNamesEachBreak(t *testing.T) {
 		"items":             {`{items: {minItems: 1}}`, `{items: {minItems: 2}}`, `/data/items/minItems is stricter: 2, before 1`},
 		"reference":         {`{$ref: "#/schemas/A"}`, `{$ref: "#/schemas/B"}`, `/schemas/B/type no longer allows object`},
 		"pattern":           {`{pattern: a}`, `{pattern: b}`, `/data/pattern has changed; only types`},
-		"pattern gone":      {`{pattern: a}`, `{type: string}`, `/data/pattern has changed; only types`},
 		"under not":         {`{not: {type: string}}`, `{not: {type: [string, "null"]}}`, `/data/not has changed; only types`},
 		"closed":            {`{}`, `{additionalProperties: false}`, `/data/additionalProperties has changed`},
 		"gone from closed":  {`{properties: {a: {}}, additionalProperties: false}`, `{additionalProperties: false}`, `/data/properties/a is gone, and other properties are not allowed`},
 		"typed before":      {`{additionalProperties: {type: string}}`, `{properties: {a: {type: integer}}, additionalProperties: {type: string}}`, `/data/properties/a/type no longer allows string`},
 		"gone to typed":     {`{properties: {a: {}}, additionalProperties: {type: string}}`, `{additionalProperties: {type: string}}`, `/data/additionalProperties/type no longer allows`},
-		"beside patterns":   {`{patternProperties: {a: {}}}`, `{properties: {a: {type: string}}, patternProperties: {a: {}}}`, `/data/properties/a has come or gone`},
+		"beside patterns":   {`{patternProperties: {a: {}}}`, `{properties: {a: {type: string}}, patternProperties: {a: {}}}`, `/data/properties/a/type no longer allows null`},
 		"beside unevaluted": {`{properties: {a: {}}, unevaluatedProperties: false}`, `{unevaluatedProperties: false}`, `/data has changed, and must not beside`},
 		"nothing":           {`{properties: {a: {type: string}}}`, `{properties: {a: false}}`, `/data/properties/a accepts nothing any more`},
-		"reference beside":  {`{minProperties: 1}`, `{$ref: "#/schemas/A", minProperties: 1}`, `/data/$ref is new`},
+		"reference beside":  {`{minProperties: 1}`, `{$ref: "#/schemas/A", minProperties: 1}`, `/schemas/A/type no longer allows null`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -124,12 +123,15 @@ func TestWhatIsComparedIsAccepted(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				d := drawer{t, all}
 				last, lastNamed := d.schema(2), d.schemas()
+				if all && d.chance(2) {
+					last = map[string]any{pick(d, []string{"anyOf", "oneOf", "allOf"}): []any{last, d.schema(1)}}
+				}
 				next, nextNamed := d.changed(last), map[string]any{"A": d.changed(lastNamed["A"]), "B": d.changed(lastNamed["B"])}
-				before, err := newType("", "a", map[string]any{"data": last}, lastNamed)
+				before, err := typeOfValues(last, lastNamed)
 				if err != nil {
 					t.Skip(err)
 				}
-				after, err := newType("", "a", map[string]any{"data": next}, nextNamed)
+				after, err := typeOfValues(next, nextNamed)
 				if err != nil {
 					t.Skip(err)
 				}
@@ -193,6 +195,9 @@ func (d drawer) changed(v any) any {
 	}
 	if d.chance(8) {
 		schema["additionalProperties"] = true
+	}
+	if d.all && d.chance(4) {
+		return map[string]any{pick(d, []string{"anyOf", "anyOf", "oneOf", "allOf"}): []any{schema, d.object(0)}}
 	}
 	return schema
 }

@@ -38,7 +38,7 @@ func Derive(of schema.Type) (*Type, error) {
 		}
 		members[member] = derived
 	}
-	t, err := newType("", d.Name, members, nil)
+	t, err := newType("", d.Name, members, &shared{})
 	if err != nil {
 		return nil, event.Errorf(event.CodeInvalid, "derive schema of %s: %v", quote(d.Name), err)
 	}

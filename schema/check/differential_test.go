@@ -56,7 +56,7 @@ func TestChecksAgreeWithTheLibrary(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				d := drawer{t, all}
 				schema, schemas := d.schema(2), d.schemas()
-				p, err := compilePart("", schema, schemas)
+				p, err := compileValues(schema, schemas)
 				if err != nil {
 					t.Skip(err) // a circle
 				}
@@ -70,7 +70,7 @@ func TestChecksAgreeWithTheLibrary(t *testing.T) {
 				}
 				if p.rule != nil {
 					scanned++
-					compareFailures(t, p, schema, schemas, []byte(d.text(d.fitting(schema, schemas, 4))))
+					compareFailures(t, p, []byte(d.text(d.fitting(schema, schemas, 4))))
 				}
 			})
 			t.Logf("accepted %d data, scanned for %d schemas", accepted, scanned)
@@ -82,9 +82,9 @@ func TestChecksAgreeWithTheLibrary(t *testing.T) {
 }
 
 // compareFailures fails the test unless scanner and library name the same places and reasons.
-func compareFailures(t rapid.TB, p *part, schema any, schemas map[string]any, data []byte) {
+func compareFailures(t rapid.TB, p *part, data []byte) {
 	t.Helper()
-	l, err := newLibrary(schema, schemas, p.used)
+	l, err := newLibrary(p)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,12 +11,22 @@
 //
 // # Schemas
 //
-// A schema is JSON Schema 2020-12. References lead to the schemas of the same file alone: no other
-// document is ever loaded. The keywords are those in keywords.go. Another one is refused, unless it
-// begins with x-: one that is misspelt would check nothing. format and content* are notes. Patterns
-// are regular expressions of the syntax RE2.
+// A schema is JSON Schema 2020-12, or of an older draft if 2020-12 can say the same (draft.go). The
+// keywords are those in keywords.go. Another one is refused, unless it begins with x-: one that is
+// misspelt would check nothing. format and content* are notes. Patterns are regular expressions of the
+// syntax RE2, with the escapes of ECMA-262.
 //
-// A [Type] holds all schemas that it refers to, so that its bytes stand alone.
+//	schema as written ──read──▶ nodes ──survey──▶ bundle ──▶ scanner or library, AsyncAPI, Type.Bundle
+//	        │                     │
+//	      Encode               Compare
+//
+// A reference leads into its own schema, or to the schemas of the same file: no other document is ever
+// loaded (reference.go). The survey resolves the references, and makes a bundle in which each is
+// #/schemas/NAME. So the scanner and the library know nothing of $id, anchors and drafts.
+//
+// A [Type] holds all schemas that it refers to, as they were written, so that its bytes stand alone.
+// Each node compiles these bytes. Whoever lets this package accept more must raise
+// [Type.FeatureLevel] for those schemas.
 //
 // # Data
 //
@@ -29,7 +39,8 @@
 //
 // Schemas and data come from users, and a node checks them. Everything has a bound: the size of a
 // file and of a type, the number of schemas, how far they hand on one value, the size of patterns,
-// the steps of a check. Whatever exceeds one is refused with an error that names it.
+// the steps of a check, the work of a comparison. Whatever exceeds one is refused with an
+// error that names it.
 //
 // # Two ways to check
 //
@@ -44,6 +55,7 @@
 //   - Its compiler loads file: references from the disk (noLoader).
 //   - An extension of its vocabulary does not see the work under not and if, which can double with
 //     each level of the data. So the steps are counted by a format (rewriter).
+//   - It compares a value with each item of an enum. So a format looks the value up (rewriter.values).
 //   - It ends the program for a number with an exponent beyond a million (reader.number).
 //   - The place of an error of propertyNames is often that of another object (collect).
 //   - The time to compile grows with the square of the number of schemas (maxSchemas).

@@ -19,6 +19,7 @@ const maxExplained = 1000
 type found struct {
 	path   []string
 	reason string
+	word   string // "type"; "enum", also for const; empty for other keywords
 }
 
 // explain turns an error of the library into one of ours.
@@ -58,7 +59,7 @@ func compareNames(a, b string) int {
 func (l *library) collect(v *jsonschema.ValidationError, all *[]found) {
 	note := func(reason string, names ...string) {
 		for _, name := range names {
-			*all = append(*all, found{append(slices.Clone(v.InstanceLocation), name), reason})
+			*all = append(*all, found{append(slices.Clone(v.InstanceLocation), name), reason, ""})
 		}
 	}
 	if len(*all) >= maxExplained {
@@ -69,6 +70,10 @@ func (l *library) collect(v *jsonschema.ValidationError, all *[]found) {
 		for _, cause := range v.Causes {
 			l.collect(cause, all)
 		}
+	case *kind.AnyOf, *kind.OneOf:
+		*all = append(*all, l.alternatives(v)...)
+	case *kind.Type:
+		*all = append(*all, found{v.InstanceLocation, l.reason(v), "type"})
 	case *kind.Required:
 		note(isMissing, k.Missing...)
 	case *kind.DependentRequired:
@@ -76,13 +81,44 @@ func (l *library) collect(v *jsonschema.ValidationError, all *[]found) {
 	case *kind.AdditionalProperties:
 		note(isNotAllowed, k.Properties...)
 	case *kind.FalseSchema:
-		*all = append(*all, found{v.InstanceLocation, isNotAllowed})
+		*all = append(*all, found{v.InstanceLocation, isNotAllowed, ""})
+	case *kind.Format: // stands for enum and const
+		*all = append(*all, found{v.InstanceLocation, k.Err.Error(), "enum"})
 	case *kind.PropertyNames:
 		// The library's place is often that of another object.
-		*all = append(*all, found{nil, "has a property " + quote(k.Property) + ", whose name is not allowed"})
+		*all = append(*all, found{nil, "has a property " + quote(k.Property) + ", whose name is not allowed", ""})
 	default:
-		*all = append(*all, found{v.InstanceLocation, l.reason(v)})
+		*all = append(*all, found{v.InstanceLocation, l.reason(v), ""})
 	}
+}
+
+// alternatives explains a value that fits no schema under anyOf or oneOf. If its type, or a constant
+// property, says which schema was meant, the errors are those of that schema.
+func (l *library) alternatives(v *jsonschema.ValidationError) []found {
+	level := len(v.InstanceLocation)
+	var meant [][]found
+	var types []string
+	for _, cause := range v.Causes {
+		var errs []found
+		l.collect(cause, &errs)
+		if i := slices.IndexFunc(errs, func(f found) bool { return f.word == "type" && len(f.path) == level }); i < 0 {
+			meant = append(meant, errs)
+		} else if name := strings.TrimPrefix(errs[i].reason, mustBe); !slices.Contains(types, name) {
+			types = append(types, name)
+		}
+	}
+	if len(meant) == 0 && len(types) > 0 {
+		return []found{{v.InstanceLocation, mustBe + cut(strings.Join(types, " or "), maxQuoted), "type"}}
+	}
+	if len(meant) > 1 {
+		meant = slices.DeleteFunc(meant, func(errs []found) bool {
+			return slices.ContainsFunc(errs, func(f found) bool { return f.word == "enum" && len(f.path) == level+1 })
+		})
+	}
+	if len(meant) == 1 {
+		return meant[0]
+	}
+	return []found{{v.InstanceLocation, l.reason(v), ""}}
 }
 
 func (l *library) reason(v *jsonschema.ValidationError) string {

@@ -39,7 +39,7 @@ type File struct {
 //	schemas:
 //	  Order: {type: object, required: [items], properties: {items: {type: array}}}
 func Parse(name string, text []byte) (*File, error) {
-	d, v, err := parseYAML(name, text)
+	d, v, err := parseText(name, text)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func parseFile(v any) (*File, error) {
 	if f.Closed, err = parseClosed(root["closed"]); err != nil {
 		return nil, err
 	}
-	schemas, err := parseSchemas(root["schemas"])
+	schemas, err := readShared(root["schemas"])
 	if err != nil {
 		return nil, err
 	}
@@ -137,32 +137,19 @@ func parseClosed(v any) (closed []string, err error) {
 	return slices.Compact(closed), nil
 }
 
-func parseSchemas(v any) (map[string]any, error) {
-	schemas, err := members("/schemas", v)
-	if err != nil {
-		return nil, err
-	}
-	for name := range schemas {
-		if !isSchemaName(name) {
-			return nil, faultf("/schemas/"+escapePointer(name), "must be named by 1 to 255 letters, digits, points, _ and -")
-		}
-	}
-	return schemas, nil
-}
-
 // checkUnused checks the schemas that no type refers to.
-func checkUnused(types []*Type, schemas map[string]any) error {
+func checkUnused(types []*Type, all *shared) error {
 	used := map[string]bool{}
 	for _, t := range types {
 		for name := range t.schemas {
 			used[name] = true
 		}
 	}
-	s := survey{schemas: schemas, most: maxFileSchemas}
-	for _, name := range slices.Sorted(maps.Keys(schemas)) {
+	s := newSurvey(all, maxFileSchemas)
+	for _, name := range slices.Sorted(maps.Keys(all.sources)) {
 		if !used[name] {
-			s.used = append(s.used, name)
+			s.name(all.sources[name].root)
 		}
 	}
-	return s.look("", true)
+	return s.lookAtTargets(nil, nil)
 }

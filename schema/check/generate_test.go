@@ -67,7 +67,7 @@ func (d drawer) object(depth int) map[string]any {
 		}
 	}
 	if d.chance(8) {
-		s["enum"] = d.distinct(d.value(0), d.value(0), d.value(1))
+		s["enum"] = distinct([]any{d.value(0), d.value(0), d.value(1)})
 	} else if d.chance(15) {
 		s["const"] = d.value(0)
 	}
@@ -90,16 +90,6 @@ func (d drawer) object(depth int) map[string]any {
 		d.addOthers(s, depth)
 	}
 	return s
-}
-
-// distinct returns the values that differ from those before them.
-func (d drawer) distinct(values ...any) (list []any) {
-	for _, v := range values {
-		if !containsValue(list, v) {
-			list = append(list, v)
-		}
-	}
-	return list
 }
 
 func (d drawer) named(depth int) map[string]any {
@@ -180,6 +170,11 @@ func (d drawer) fitting(v any, schemas map[string]any, depth int) any {
 	}
 	if ref, ok := s["$ref"].(string); ok {
 		return d.fitting(schemas[strings.TrimPrefix(ref, schemasPrefix)], schemas, depth-1)
+	}
+	for _, word := range []string{"anyOf", "oneOf", "allOf"} {
+		if list, ok := s[word].([]any); ok && len(s) == 1 {
+			return d.fitting(pick(d, list), schemas, depth)
+		}
 	}
 	if list, ok := s["enum"].([]any); ok {
 		return pick(d, list)

@@ -31,7 +31,24 @@ func tryCompile(schema, schemas string) (*part, error) {
 		}
 		named = all.(map[string]any)
 	}
-	return compilePart("", v, named)
+	return compileValues(v, named)
+}
+
+func compileValues(schema any, schemas map[string]any) (*part, error) {
+	all, err := readShared(schemas)
+	if err != nil {
+		return nil, err
+	}
+	return compilePart("", "data", schema, all)
+}
+
+// typeOfValues returns an event type with a schema of its data.
+func typeOfValues(schema any, schemas map[string]any) (*Type, error) {
+	all, err := readShared(schemas)
+	if err != nil {
+		return nil, err
+	}
+	return newType("", "a", map[string]any{"data": schema}, all)
 }
 
 // parse reads a types file whose lines are given.

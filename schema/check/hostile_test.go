@@ -81,7 +81,7 @@ func TestLargeSchemasAreRefused(t *testing.T) {
 	properties := func(n int, schema string) string {
 		var b strings.Builder
 		for i := range n {
-			fmt.Fprintf(&b, `,"property-%d":%s`, i, schema)
+			fmt.Fprintf(&b, `,"property-%d":%s`, i, strings.ReplaceAll(schema, "#", fmt.Sprint(i)))
 		}
 		return `{"properties":{` + b.String()[1:] + `}}`
 	}
@@ -89,9 +89,9 @@ func TestLargeSchemasAreRefused(t *testing.T) {
 		"10,000 properties":      properties(10_000, "{}"),
 		"deep":                   string(nest(`{"items":`, "{}", "}", 100)),
 		"long pattern":           `{"pattern":"` + strings.Repeat("a", 1<<17) + `"}`,
-		"pattern of repetitions": `{"pattern":"((a{10}){10}b{9}){10}"}`,
+		"pattern of repetitions": `{"pattern":"(((abcde){10}){10}(fghij){9}){10}"}`,
 		"pattern beyond RE2":     `{"pattern":"((a{100}){100}){100}"}`,
-		"many patterns":          properties(100, `{"pattern":"(abc){500}"}`),
+		"many patterns":          properties(100, `{"pattern":"(abc){500}#"}`),
 		"pattern of names":       `{"patternProperties":{"(abc){1000}":true}}`,
 		"many references":        `{"allOf":[` + strings.Repeat(`{"$ref":"#/schemas/X"},`, 2000) + `true]}`,
 		"number":                 `{"minimum":1e1000000000}`,
@@ -180,17 +180,74 @@ func TestManyChecksRunAtATime(t *testing.T) {
 	}
 }
 
-func TestManyComparisonsEnd(t *testing.T) {
+// With a comparison for each value of the enum, the scanner would take minutes and the library too many steps.
+func TestLongEnumsAreSearchedInConstantTime(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
-	for i := range 5000 {
-		fmt.Fprintf(&b, "%d.5,", i)
+	for i := range 20_000 {
+		fmt.Fprintf(&b, "%de-1,", i)
 	}
-	values := b.String() + "1"
-	for _, schema := range []string{`{"items":{"enum":[` + values + `],"uniqueItems":true}}`, `{"items":{"const":[` + values + `]}}`} {
+	values := b.String() + "1e30"
+	data := "[" + strings.Repeat("1999.90,", 20_000)
+	for _, schema := range []string{
+		`{"items":{"enum":[` + values + `]}}`,
+		`{"items":{"anyOf":[{"enum":[` + values + `]},{"type":"null"}]}}`,
+		`{"items":{"enum":[[1],` + values + `]}}`,
+	} {
 		p := compileText(t, schema, "")
 		within(t, func() {
-			checkCode(t, p.check("", []byte("["+strings.Repeat("2,", 500_000)+"2]")), event.CodeTooLarge)
+			if err := p.check("", []byte(data+"10e29]")); err != nil {
+				t.Error(err)
+			}
+			checkCode(t, p.check("", []byte(data+"1999.91]")), event.CodeInvalid)
 		})
 	}
+}
+
+// Each definition refers to the next one twice, so there are 2^n ways to the last.
+func TestReferencesThatDoubleEnd(t *testing.T) {
+	t.Parallel()
+	doubling := func(form, last string) string {
+		var b strings.Builder
+		for i := range 30 {
+			ref := fmt.Sprintf(`{"$ref":"#/$defs/%d"}`, i+1)
+			fmt.Fprintf(&b, `"%d":`+form+`,`, i, ref, ref)
+		}
+		return `{"$ref":"#/$defs/0","$defs":{` + b.String() + `"30":` + last + `}}`
+	}
+	for form, want := range map[string]event.Code{
+		`{"allOf":[%s,%s]}`:              event.CodeTooLarge,
+		`{"anyOf":[%s,%s]}`:              event.CodeTooLarge,
+		`{"properties":{"a":%s,"b":%s}}`: "",
+	} {
+		within(t, func() {
+			last, next := version(t, doubling(form, `{"type":"string"}`), ""), version(t, doubling(form, `{"type":"string","minLength":1}`), "")
+			if got := event.CodeOf(last.CheckData("", []byte(`{"a":{}}`))); got != want {
+				t.Errorf("%s: got code %q, want %q", form, got, want)
+			}
+			if len(Compare(last, next)) == 0 {
+				t.Errorf("%s: a narrower schema is no break", form)
+			}
+			if size := len(last.Bundle()); size > 10_000 {
+				t.Errorf("%s: the bundle has %d bytes", form, size)
+			}
+		})
+	}
+}
+
+// Circles of 400 and 401 schemas meet in 160,400 pairs, each within the one before.
+func TestComparisonOfLongCirclesEnds(t *testing.T) {
+	t.Parallel()
+	circle := func(n int) *Type {
+		var b strings.Builder
+		for i := range n {
+			fmt.Fprintf(&b, `X%d: {type: array, items: {$ref: "#/schemas/X%d"}},`, i, (i+1)%n)
+		}
+		return version(t, `{$ref: "#/schemas/X0"}`, b.String())
+	}
+	within(t, func() {
+		if got := fmt.Sprint(Compare(circle(400), circle(401))); got != "[/data is too much to compare]" {
+			t.Errorf("got breaks %s", got)
+		}
+	})
 }

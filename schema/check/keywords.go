@@ -2,6 +2,7 @@ package check
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,6 +17,13 @@ type keyword struct {
 	by    appliedBy
 	// inPlace: the schemas that it holds look at the same value as its own schema.
 	inPlace bool
+	// count: its value is a number of characters, items or properties.
+	count bool
+	// since is the first draft in which it has today's meaning. replacedBy says what 2020-12 has in its place.
+	since      draft
+	replacedBy string
+	// extension: it needs extendedLevel, and a bundle does not have it.
+	extension bool
 }
 
 // holds says where the schemas of a keyword stand.
@@ -40,20 +48,20 @@ const (
 // keywords has all that a schema may have. A schema with another one is refused, since a keyword
 // that is misspelt, or of another draft, would check nothing.
 var keywords = map[string]keyword{
-	"$ref":                 {check: isReference, by: byScanner, inPlace: true},
+	"$ref":                 {check: isURI, by: byScanner, inPlace: true},
 	"type":                 {check: isType, by: byScanner},
-	"enum":                 {check: isEnum, by: byScanner},
+	"enum":                 {check: isAnyList, by: byScanner},
 	"const":                {check: isAnything, by: byScanner},
 	"minimum":              {check: isNumber, by: byScanner},
 	"maximum":              {check: isNumber, by: byScanner},
 	"exclusiveMinimum":     {check: isNumber, by: byScanner},
 	"exclusiveMaximum":     {check: isNumber, by: byScanner},
-	"minLength":            {check: isCount, by: byScanner},
-	"maxLength":            {check: isCount, by: byScanner},
-	"minItems":             {check: isCount, by: byScanner},
-	"maxItems":             {check: isCount, by: byScanner},
-	"minProperties":        {check: isCount, by: byScanner},
-	"maxProperties":        {check: isCount, by: byScanner},
+	"minLength":            {check: isCount, count: true, by: byScanner},
+	"maxLength":            {check: isCount, count: true, by: byScanner},
+	"minItems":             {check: isCount, count: true, by: byScanner},
+	"maxItems":             {check: isCount, count: true, by: byScanner},
+	"minProperties":        {check: isCount, count: true, by: byScanner},
+	"maxProperties":        {check: isCount, count: true, by: byScanner},
 	"required":             {check: isNames, by: byScanner},
 	"properties":           {holds: namedSchemas, by: byScanner},
 	"additionalProperties": {holds: oneSchema, by: byScanner},
@@ -63,24 +71,24 @@ var keywords = map[string]keyword{
 	"anyOf":                 {holds: listOfSchemas, by: byLibrary, inPlace: true},
 	"oneOf":                 {holds: listOfSchemas, by: byLibrary, inPlace: true},
 	"not":                   {holds: oneSchema, by: byLibrary, inPlace: true},
-	"if":                    {holds: oneSchema, by: byLibrary, inPlace: true},
-	"then":                  {holds: oneSchema, by: byLibrary, inPlace: true},
-	"else":                  {holds: oneSchema, by: byLibrary, inPlace: true},
-	"dependentSchemas":      {holds: namedSchemas, by: byLibrary, inPlace: true},
-	"dependentRequired":     {check: isDependencies, by: byLibrary},
+	"if":                    {holds: oneSchema, by: byLibrary, inPlace: true, since: draft7},
+	"then":                  {holds: oneSchema, by: byLibrary, inPlace: true, since: draft7},
+	"else":                  {holds: oneSchema, by: byLibrary, inPlace: true, since: draft7},
+	"dependentSchemas":      {holds: namedSchemas, by: byLibrary, inPlace: true, since: draft2019},
+	"dependentRequired":     {check: isDependencies, by: byLibrary, since: draft2019},
 	"patternProperties":     {holds: namedSchemas, by: byLibrary},
 	"propertyNames":         {holds: oneSchema, by: byLibrary},
-	"unevaluatedProperties": {holds: oneSchema, by: byLibrary},
-	"prefixItems":           {holds: listOfSchemas, by: byLibrary},
+	"unevaluatedProperties": {holds: oneSchema, by: byLibrary, since: draft2019},
+	"prefixItems":           {holds: listOfSchemas, by: byLibrary, since: draft2020},
 	"contains":              {holds: oneSchema, by: byLibrary},
-	"minContains":           {check: isCount, by: byLibrary},
-	"maxContains":           {check: isCount, by: byLibrary},
+	"minContains":           {check: isCount, count: true, by: byLibrary, since: draft2019},
+	"maxContains":           {check: isCount, count: true, by: byLibrary, since: draft2019},
 	"uniqueItems":           {check: isBool, by: byLibrary},
-	"unevaluatedItems":      {holds: oneSchema, by: byLibrary},
+	"unevaluatedItems":      {holds: oneSchema, by: byLibrary, since: draft2020},
 	"multipleOf":            {check: isPositive, by: byLibrary},
-	"pattern":               {check: isPattern, by: byLibrary},
+	"pattern":               {check: isString, by: byLibrary},
 
-	"$schema":          {check: isDraft},
+	"$schema":          {check: isString},
 	"title":            {check: isString},
 	"description":      {check: isString},
 	"$comment":         {check: isString},
@@ -88,10 +96,42 @@ var keywords = map[string]keyword{
 	"contentEncoding":  {check: isString},
 	"contentMediaType": {check: isString},
 	"default":          {check: isAnything},
-	"examples":         {check: isExamples},
+	"examples":         {check: isAnyList},
 	"deprecated":       {check: isBool},
 	"readOnly":         {check: isBool},
 	"writeOnly":        {check: isBool},
+
+	"$id":            {check: isURI, extension: true},
+	"$anchor":        {check: isString, extension: true},
+	"$dynamicAnchor": {check: isString, extension: true},
+	"$defs":          {holds: namedSchemas, extension: true},
+	"definitions":    {holds: namedSchemas, extension: true},
+
+	"additionalItems": {holds: oneSchema, extension: true, replacedBy: "items beside prefixItems"},
+	"dependencies":    {by: byLibrary, extension: true, replacedBy: "dependentRequired or dependentSchemas"},
+
+	"contentSchema":       {holds: oneSchema, extension: true},
+	"discriminator":       {check: isAnything, extension: true},
+	"example":             {check: isAnything, extension: true},
+	"externalDocs":        {check: isAnything, extension: true},
+	"xml":                 {check: isAnything, extension: true},
+	"id":                  {check: isString, extension: true},
+	"markdownDescription": {check: isString, extension: true},
+	"enumNames":           {check: isAnyList, extension: true},
+	"enumDescriptions":    {check: isAnyList, extension: true},
+	"errorMessage":        {check: isAnything, extension: true},
+}
+
+// unknownKeyword returns the error for a word that is none of keywords.
+func unknownKeyword(word string) error {
+	const unknown = "is no keyword that is supported; "
+	switch word {
+	case "$dynamicRef", "$recursiveRef":
+		return errors.New(unknown + "use $ref")
+	case "nullable":
+		return errors.New(unknown + `to allow null, add it to type, as in type: [string, "null"]`)
+	}
+	return errors.New(unknown + "own ones begin with x-")
 }
 
 // types are the names of JSON's types.
@@ -106,10 +146,9 @@ func isString(v any) error {
 	return nil
 }
 
-func isDraft(v any) error {
-	const draft = "https://json-schema.org/draft/2020-12/schema"
-	if v != draft {
-		return fmt.Errorf("must be %s", draft)
+func isURI(v any) error {
+	if text, ok := v.(string); !ok || len(text) > maxURIBytes {
+		return fmt.Errorf("must be a URI of at most %d bytes", maxURIBytes)
 	}
 	return nil
 }
@@ -145,27 +184,7 @@ func isList(v any) error {
 	return nil
 }
 
-func isEnum(v any) error {
-	if err := isList(v); err != nil {
-		return err
-	}
-	seen := map[string]bool{}
-	for _, item := range v.([]any) {
-		text := string(appendJSON(nil, item))
-		key := text
-		if number, ok := item.(json.Number); ok {
-			n, _ := parseNumber(string(number))
-			key = n.rat().RatString() + " as a number" // 1 and 1.0 are the same
-		}
-		if seen[key] {
-			return fmt.Errorf("has %s twice", cut(text, maxQuoted))
-		}
-		seen[key] = true
-	}
-	return nil
-}
-
-func isExamples(v any) error {
+func isAnyList(v any) error {
 	if _, ok := v.([]any); !ok {
 		return fmt.Errorf("must be a list")
 	}
@@ -217,13 +236,23 @@ func isPositive(v any) error {
 	return nil
 }
 
-// maxCount is the highest number of characters, items or properties in a schema.
+// maxCount stands for all higher numbers of characters, items or properties. No event has as many.
 const maxCount = 1_000_000_000
 
 func isCount(v any) error {
-	text, _ := v.(json.Number)
-	if n, err := strconv.ParseInt(string(text), 10, 64); err != nil || n < 0 || n > maxCount {
-		return fmt.Errorf("must be a whole number from 0 to %d", maxCount)
+	if countOf(v) < 0 {
+		return errors.New("must be a whole number, 0 or more")
 	}
 	return nil
+}
+
+// countOf returns a count such as 2 or 2.0, at most maxCount; -1 if the value is none.
+func countOf(v any) int {
+	text, _ := v.(json.Number)
+	n, ok := parseNumber(string(text))
+	if !ok || !n.isInteger() {
+		return -1
+	}
+	count, _ := strconv.ParseFloat(string(text), 64) // infinite if it is too large
+	return int(max(-1, min(count, maxCount)))
 }

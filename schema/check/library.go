@@ -2,7 +2,7 @@ package check
 
 import (
 	"fmt"
-	"regexp"
+	"regexp/syntax"
 	"runtime"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -14,7 +14,8 @@ import (
 // that checks at the same time, since the steps of a check are counted in the compiled schema.
 type library struct {
 	document any // as rewrite returns it
-	weights  map[string]int
+	formats  map[string]format
+	patterns map[string]*syntax.Prog
 	free     chan *compiled // nil: is to be compiled
 }
 
@@ -26,15 +27,16 @@ type compiled struct {
 // documentURL names the schema in the library. Nothing is ever loaded from it.
 const documentURL = "urn:edri:type"
 
-func newLibrary(schema any, schemas map[string]any, used []string) (*library, error) {
-	r := rewriter{weights: map[string]int{}}
+func newLibrary(p *part) (*library, error) {
+	r := rewriter{formats: map[string]format{}}
 	named := map[string]any{}
-	for _, name := range used {
-		named[name] = r.schema(schemas[name])
+	for name, schema := range p.bundle {
+		named[name] = r.schema(schema)
 	}
 	l := &library{
-		document: map[string]any{"allOf": []any{r.schema(schema)}, "$defs": named},
-		weights:  r.weights,
+		document: map[string]any{"allOf": []any{r.schema(p.schema)}, "$defs": named},
+		formats:  r.formats,
+		patterns: p.patterns,
 		free:     make(chan *compiled, runtime.GOMAXPROCS(0)),
 	}
 	first, err := l.compile()
@@ -61,19 +63,15 @@ func (l *library) compile() (*compiled, error) {
 	c.DefaultDraft(jsonschema.Draft2020)
 	c.UseLoader(noLoader{})
 	c.UseRegexpEngine(func(expr string) (jsonschema.Regexp, error) {
-		size, err := parsePattern(expr)
-		if err != nil {
-			return nil, err
+		prog := l.patterns[expr]
+		if prog == nil {
+			return nil, fmt.Errorf("the pattern %s is not compiled", quote(expr))
 		}
-		re, err := regexp.Compile(expr)
-		return &pattern{re, size, count}, err
+		return &matcher{expr: expr, prog: prog, count: count}, nil
 	})
 	c.AssertFormat()
-	for name, weight := range l.weights {
-		c.RegisterFormat(&jsonschema.Format{Name: name, Validate: func(v any) error {
-			count.add(weight + countMembers(v)/4)
-			return nil
-		}})
+	for name, check := range l.formats {
+		c.RegisterFormat(&jsonschema.Format{Name: name, Validate: func(v any) error { return check(v, count) }})
 	}
 	count.start(1 << 30) // the library checks patterns as it compiles
 	if err := c.AddResource(documentURL, l.document); err != nil {
@@ -84,17 +82,6 @@ func (l *library) compile() (*compiled, error) {
 		return nil, fmt.Errorf("compile schema: %w", err)
 	}
 	return &compiled{schema, count}, nil
-}
-
-// countMembers returns how many items or properties a value has.
-func countMembers(v any) int {
-	switch v := v.(type) {
-	case []any:
-		return len(v)
-	case map[string]any:
-		return len(v)
-	}
-	return 0
 }
 
 // check returns an error unless the data fits the schema.

@@ -1,66 +1,58 @@
 package check
 
-import "strings"
-
 // A schema that looks at a value may hand the same value to others: by a reference, by allOf and
 // the like. If that comes back to the first schema, no data can be checked. If it goes on for
-// long, each value costs much. A circle always goes through schemas that have names, since
-// references lead to no others.
+// long, each value costs much. A circle always goes through the target of a reference.
 
-// loops measures for how many schemas a value is handed on.
-type loops struct {
-	schemas map[string]any
-	lengths map[string]int // of the named schemas; open while one is measured
-}
+// loops has for how many schemas each schema hands a value on; open while that is measured.
+type loops map[*node]int
 
 const open = -1
 
-// checkLoops returns an error if the schemas that are in use hand a value on in a circle, or to
+// checkLoops returns an error if the targets of references hand a value on in a circle, or to
 // more than maxInPlace others.
-func (s *survey) checkLoops() error {
-	l := loops{schemas: s.schemas, lengths: map[string]int{}}
-	for _, name := range s.used {
-		n, err := l.named(name)
+func checkLoops(targets []*node) error {
+	l := loops{}
+	for _, target := range targets {
+		n, err := l.length(target)
 		if err != nil {
 			return err
 		}
 		if n > maxInPlace {
-			return faultf("/schemas/"+name, "hands a value on through %d schemas, at most %d are allowed", n, maxInPlace)
+			return faultf(target.place(), "hands a value on through %d schemas, at most %d are allowed", n, maxInPlace)
 		}
 	}
 	return nil
 }
 
-func (l *loops) named(name string) (int, error) {
-	switch n := l.lengths[name]; n {
-	case open:
-		return 0, faultf("/schemas/"+name, "refers to itself for the same value, without an end")
-	case 0:
-		l.lengths[name] = open
-		n, err := l.length(l.schemas[name])
-		l.lengths[name] = n
-		return n, err
-	default:
-		return n, nil
+func (l loops) length(n *node) (int, error) {
+	if known := l[n]; known == open {
+		return 0, faultf(n.place(), "refers to itself for the same value, without an end")
+	} else if known > 0 {
+		return known, nil
 	}
-}
-
-func (l *loops) length(v any) (longest int, err error) {
-	schema, _ := v.(map[string]any)
-	if ref, ok := schema["$ref"].(string); ok {
-		if longest, err = l.named(strings.TrimPrefix(ref, schemasPrefix)); err != nil {
-			return 0, err
-		}
-	}
-	for _, c := range children(schema) {
-		if !keywords[c.keyword].inPlace {
-			continue
-		}
-		n, err := l.length(c.schema)
+	l[n] = open
+	longest := 0
+	for _, sub := range n.inPlace() {
+		length, err := l.length(sub)
 		if err != nil {
 			return 0, err
 		}
-		longest = max(longest, n)
+		longest = max(longest, length)
 	}
+	l[n] = longest + 1
 	return longest + 1, nil
+}
+
+// inPlace returns the schemas to which a schema hands its own value.
+func (n *node) inPlace() (subs []*node) {
+	if n.target != nil {
+		subs = append(subs, n.target)
+	}
+	for _, word := range n.constraints() {
+		if keywords[word].inPlace {
+			subs = append(subs, n.subs[word]...)
+		}
+	}
+	return subs
 }

@@ -1,8 +1,10 @@
 package check
 
 import (
+	"bytes"
 	"cmp"
 	"math/big"
+	"strconv"
 )
 
 // Limits of a number. To compare numbers with huge exponents takes seconds.
@@ -106,6 +108,37 @@ func (n number) compare(m number) int {
 	default:
 		return -1
 	}
+}
+
+// appendKey appends bytes that are the same for equal numbers: the digits without zeros at their ends,
+// and the exponent. It looks only at the text.
+func (n number) appendKey(b []byte) []byte {
+	digits, exponent := n.text, 0
+	if i := bytes.IndexAny(digits, "eE"); i >= 0 {
+		if _, exponent = readExponent(digits, i+1); digits[i+1] == '-' {
+			exponent = -exponent
+		}
+		digits = digits[:i]
+	}
+	start, inFraction := len(b), false
+	for _, c := range digits {
+		if inFraction {
+			exponent--
+		}
+		if inFraction = inFraction || c == '.'; isDigit(c) && (c != '0' || len(b) > start) {
+			b = append(b, c)
+		}
+	}
+	if len(b) == start {
+		return append(b, '0')
+	}
+	for ; b[len(b)-1] == '0'; exponent++ {
+		b = b[:len(b)-1]
+	}
+	if digits[0] == '-' {
+		b = append(b, '-')
+	}
+	return strconv.AppendInt(append(b, 'e'), int64(exponent), 10)
 }
 
 func (n number) rat() *big.Rat {

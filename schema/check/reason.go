@@ -1,7 +1,6 @@
 package check
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 )
@@ -34,6 +33,7 @@ var reasons = map[string]string{
 }
 
 const (
+	mustBe       = "must be "
 	isMissing    = "is missing"
 	isNotAllowed = "is not allowed"
 )
@@ -41,7 +41,10 @@ const (
 // reason says how a value must be for a keyword of its schema.
 func reason(word string, schema map[string]any) string {
 	if word == "type" {
-		return "must be " + typeNames(schema[word])
+		return mustBe + typeNames(schema[word])
+	}
+	if list, _ := schema[word].([]any); word == "enum" && len(list) == 0 {
+		return isNotAllowed
 	}
 	format, ok := reasons[word]
 	switch {
@@ -49,6 +52,8 @@ func reason(word string, schema map[string]any) string {
 		return "must fit " + word
 	case !strings.Contains(format, "%s"):
 		return format
+	case word == "const":
+		return fmt.Sprintf(format, showValue([]any{schema[word]}))
 	}
 	return fmt.Sprintf(format, showValue(schema[word]))
 }
@@ -89,10 +94,4 @@ func showValue(v any) string {
 		}
 	}
 	return cut(string(b), maxQuoted)
-}
-
-// isJSONNumber reports whether v is a number of a decoded JSON text.
-func isJSONNumber(v any) bool {
-	_, ok := v.(json.Number)
-	return ok
 }

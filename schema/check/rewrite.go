@@ -1,6 +1,8 @@
 package check
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -10,8 +12,11 @@ import (
 // An extension of the library's vocabulary would be asked at the end, and not at all where a
 // schema under not or if does not fit, however long that took.
 type rewriter struct {
-	weights map[string]int // of the formats
+	formats map[string]format
 }
+
+// format checks a value for the library, and counts the steps.
+type format func(v any, count *counter) error
 
 func (r *rewriter) schema(v any) any {
 	schema, ok := v.(map[string]any)
@@ -22,7 +27,7 @@ func (r *rewriter) schema(v any) any {
 	weight := 1
 	for word, value := range schema {
 		switch k := keywords[word]; {
-		case k.by == byNobody:
+		case k.by == byNobody || word == "enum" || word == "const":
 		case word == "$ref":
 			out[word] = "#/$defs/" + strings.TrimPrefix(value.(string), schemasPrefix)
 		case k.holds != noSchema:
@@ -32,49 +37,65 @@ func (r *rewriter) schema(v any) any {
 			weight += weightOf(value)
 		}
 	}
-	deferValues(out)
+	for _, word := range []string{"enum", "const"} {
+		if list, ok := valuesOf(word, schema); ok {
+			all, _ := out["allOf"].([]any)
+			out["allOf"] = append(all, r.values(list, reason(word, schema)))
+		}
+	}
 	name := fmt.Sprintf("steps-%d", weight)
-	r.weights[name] = weight
+	r.formats[name] = func(v any, count *counter) error {
+		count.add(weight + countMembers(v)/4)
+		return nil
+	}
 	out["format"] = name
 	return out
 }
 
-// deferValues has the library compare a value with those of enum and const after its steps were
-// counted, as that may take long.
-func deferValues(schema map[string]any) {
-	values := map[string]any{}
-	for _, word := range []string{"enum", "const"} {
-		if v, ok := schema[word]; ok {
-			values[word] = v
-			delete(schema, word)
+// values returns a schema that looks a value up in a list. The library would compare it with each item.
+func (r *rewriter) values(list []any, reason string) any {
+	name := fmt.Sprintf("values-%d", len(r.formats))
+	set, refusal := newValues(list), errors.New(reason)
+	r.formats[name] = func(v any, count *counter) error {
+		if text, ok := v.(string); ok {
+			count.add(len(text) / 4096)
+		} else if isContainer(v) {
+			count.add(min(sizeOf(v, set.containers), set.containers) / 8)
 		}
+		if !set.has(v) {
+			return refusal
+		}
+		return nil
 	}
-	if len(values) > 0 {
-		list, _ := schema["allOf"].([]any)
-		schema["allOf"] = append(list, values)
-	}
+	return map[string]any{"format": name}
 }
 
-// weightOf returns about how many steps it takes to compare data with a value. The library takes
-// microseconds for each number.
+// valuesOf returns the values of a schema's enum or const, which word names.
+func valuesOf(word string, schema map[string]any) ([]any, bool) {
+	v, ok := schema[word]
+	if ok && word == "enum" {
+		return v.([]any), true
+	}
+	return []any{v}, ok
+}
+
+// weightOf returns about how many steps it takes to compare data with the value of a keyword. The
+// library takes microseconds for a number.
 func weightOf(v any) int {
-	return len(appendJSON(nil, v))/256 + 3*numbers(v)
+	weight := len(appendJSON(nil, v)) / 256
+	if _, ok := v.(json.Number); ok {
+		weight += 3
+	}
+	return weight
 }
 
-func numbers(v any) (n int) {
+// countMembers returns how many items or properties a value has.
+func countMembers(v any) int {
 	switch v := v.(type) {
 	case []any:
-		for _, item := range v {
-			n += numbers(item)
-		}
+		return len(v)
 	case map[string]any:
-		for _, item := range v {
-			n += numbers(item)
-		}
-	default:
-		if isJSONNumber(v) {
-			n = 1
-		}
+		return len(v)
 	}
-	return n
+	return 0
 }

@@ -64,13 +64,6 @@ var kindsOf = map[string]kinds{
 	"string": isText, "array": isArray, "object": isObject,
 }
 
-// values are those of an enum or a const.
-type values struct {
-	words   kinds // null, true and false
-	texts   map[string]bool
-	numbers []number
-}
-
 // anything is the rule of the schema true.
 var anything = newRule(nil, isAny)
 
@@ -119,17 +112,7 @@ func (c *ruler) reference(name string) *rule {
 
 // fill makes r the rule of a schema.
 func (c *ruler) fill(r *rule, schema map[string]any) {
-	*r = *newRule(schema, isAny)
-	if v, ok := schema["type"]; ok {
-		list, ok := v.([]any)
-		if !ok {
-			list = []any{v}
-		}
-		r.types = 0
-		for _, name := range list {
-			r.types |= kindsOf[name.(string)]
-		}
-	}
+	*r = *newRule(schema, typesOf(schema))
 	if list, ok := schema["enum"].([]any); ok {
 		r.values = newValues(list)
 	} else if v, ok := schema["const"]; ok {
@@ -168,28 +151,6 @@ func (c *ruler) addProperties(r *rule, schema map[string]any) {
 		r.properties[r.index[name]].required = true
 	}
 	r.required = len(list)
-}
-
-func newValues(list []any) *values {
-	v := &values{texts: map[string]bool{}}
-	for _, item := range list {
-		switch item := item.(type) {
-		case nil:
-			v.words |= isNull
-		case bool:
-			if item {
-				v.words |= isTrue
-			} else {
-				v.words |= isFalse
-			}
-		case string:
-			v.texts[item] = true
-		case json.Number:
-			n, _ := parseNumber(string(item))
-			v.numbers = append(v.numbers, n)
-		}
-	}
-	return v
 }
 
 func newSize(schema map[string]any, least, most string) size {

@@ -124,10 +124,6 @@ func (s *scanner) numeric(r *rule) bool {
 	return true
 }
 
-func (v *values) hasNumber(n number) bool {
-	return slices.ContainsFunc(v.numbers, func(m number) bool { return n.compare(m) == 0 })
-}
-
 // size holds a length or a number of things to its keywords.
 func (s *scanner) size(r *rule, want size, got int, least, most string) bool {
 	return (got >= want.least || s.fail(r, least)) && (got <= want.most || s.fail(r, most))

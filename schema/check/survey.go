@@ -1,10 +1,11 @@
 package check
 
 import (
+	"errors"
 	"fmt"
+	"hash/fnv"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -12,68 +13,205 @@ import (
 // with the square of their number.
 const (
 	maxSchemas = 2000
-	// maxLevels is how deep schemas stand in each other, references aside.
-	maxLevels = 64
 	// maxInPlace is how many schemas, each held or referred to by the one before, look at one value.
 	maxInPlace = 64
-	// maxPatternShare times the number of schemas that are allowed bounds the sizes of all patterns
-	// together.
-	maxPatternShare = 10
+	// maxPatternShare times the number of schemas that are allowed bounds the sizes of all different
+	// patterns together.
+	maxPatternShare = 25
 )
 
-// schemasPrefix begins the references to the schemas of a file.
-const schemasPrefix = "#/schemas/"
+// survey follows the references of a schema, holds all that it reaches to the limits, and makes their
+// bundle: schemas of draft 2020-12 without definitions, whose references are all #/schemas/NAME.
+type survey struct {
+	shared *shared
+	most   int // schemas
 
-// fault is a mistake at a place of a document, which is a JSON pointer.
-type fault struct {
-	place string
-	err   error
+	targets []*node // of references, in the order of the first one
+	names   map[*node]string
+	bundle  map[string]any // the targets by name
+	count   int
+
+	patterns                map[string]*expression
+	patternSize, basicSizes int
+	// library: there are keywords that only the library applies.
+	library bool
+	// extends: something needs extendedLevel.
+	extends bool
 }
 
-func (f *fault) Error() string { return fmt.Sprintf("%s %v", f.place, f.err) }
-func (f *fault) Unwrap() error { return f.err }
-
-func faultf(place, format string, args ...any) error {
-	return &fault{place, fmt.Errorf(format, args...)}
+func newSurvey(all *shared, most int) *survey {
+	return &survey{shared: all, most: most, names: map[*node]string{}, bundle: map[string]any{}, patterns: map[string]*expression{}}
 }
 
-// child is a schema within another.
-type child struct {
-	keyword string
-	// name is that of a property, or the index in a list; empty: the keyword has one schema.
-	name   string
-	schema any
-}
-
-func (c child) place(parent string) string {
-	at := parent + "/" + escapePointer(c.keyword)
-	if c.name != "" || keywords[c.keyword].holds != oneSchema {
-		at += "/" + escapePointer(c.name)
+// look returns a schema as the bundle has it, and adds all that it refers to.
+func (s *survey) look(root *node) (any, error) {
+	schema, err := s.schema(root)
+	if err != nil {
+		return nil, err
 	}
-	return at
+	if err := s.lookAtTargets(root, schema); err != nil {
+		return nil, err
+	}
+	if name, ok := s.names[root]; ok {
+		return map[string]any{"$ref": schemasPrefix + name}, nil
+	}
+	return schema, nil
 }
 
-// children returns the schemas in a schema that survey has accepted, always in the same order.
-func children(schema map[string]any) (found []child) {
-	for _, word := range slices.Sorted(maps.Keys(schema)) {
-		switch keywords[word].holds {
-		case oneSchema:
-			found = append(found, child{word, "", schema[word]})
-		case listOfSchemas:
-			for i, sub := range schema[word].([]any) {
-				found = append(found, child{word, strconv.Itoa(i), sub})
-			}
-		case namedSchemas:
-			named := schema[word].(map[string]any)
-			for _, name := range slices.Sorted(maps.Keys(named)) {
-				found = append(found, child{word, name, named[name]})
+// lookAtTargets fills the bundle. The schema of root is known already.
+func (s *survey) lookAtTargets(root *node, schema any) (err error) {
+	for i := 0; i < len(s.targets); i++ { // grows meanwhile
+		n := s.targets[i]
+		if n == root {
+			s.bundle[s.names[n]] = schema
+		} else if s.bundle[s.names[n]], err = s.schema(n); err != nil {
+			return err
+		}
+	}
+	return checkLoops(s.targets)
+}
+
+func (s *survey) schema(n *node) (any, error) {
+	if s.count++; s.count > s.most {
+		return nil, faultf(n.place(), "is one schema too many: at most %d belong together, those of properties included", s.most)
+	}
+	if b, ok := n.written.(bool); ok {
+		return b, nil
+	}
+	if err := s.notePatterns(n); err != nil {
+		return nil, err
+	}
+	out := make(map[string]any, len(n.words)+len(n.subs))
+	maps.Copy(out, n.words)
+	constraints := n.constraints()
+	if ref, ok := n.keywords()["$ref"].(string); ok {
+		if err := s.follow(n, ref); err != nil {
+			return nil, err
+		}
+		out["$ref"] = schemasPrefix + s.name(n.target)
+		s.library = s.library || len(constraints) > 0
+		s.extends = s.extends || !n.target.source.named || ref != schemasPrefix+n.target.source.label
+	}
+	s.extends = s.extends || n.extends
+	s.library = s.library || !isScannable(n.words)
+	for _, word := range constraints {
+		s.library = s.library || keywords[word].by == byLibrary
+		if subs, ok := n.subs[word]; ok {
+			var err error
+			if out[word], err = s.schemas(keywords[word].holds, subs); err != nil {
+				return nil, err
 			}
 		}
 	}
-	return found
+	return out, nil
 }
 
-// mapSchemas returns the value of a keyword, with f of each schema that it holds in its place.
+// schemas returns the value of a keyword that holds schemas.
+func (s *survey) schemas(form holds, subs []*node) (_ any, err error) {
+	list := make([]any, len(subs))
+	for i, sub := range subs {
+		if list[i], err = s.schema(sub); err != nil {
+			return nil, err
+		}
+	}
+	switch form {
+	case oneSchema:
+		return list[0], nil
+	case listOfSchemas:
+		return list, nil
+	}
+	named := make(map[string]any, len(subs))
+	for i, sub := range subs {
+		named[sub.name] = list[i]
+	}
+	return named, nil
+}
+
+// follow sets the target of a schema.
+func (s *survey) follow(n *node, ref string) (err error) {
+	if n.target != nil {
+		return nil
+	}
+	if n.target, err = s.shared.resolve(n, ref); err != nil {
+		return n.fault("$ref", err)
+	}
+	return n.checkBesideReference()
+}
+
+// name returns the name of a target in the bundle, and adds the target if it is new.
+func (s *survey) name(n *node) string {
+	name, ok := s.names[n]
+	if ok {
+		return name
+	}
+	name = bundleName(n)
+	for other := s.shared.sources[name]; other != nil && other.root != n || s.bundle[name] != nil; other = s.shared.sources[name] {
+		name += "_"
+	}
+	s.names[n], s.bundle[name] = name, true // until lookAtTargets comes to it
+	s.targets = append(s.targets, n)
+	return name
+}
+
+// bundleName returns a name such as order.placed.data.Address. It depends only on the schema's place,
+// so that the bundles of a file's types can be joined.
+func bundleName(n *node) string {
+	root, name := n.source.root, n.source.label
+	if n != root {
+		name += "." + cut(n.name, maxQuoted)
+	}
+	isDefinition := n.parent == root && (strings.HasPrefix(n.step, "/$defs/") ||
+		strings.HasPrefix(n.step, "/definitions/") && root.keywords()["$defs"] == nil)
+	if (n == root || isDefinition) && isSchemaName(name) {
+		return name
+	}
+	hash := fnv.New32a()
+	fmt.Fprint(hash, n.source.label, "/", n.index)
+	name = strings.Join(strings.FieldsFunc(cut(name, maxQuoted), needsEscape), "_")
+	return fmt.Sprintf("%s-%08x", name, hash.Sum32())
+}
+
+func (s *survey) notePatterns(n *node) error {
+	if expr, ok := n.words["pattern"].(string); ok {
+		if err := s.pattern(expr); err != nil {
+			return n.fault("pattern", err)
+		}
+	}
+	for _, sub := range n.subs["patternProperties"] {
+		if err := s.pattern(sub.name); err != nil {
+			return n.fault("patternProperties", fmt.Errorf("%s %w", quote(sub.name), err))
+		}
+	}
+	return nil
+}
+
+func (s *survey) pattern(expr string) (err error) {
+	e := s.patterns[expr]
+	if e == nil {
+		if e, err = parsePattern(expr); err != nil {
+			return err
+		}
+		s.patterns[expr] = e
+		s.patternSize += e.size
+	}
+	if s.patternSize > maxPatternShare*s.most {
+		return errors.New("makes the patterns of the event type too large together")
+	}
+	s.basicSizes += e.basicSize
+	s.extends = s.extends || e.translated || e.basicSize > maxBasicPatternSize || s.basicSizes > maxBasicPatternSizes
+	return nil
+}
+
+// isScannable reports whether the scanner can compare data with the values of a schema's enum or const.
+func isScannable(schema map[string]any) bool {
+	values, hasEnum := schema["enum"].([]any)
+	if v, ok := schema["const"]; ok {
+		return !hasEnum && !isContainer(v)
+	}
+	return !slices.ContainsFunc(values, isContainer)
+}
+
+// mapSchemas returns the value of a keyword in a bundle, with f of each schema that it holds in its place.
 func mapSchemas(word string, value any, f func(any) any) any {
 	switch keywords[word].holds {
 	case oneSchema:
@@ -92,170 +230,4 @@ func mapSchemas(word string, value any, f func(any) any) any {
 		return named
 	}
 	return value
-}
-
-// survey checks schemas before they are compiled, and finds out about them.
-type survey struct {
-	schemas  map[string]any // those that may be referred to
-	used     []string       // those that are, in the order of the first reference
-	count    int
-	most     int // schemas
-	patterns int
-	// library: there are keywords that only the library applies.
-	library bool
-}
-
-// look checks a schema that stands at a place, and all that it refers to.
-func (s *survey) look(place string, schema any) error {
-	if err := s.schema(place, schema, 0); err != nil {
-		return err
-	}
-	for i := 0; i < len(s.used); i++ { // grows meanwhile
-		if err := s.schema("/schemas/"+s.used[i], s.schemas[s.used[i]], 0); err != nil {
-			return err
-		}
-	}
-	return s.checkLoops()
-}
-
-func (s *survey) schema(place string, v any, level int) error {
-	if s.count++; s.count > s.most {
-		return faultf(place, "is one schema too many: at most %d belong together, those of properties included", s.most)
-	}
-	if level > maxLevels {
-		return faultf(place, "stands deeper than %d levels; give a part of it a name under schemas", maxLevels)
-	}
-	schema, ok := v.(map[string]any)
-	if _, isBool := v.(bool); isBool {
-		return nil
-	}
-	if !ok {
-		return faultf(place, "must be a schema: keywords with their values, or true or false")
-	}
-	for _, word := range slices.Sorted(maps.Keys(schema)) {
-		if err := s.keyword(word, schema); err != nil {
-			return &fault{place + "/" + escapePointer(word), err}
-		}
-	}
-	for _, c := range children(schema) {
-		if err := s.schema(c.place(place), c.schema, level+1); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// keyword checks one keyword of a schema.
-func (s *survey) keyword(word string, schema map[string]any) error {
-	k, known := keywords[word]
-	v := schema[word]
-	if !known {
-		if strings.HasPrefix(word, "x-") {
-			return nil
-		}
-		return fmt.Errorf("is no keyword that is supported; own ones begin with x-")
-	}
-	s.library = s.library || k.by == byLibrary || word == "$ref" && constrains(schema) > 1 ||
-		(word == "enum" || word == "const") && !isScannable(word, schema)
-	switch k.holds {
-	case oneSchema:
-		return nil
-	case listOfSchemas:
-		return isList(v)
-	case namedSchemas:
-		return s.names(word, v)
-	}
-	if err := k.check(v); err != nil {
-		return err
-	}
-	switch word {
-	case "$ref":
-		return s.reference(v.(string))
-	case "pattern":
-		return s.pattern(v.(string))
-	}
-	return nil
-}
-
-// names checks the names of a keyword's schemas.
-func (s *survey) names(word string, v any) error {
-	named, ok := v.(map[string]any)
-	if !ok {
-		return fmt.Errorf("must have a schema for each name")
-	}
-	if word != "patternProperties" {
-		return nil
-	}
-	for _, expr := range slices.Sorted(maps.Keys(named)) {
-		if err := s.pattern(expr); err != nil {
-			return fmt.Errorf("%s %w", quote(expr), err)
-		}
-	}
-	return nil
-}
-
-func (s *survey) pattern(expr string) error {
-	size, err := parsePattern(expr)
-	if s.patterns += size; err == nil && s.patterns > maxPatternShare*s.most {
-		return fmt.Errorf("makes the patterns of the event type too large together")
-	}
-	return err
-}
-
-func isReference(v any) error {
-	ref, _ := v.(string)
-	name, ok := strings.CutPrefix(ref, schemasPrefix)
-	if !ok || !isSchemaName(name) {
-		return fmt.Errorf("must name a schema of this file, as in %sOrder; other documents are never loaded", schemasPrefix)
-	}
-	return nil
-}
-
-func (s *survey) reference(ref string) error {
-	name := ref[len(schemasPrefix):]
-	if _, ok := s.schemas[name]; !ok {
-		return fmt.Errorf("names the schema %s, which is not there", name)
-	}
-	if !slices.Contains(s.used, name) {
-		s.used = append(s.used, name)
-	}
-	return nil
-}
-
-// isSchemaName reports whether name has only characters that need no escape in a reference.
-func isSchemaName(name string) bool {
-	for _, c := range []byte(name) {
-		if !isDigit(c) && (c|0x20 < 'a' || c|0x20 > 'z') && c != '.' && c != '_' && c != '-' {
-			return false
-		}
-	}
-	return name != "" && len(name) <= 255
-}
-
-// constrains returns how many keywords of a schema are more than notes.
-func constrains(schema map[string]any) (n int) {
-	for word := range schema {
-		if keywords[word].by != byNobody {
-			n++
-		}
-	}
-	return n
-}
-
-// isScannable reports whether the scanner can compare data with the values of an enum or const.
-func isScannable(word string, schema map[string]any) bool {
-	values, _ := schema["enum"].([]any)
-	if word == "const" {
-		values = []any{schema["const"]}
-		if _, both := schema["enum"]; both {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(values, func(v any) bool {
-		switch v.(type) {
-		case map[string]any, []any:
-			return true
-		}
-		return false
-	})
 }

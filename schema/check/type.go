@@ -3,6 +3,7 @@ package check
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,7 +19,7 @@ type Type struct {
 	name, kind       string
 	unrecorded, kept bool
 
-	data, response any            // schemas; nil: there is none
+	data, response any            // schemas as they were written; nil: there is none
 	schemas        map[string]any // those that the two refer to, by name
 
 	forData, forResponse *part // nil: there is no schema
@@ -36,6 +37,31 @@ func (t *Type) Recorded() bool { return !t.unrecorded }
 // Kept reports whether the messages of a tunnel are events in the history.
 func (t *Type) Kept() bool { return t.kept }
 
+// Feature levels of the cluster from which on every node can decode a type.
+const (
+	basicLevel = 3
+	// extendedLevel knows definitions, $id, anchors, references other than #/schemas/NAME, older drafts,
+	// the notes of other tools, and larger patterns and those with the escapes of ECMA-262.
+	extendedLevel = 4
+)
+
+// FeatureLevel returns the feature level that a cluster needs before it registers the type.
+func (t *Type) FeatureLevel() uint32 {
+	for _, p := range t.parts() {
+		if p.extends {
+			return extendedLevel
+		}
+	}
+	return basicLevel
+}
+
+// parts returns the schemas that the type has, by inData and inResponse.
+func (t *Type) parts() map[string]*part {
+	parts := map[string]*part{inData: t.forData, inResponse: t.forResponse}
+	maps.DeleteFunc(parts, func(_ string, p *part) bool { return p == nil })
+	return parts
+}
+
 // Members of a type, in a file and in its encoding.
 const (
 	inName     = "name"
@@ -48,7 +74,7 @@ const (
 )
 
 // newType makes a type of its members, which stand at a place of their document.
-func newType(place, name string, v any, schemas map[string]any) (*Type, error) {
+func newType(place, name string, v any, schemas *shared) (*Type, error) {
 	m, err := members(place, v, inKind, inData, inResponse, inRecorded, inKept)
 	if err != nil {
 		return nil, err
@@ -110,16 +136,18 @@ func parseFlag(place string, m map[string]any, name string, byDefault bool) (boo
 	return v.(bool), nil
 }
 
-func (t *Type) compile(place, member string, schema any, schemas map[string]any) (*part, error) {
+func (t *Type) compile(place, member string, schema any, schemas *shared) (*part, error) {
 	if schema == nil {
 		return nil, nil
 	}
-	p, err := compilePart(place+"/"+member, schema, schemas)
+	p, err := compilePart(place+"/"+member, t.name+"."+member, schema, schemas)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range p.used {
-		t.schemas[name] = schemas[name]
+	for _, target := range p.targets {
+		if s := target.source; s.named {
+			t.schemas[s.label] = s.root.written
+		}
 	}
 	return p, nil
 }
@@ -148,6 +176,31 @@ func (t *Type) Encode() []byte {
 		m[inSchemas] = t.schemas
 	}
 	return appendJSON(nil, m)
+}
+
+// Bundle is Encode for programs that read schemas or embed them in another document. The schemas mean the
+// same, but are of draft 2020-12 and have no $id, anchors or definitions. Every reference is
+// #/schemas/NAME, and the member schemas has all targets. A definition gets a name such as
+// order.placed.data.Address, so the types of a file can share one list of schemas.
+func (t *Type) Bundle() []byte {
+	m := t.members()
+	m[inName] = t.name
+	for member, p := range t.parts() {
+		m[member] = p.schema
+	}
+	if schemas := t.bundled(); len(schemas) > 0 {
+		m[inSchemas] = schemas
+	}
+	return appendJSON(nil, m)
+}
+
+// bundled returns the targets of all references, as the bundle has them.
+func (t *Type) bundled() map[string]any {
+	schemas := map[string]any{}
+	for _, p := range t.parts() {
+		maps.Copy(schemas, p.bundle)
+	}
+	return schemas
 }
 
 // members returns the type as a file has it.
@@ -192,7 +245,7 @@ func decodeType(v any) (*Type, error) {
 	if !ok {
 		return nil, faultf("", "must be an object")
 	}
-	schemas, err := parseSchemas(m[inSchemas])
+	schemas, err := readShared(m[inSchemas])
 	if err != nil {
 		return nil, err
 	}

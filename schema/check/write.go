@@ -16,7 +16,7 @@ import (
 // come from Decode: then they must be from one file, or two schemas may have one name, which is an
 // error.
 func (f *File) YAML() ([]byte, error) {
-	schemas, err := f.schemas()
+	schemas, err := f.schemas(func(t *Type) map[string]any { return t.schemas })
 	if err != nil {
 		return nil, err
 	}
@@ -36,10 +36,10 @@ func (f *File) YAML() ([]byte, error) {
 }
 
 // schemas returns the schemas of all types, by name.
-func (f *File) schemas() (map[string]any, error) {
+func (f *File) schemas(of func(*Type) map[string]any) (map[string]any, error) {
 	all := map[string]any{}
 	for _, t := range f.Types {
-		for name, schema := range t.schemas {
+		for name, schema := range of(t) {
 			other, there := all[name]
 			if there && string(appendJSON(nil, other)) != string(appendJSON(nil, schema)) {
 				return nil, event.Errorf(event.CodeInvalid, "set %s: two types refer to different schemas by the name %s", quote(f.Set), name)

@@ -51,8 +51,8 @@ func TestWrittenFilesMeanTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawer{t, true}
 		name, schemas := pick(d, texts), d.schemas()
-		data := map[string]any{"title": pick(d, texts), "enum": d.distinct(pick(d, texts), d.value(3)), "properties": map[string]any{name: d.schema(1)}}
-		typ, err := newType("", "a", map[string]any{"data": data}, schemas)
+		data := map[string]any{"title": pick(d, texts), "enum": distinct([]any{pick(d, texts), d.value(3)}), "properties": map[string]any{name: d.schema(1)}}
+		typ, err := typeOfValues(data, schemas)
 		if err != nil {
 			t.Skip(err)
 		}

@@ -21,10 +21,10 @@ const (
 	maxFileLevels = 2*maxLevels + maxDataLevels
 )
 
-// document is a YAML file as JSON, whose lines are known.
+// document is a types file whose lines are known.
 type document struct {
 	name string
-	root *yaml.Node
+	line func(place string) int
 }
 
 // errorAt returns an error that names the file and the line of a place.
@@ -41,9 +41,9 @@ func (d *document) located(err error) error {
 	return err
 }
 
-// line returns where the value at a place begins; of one that is not there, where its parent does.
-func (d *document) line(place string) int {
-	at, line := d.root, d.root.Line
+// lineInYAML returns where the value at a place begins; of one that is not there, where its parent does.
+func lineInYAML(root *yaml.Node, place string) int {
+	at, line := root, root.Line
 	for _, name := range splitPointer(place) {
 		next := (*yaml.Node)(nil)
 		switch at.Kind {
@@ -68,9 +68,6 @@ func (d *document) line(place string) int {
 
 // parseYAML returns a YAML text as the values of JSON.
 func parseYAML(name string, text []byte) (*document, any, error) {
-	if len(text) > MaxFileBytes {
-		return nil, nil, event.TooLarge("types file in bytes", int64(len(text)), MaxFileBytes)
-	}
 	var documents []yaml.Node
 	if err := yaml.Load(text, &documents, yaml.WithAllDocuments()); err != nil {
 		return nil, nil, event.Errorf(event.CodeInvalid, "%s: %s", name, strings.Join(strings.Fields(err.Error()), " "))
@@ -78,18 +75,18 @@ func parseYAML(name string, text []byte) (*document, any, error) {
 	if len(documents) > 1 {
 		return nil, nil, event.Errorf(event.CodeInvalid, "%s:%d: a second YAML document begins", name, documents[1].Line)
 	}
-	d := &document{name, &yaml.Node{Line: 1}}
+	root := &yaml.Node{Line: 1}
 	if len(documents) == 1 {
-		d.root = &documents[0]
-		if d.root.Kind == yaml.DocumentNode && len(d.root.Content) == 1 {
-			d.root = d.root.Content[0]
+		root = &documents[0]
+		if root.Kind == yaml.DocumentNode && len(root.Content) == 1 {
+			root = root.Content[0]
 		}
 	}
-	v, err := fromYAML(d.root, maxFileLevels)
+	v, err := fromYAML(root, maxFileLevels)
 	if err != nil {
 		return nil, nil, event.Errorf(event.CodeInvalid, "%s:%v", name, err)
 	}
-	return d, v, nil
+	return &document{name, func(place string) int { return lineInYAML(root, place) }}, v, nil
 }
 
 // fromYAML returns a node as a value of JSON. Its error begins with the line.
