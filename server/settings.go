@@ -84,7 +84,7 @@ var settings = []Setting{
 		func(c *Config) *string { return &c.Login.Issuer }),
 	text("oidc-audience", "NAME", "", "audience that OpenID tokens must have",
 		func(c *Config) *string { return &c.Login.Audience }),
-	text("oidc-claim", "NAME", "sub", "claim of an OpenID token that holds the caller's name, such as email",
+	text("oidc-claim", "NAME", "sub", "claim of an OpenID token that holds the caller's name; choose one that never changes",
 		func(c *Config) *string { return &c.Login.Claim }),
 	{Name: "insecure", Default: "false",
 		Doc: "accept connections without TLS, even from other machines; they are neither encrypted nor authenticated",

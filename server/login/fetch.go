@@ -83,9 +83,12 @@ func (i *Issuer) fetch() error {
 	if bytes.Equal(document, i.keys.Load().document) {
 		return nil
 	}
-	fetched, err := parseKeys(document)
+	fetched, skipped, err := parseKeys(document)
 	if err != nil {
 		return err
+	}
+	if len(skipped) > 0 || len(fetched.ids) == 0 {
+		i.cfg.Logger.Warn("the OpenID issuer has keys that this node cannot use", "issuer", i.cfg.Issuer, "usable", len(fetched.ids), "error", errors.Join(skipped...))
 	}
 	i.keys.Store(fetched)
 	return i.writeFile(document)
@@ -126,7 +129,7 @@ func (i *Issuer) readFile() *keys {
 		err = json.Unmarshal(b, &file)
 	}
 	if err == nil && file.Issuer == i.cfg.Issuer {
-		if k, err := parseKeys(file.Keys); err == nil {
+		if k, _, err := parseKeys(file.Keys); err == nil {
 			return k
 		}
 	}

@@ -76,7 +76,9 @@ func IsToken(credential string) bool { return strings.Count(credential, ".") == 
 // must not learn it.
 func (i *Issuer) Holder(token string) (name string, ok bool) {
 	now := i.cfg.Now()
-	if h, found := i.keys.Load().holder(token); found {
+	// The keys may change during the check. A token of a retired key must not be remembered beside the new ones.
+	k := i.keys.Load()
+	if h, found := k.holder(token); found {
 		return h.name, now.Before(h.ends)
 	}
 	h, err := i.verify(token)
@@ -84,7 +86,7 @@ func (i *Issuer) Holder(token string) (name string, ok bool) {
 		i.refused(err)
 		return "", false
 	}
-	i.keys.Load().remember(token, h)
+	k.remember(token, h)
 	return h.name, true
 }
 
@@ -105,13 +107,19 @@ func (i *Issuer) verify(token string) (holder, error) {
 		return holder{}, fmt.Errorf("read claims: %w", err)
 	}
 	name, _ := claims[i.cfg.Claim].(string)
-	if verified, told := claims["email_verified"]; i.cfg.Claim == "email" && told && verified != true {
+	if verified, told := claims["email_verified"]; i.cfg.Claim == "email" && told && !isTrue(verified) {
 		return holder{}, errors.New("the issuer has not verified the email address")
 	}
 	if name == "" {
 		return holder{}, fmt.Errorf("the token has no claim %q", i.cfg.Claim)
 	}
 	return holder{name: name, ends: t.Expiry}, event.CheckName("principal", "oidc/"+name)
+}
+
+// isTrue reads a claim that some issuers write as a string, such as Apple, Cognito and Entra.
+func isTrue(claim any) bool {
+	text, _ := claim.(string)
+	return claim == true || strings.EqualFold(text, "true")
 }
 
 // refused logs the reason of a refusal, at most one a second.

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -25,6 +26,7 @@ type issuer struct {
 	keys   atomic.Pointer[jose.JSONWebKeySet]
 	asked  atomic.Int32 // for keys
 	down   atomic.Bool
+	odd    []any // keys that it publishes beside the others
 }
 
 func newIssuer(t *testing.T) *issuer {
@@ -36,7 +38,11 @@ func newIssuer(t *testing.T) *issuer {
 }
 
 func (i *issuer) serve(w http.ResponseWriter, r *http.Request) {
-	var document any = i.keys.Load()
+	all := slices.Clone(i.odd)
+	for _, key := range i.keys.Load().Keys {
+		all = append(all, key)
+	}
+	var document any = map[string]any{"keys": all}
 	if r.URL.Path == "/.well-known/openid-configuration" {
 		document = map[string]string{"issuer": i.server.URL, "jwks_uri": i.server.URL + "/keys"}
 	} else {
@@ -164,7 +170,7 @@ func TestANameIsTheClaimThatTheConfigurationNames(t *testing.T) {
 	key := i.newKey("1")
 	i.publish(key)
 	node := i.open(filepath.Join(t.TempDir(), "keys"), "email", noon)
-	for verified, want := range map[any]string{nil: "ann@example.org", true: "ann@example.org", false: "", "true": ""} {
+	for verified, want := range map[any]string{nil: "ann@example.org", true: "ann@example.org", false: "", "true": "ann@example.org", "True": "ann@example.org", "false": "", "": "", 1: ""} {
 		claims := map[string]any{"email_verified": verified}
 		if verified == nil {
 			claims = nil
@@ -238,5 +244,26 @@ func TestKeysComeAndGo(t *testing.T) {
 	}
 	if _, ok := node.Holder(old); ok {
 		t.Error("a token by a retired key is taken")
+	}
+}
+
+func TestKeysThatANodeCannotUseAreLeftOut(t *testing.T) {
+	t.Parallel()
+	i := newIssuer(t)
+	i.odd = []any{
+		map[string]string{"kty": "EC", "crv": "secp256k1", "kid": "a", "x": "AA", "y": "AA"},
+		map[string]string{"kty": "OKP", "crv": "Ed448", "kid": "d", "x": "AA"},
+		map[string]string{"kty": "AKP", "kid": "b"}, map[string]string{"kty": "RSA", "kid": "c", "n": "!"}, "no key", nil,
+	}
+	node := i.open(filepath.Join(t.TempDir(), "keys"), "sub", noon)
+	first, second := i.newKey("1"), i.newKey("2")
+	for _, published := range [][]signer{{first}, {second}, {}} {
+		i.publish(published...)
+		node.fetchAfter(0)
+		for _, s := range []signer{first, second} {
+			if _, got := node.Holder(i.token(s, nil)); got != slices.Contains(published, s) {
+				t.Errorf("with %d keys: a token by key %s is taken: %v", len(published), s.id, got)
+			}
+		}
 	}
 }

@@ -31,24 +31,32 @@ type holder struct {
 	ends time.Time
 }
 
-// parseKeys reads a set of JSON web keys, and leaves out those that sign nothing.
-func parseKeys(document []byte) (*keys, error) {
-	var set jose.JSONWebKeySet
-	if err := json.Unmarshal(document, &set); err != nil {
-		return nil, fmt.Errorf("read keys: %w", err)
+// parseKeys reads a set of JSON web keys. It leaves out keys that sign nothing, and keys that it cannot
+// read, as RFC 7517 asks: the set still says which keys are retired. skipped has an error for each of these.
+func parseKeys(document []byte) (k *keys, skipped []error, err error) {
+	var set struct {
+		Keys []json.RawMessage `json:"keys"`
 	}
-	k := &keys{document: document}
-	for _, key := range set.Keys {
+	if err := json.Unmarshal(document, &set); err != nil {
+		return nil, nil, fmt.Errorf("read keys: %w", err)
+	}
+	if len(set.Keys) == 0 {
+		return nil, nil, errors.New("the issuer's answer has no keys")
+	}
+	k = &keys{document: document}
+	for n, encoded := range set.Keys {
+		var key jose.JSONWebKey
+		if err := key.UnmarshalJSON(encoded); err != nil {
+			skipped = append(skipped, fmt.Errorf("key %d: %w", n+1, err))
+			continue
+		}
 		if key.Use != "" && key.Use != "sig" || !key.IsPublic() {
 			continue
 		}
 		k.ids = append(k.ids, key.KeyID)
 		k.static.PublicKeys = append(k.static.PublicKeys, crypto.PublicKey(key.Key))
 	}
-	if len(k.ids) == 0 {
-		return nil, errors.New("the issuer has no public key for signatures")
-	}
-	return k, nil
+	return k, skipped, nil
 }
 
 // has reports whether there is a key with an id; a token need not name its key.
