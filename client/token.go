@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -39,8 +40,23 @@ func (t *tokenTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, err
 	}
+	response, err := t.send(r, r.Body, token)
+	if err != nil || response.StatusCode != http.StatusUnauthorized || r.GetBody == nil {
+		return response, err
+	}
+	// A call may wait for longer than its token lasts. It had no effect, so it goes on with a newer token.
+	if newer, err := t.get(r); err == nil && newer != token {
+		if body, err := r.GetBody(); err == nil {
+			_ = response.Body.Close() // nobody reads it
+			return t.send(r, body, newer)
+		}
+	}
+	return response, nil
+}
+
+func (t *tokenTransport) send(r *http.Request, body io.ReadCloser, token string) (*http.Response, error) {
 	with := *r
-	with.Header = r.Header.Clone()
+	with.Body, with.Header = body, r.Header.Clone()
 	with.Header.Set("Authorization", "Bearer "+token)
 	return t.next.RoundTrip(&with)
 }

@@ -238,3 +238,32 @@ func TestATokenFileIsReadAgain(t *testing.T) {
 		}
 	})
 }
+
+// A node ends a call that waits when its token ends.
+func TestACallGoesOnWithANewerToken(t *testing.T) {
+	t.Parallel()
+	var token atomic.Pointer[string]
+	old, newer := "old", "new"
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer new" {
+			if r.URL.Path == "/rotate" {
+				token.Store(&newer)
+			}
+			w.WriteHeader(http.StatusUnauthorized)
+		} else if r.ContentLength != 4 {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	}))
+	defer s.Close()
+	h := withToken(s.Client(), func(context.Context) (string, error) { return *token.Load(), nil })
+	for path, want := range map[string]int{"/rotate": http.StatusOK, "/keep": http.StatusUnauthorized} {
+		token.Store(&old)
+		r, err := h.Post(s.URL+path, "", strings.NewReader("body"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _ = r.Body.Close(); r.StatusCode != want {
+			t.Errorf("%s: got status %d, want %d", path, r.StatusCode, want)
+		}
+	}
+}

@@ -3,11 +3,13 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/internal/redact"
 	"github.com/edri-io/edri/internal/textfile"
 )
 
@@ -39,6 +41,9 @@ func TokenFile(path string) (func(context.Context) (string, error), error) {
 
 func readToken(path string) (string, error) {
 	text, err := os.ReadFile(path)
+	if err != nil && redact.HasToken(path) {
+		return "", errors.New("read token: the name of the file is a token itself; write the token into a file, or put it in EDRI_TOKEN")
+	}
 	if err != nil {
 		return "", fmt.Errorf("read token: %w", err)
 	}

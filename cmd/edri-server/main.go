@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/redact"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
 )
@@ -65,7 +66,7 @@ func run(ctx context.Context, args []string, lookupEnv func(string) (string, boo
 	if err == nil {
 		return 0
 	}
-	fmt.Fprintln(stderr, "edri-server:", err)
+	fmt.Fprintln(stderr, "edri-server:", redact.Hide(err.Error()))
 	if !p.began || errors.Is(err, errUsage) {
 		fmt.Fprintln(stderr, "Try 'edri-server --help', or --help after the command.")
 		return exitUsage

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -55,6 +54,11 @@ const defaultTimeout = 10 * time.Second
 // run executes the command line and returns the exit code. ctx ends with a cause
 // of errInterrupted when a signal asks for the end.
 func run(ctx context.Context, args []string, lookupEnv func(string) (string, bool), stdin io.Reader, stdout, stderr io.Writer) int {
+	stdout, flushOut := forPeople(stdout)
+	defer flushOut()
+	stderr, flushErr := forPeople(stderr)
+	defer flushErr()
+	stderr = discreet{stderr}
 	a := &app{ctx: ctx, lookupEnv: lookupEnv, stdin: stdin, stdout: stdout, stderr: stderr}
 	root := a.root()
 	root.SetArgs(args)
@@ -163,10 +167,4 @@ func (a *app) waitFirst(ctx context.Context, c client.Consistency, min event.Pos
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(a.timeout, func() { cancel(errTookTooLong) })
 	return ctx, func() { timer.Stop() }
-}
-
-// onTerminal reports whether w is a terminal.
-func onTerminal(w io.Writer) bool {
-	f, ok := w.(interface{ Fd() uintptr })
-	return ok && isatty.IsTerminal(f.Fd())
 }

@@ -38,7 +38,7 @@ type progress struct {
 }
 
 func newProgress(out io.Writer, quiet bool, size int64) *progress {
-	p := &progress{out: out, quiet: quiet, terminal: onTerminal(out), size: size, end: make(chan struct{})}
+	p := &progress{out: out, quiet: quiet, terminal: onTerminal(unfiltered(out)), size: size, end: make(chan struct{})}
 	p.text = func(took time.Duration) string { return progressText(p.total, p.offset, p.from, p.size, took) }
 	return p
 }
@@ -122,7 +122,7 @@ func (p *progress) show(now time.Time) {
 
 func (p *progress) clearLocked() {
 	if p.shown {
-		fmt.Fprint(p.out, "\r\x1b[K")
+		fmt.Fprint(unfiltered(p.out), "\r\x1b[K")
 		p.shown = false
 	}
 }

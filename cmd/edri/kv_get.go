@@ -22,6 +22,7 @@ func (a *app) kvGetCommand() *cobra.Command {
 		Use:   "get KEY",
 		Short: "Print the value of a key",
 		Long: `Print the value of a key. If the value is text without a final newline, one is added.
+A terminal shows control characters as escapes; a file or a pipe gets them unchanged.
 With --at, print an earlier value, if the bucket's history still has it.`,
 		Example: `  edri kv get greeting
   edri kv get greeting --at 42 --output json`,

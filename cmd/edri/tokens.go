@@ -2,7 +2,10 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -97,7 +100,9 @@ func (a *app) tokensRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rm ID...",
 		Short: "Delete tokens by the ids that ls shows",
-		Args:  cobra.MinimumNArgs(1),
+		Long: `Delete tokens by the ids that ls shows. If you have found a lost token, you can give the
+token itself in the place of its id.`,
+		Args: cobra.MinimumNArgs(1),
 		RunE: a.does(func(ctx context.Context, ids []string) error {
 			return a.withAccess(ctx, func(ctx context.Context, c *client.Client, list client.AccessList) error {
 				for _, id := range ids {
@@ -112,6 +117,10 @@ func (a *app) tokensRemoveCommand() *cobra.Command {
 }
 
 func (a *app) removeToken(ctx context.Context, c *client.Client, tokens []client.TokenInfo, id string) error {
+	if strings.HasPrefix(id, "edri_") {
+		hash := sha256.Sum256([]byte(strings.TrimSpace(id)))
+		id = hex.EncodeToString(hash[:4])
+	}
 	found := event.Errorf(event.CodeNotFound, "token %q does not exist: 'edri tokens ls' shows the ids", id)
 	for _, t := range tokens {
 		if t.ID != id {
