@@ -32,6 +32,7 @@ type permit struct {
 	fits     func(encoded []byte) *event.Error // nil: all events do
 	view     *core.View                        // nil without grants and fits
 	machines *core.Mux
+	behind   bool // the last commit names a thing that this node does not know, see core.Right.Unseen
 }
 
 // permitOf returns the permit of a caller. Its close must follow.
@@ -63,7 +64,7 @@ func (p *permit) close() {
 // check refuses a commit for which the caller lacks a right, and notes the events that do not fit their
 // types. The commit was found valid.
 func (p *permit) check(commit []byte) error {
-	p.seal.Unseen, p.seal.Refused = false, nil
+	p.seal.Unseen, p.seal.Refused, p.behind = false, nil, false
 	if p.view == nil {
 		return nil
 	}
@@ -71,10 +72,18 @@ func (p *permit) check(commit []byte) error {
 		return err
 	}
 	var refused *event.Error
+	p.seal.Granted = p.seal.Granted.Reset()
 	unseen, err := p.machines.Rights(p.view, commit, func(r core.Right) {
-		if refused == nil && !p.grants.Allows(r) {
+		if refused != nil {
+			return
+		}
+		var has bool
+		if r.Deferred {
+			p.seal.Granted, has = p.seal.Granted.With(r, p.grants.Allows)
+		} else if has = p.grants.Allows(r); !has {
 			refused = r.LackedBy(cmp.Or(p.seal.Principal, "anonymous"), p.grants.Allows)
 		}
+		p.behind = p.behind || r.Unseen && !has
 	})
 	if refused != nil {
 		return refused
@@ -114,7 +123,7 @@ func (p *permit) fit(op int, encoded []byte) *event.Error {
 // through another node, the node first catches up.
 func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	err := p.check(commit)
-	if event.CodeOf(err) != event.CodeNotFound {
+	if event.CodeOf(err) != event.CodeNotFound && !p.behind {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(w.lifetime, answerPatience)

@@ -136,6 +136,19 @@ func TestRightsToNewThingsAreKnownAtEveryNode(t *testing.T) {
 					}
 					return []core.Right{{Verb: core.Append, Object: core.Streams, Name: "a"}}, nil
 				}),
+			core.Op(18, "find", body, func([]byte) error { return nil }, func(tx *core.Tx, _ []byte) ([]byte, error) {
+				if !tx.Granted().Allows(core.Append, core.Streams, "a") {
+					return nil, event.Errorf(event.CodeCheckFailed, "the right is not sealed")
+				}
+				return nil, nil
+			}).NeedsIn(func(v *core.View, name []byte) ([]core.Right, error) {
+				r := core.Right{Verb: core.Append, Object: core.Streams, Name: "a", Deferred: true}
+				row, err := v.Get("things", name)
+				if row == nil {
+					r.Name, r.Unseen = "*", true
+				}
+				return []core.Right{r}, err
+			}),
 		}}
 		c.tune = func(_ string, cfg *consensus.Config) {
 			mux, err := core.NewMux(things)
@@ -147,24 +160,27 @@ func TestRightsToNewThingsAreKnownAtEveryNode(t *testing.T) {
 		c.startAll()
 		c.eventually("all are ready", c.allReady)
 		caller := consensus.Caller{Principal: "token/ann", Grants: func() (consensus.Grants, uint64) { return grants{0, []string{"a"}}, 0 }}
-		use := func(name, thing string) event.Code {
+		use := func(name string, op protowire.Number, thing string) event.Code {
 			o := &edriv1.Op{}
-			o.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, 17, protowire.BytesType), thing))
+			o.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, op, protowire.BytesType), thing))
 			return submitAs(t, c.node(name), caller, alone(o))[0]
 		}
-		for i, maker := range c.names {
-			thing := fmt.Sprint("thing ", i)
+		for i := range 2 * len(c.names) {
+			maker, op, thing := c.names[i/2], protowire.Number(17+i%2), fmt.Sprint("thing ", i)
 			if err := c.node(maker).Propose(t.Context(), 16, []byte(thing)); err != nil {
 				t.Fatal(err)
 			}
 			for _, name := range c.names {
-				if code := use(name, thing); code != "" {
+				if code := use(name, op, thing); code != "" {
 					t.Errorf("%s has made it, %s answers %q", maker, name, code)
 				}
 			}
 		}
-		if code := use("n1", "nothing"); code != event.CodeNotFound {
+		if code := use("n1", 17, "nothing"); code != event.CodeNotFound {
 			t.Errorf("nothing: %q", code)
+		}
+		if code := use("n1", 18, "nothing"); code != event.CodeCheckFailed {
+			t.Errorf("a right that is not sealed: %q", code)
 		}
 	})
 }

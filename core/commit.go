@@ -24,6 +24,7 @@ const (
 	fieldEditions      = 18
 	fieldUnseen        = 19
 	fieldRefused       = 20
+	fieldGranted       = 21
 )
 
 const fingerprintBytes = 24
@@ -45,8 +46,9 @@ type commit struct {
 	editions     Editions
 	unseen       bool   // see Seal
 	refused      []byte // see appendRefusals
-	sealed       bool   // one of the fields from fingerprints on is there, be it empty
-	own          bool   // the cluster's own: it has fingerprints, which are empty
+	granted      Granted
+	sealed       bool // one of the fields from fingerprints on is there, be it empty
+	own          bool // the cluster's own: it has fingerprints, which are empty
 }
 
 // op is one operation: its number and its message.
@@ -152,6 +154,10 @@ func (c *commit) decodeField(f *wire.Fields) {
 	case fieldRefused:
 		if f.WantBytes() {
 			c.refused, c.sealed = f.Bytes, true
+		}
+	case fieldGranted:
+		if f.WantBytes() {
+			c.granted, c.sealed = f.Bytes, true
 		}
 	default:
 		f.Unknown()

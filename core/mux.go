@@ -21,6 +21,8 @@ type StateMachine struct {
 
 	// Observe is given the notes that the machine made in a batch of entries, see notes.go.
 	Observe func(index uint64, notes []any)
+	// ObservesFirst has Observe called before views show the changes, see notes.go.
+	ObservesFirst bool
 	// Opened is given the rows of a state that comes into force, see notes.go.
 	Opened func(v *View) error
 	// Reacts and Appended let the machine react to events, see react.go.

@@ -1,12 +1,18 @@
 package core
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // A StateMachine with the function Observe is told of the changes that took effect: it is given
 // the notes that the machine made in a batch of entries, in their order, without those of
 // failed operations and commits. It is called by the goroutine that applies, after views show
 // the changes and those who wait for them were woken, but before callers have their answers: it
 // must not block. It must not keep the slice. index is that of the last entry.
+//
+// A machine with ObservesFirst is told before views show the changes. So no reader gets an event by
+// rights that an earlier entry of the same batch took away.
 //
 // Every node observes all entries that it applies, also those applied again after a start. A
 // state that came as a snapshot brings no notes: who acts on notes reads the rows first, from a
@@ -37,27 +43,35 @@ func (t *Tx) Note(what any) {
 // Notify gives the observers the notes since the last Notify. It is called after
 // Publish, by the same goroutine.
 func (c *State) Notify() {
+	index, _ := c.AppliedIndex()
+	c.notify(false, index)
+	if cap(c.notes) > maxNotes {
+		c.notes, c.observed = nil, nil
+	}
+}
+
+// notify gives observers their notes and drops these. first: only those with ObservesFirst.
+func (c *State) notify(first bool, index uint64) {
 	if len(c.notes) == 0 {
 		return
 	}
-	index, _ := c.AppliedIndex()
-	notes, observed := c.notes, c.observed
+	due := func(n note) bool { return !first || c.mux.machines[n.machine].ObservesFirst }
 	for i := range c.mux.machines {
-		observed = observed[:0]
-		for _, n := range notes {
+		if !due(note{machine: i}) {
+			continue
+		}
+		for _, n := range c.notes {
 			if n.machine == i {
-				observed = append(observed, n.what)
+				c.observed = append(c.observed, n.what)
 			}
 		}
-		if len(observed) > 0 {
-			c.mux.machines[i].Observe(index, observed)
+		if len(c.observed) > 0 {
+			c.mux.machines[i].Observe(index, c.observed)
 		}
+		clear(c.observed)
+		c.observed = c.observed[:0]
 	}
-	clear(notes)
-	clear(observed[:cap(observed)])
-	if c.notes, c.observed = notes[:0], observed[:0]; cap(notes) > maxNotes {
-		c.notes, c.observed = nil, nil
-	}
+	c.notes = slices.DeleteFunc(c.notes, due)
 }
 
 // Announce gives the rows of the state to the machines that follow them. It is called once the

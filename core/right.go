@@ -16,12 +16,23 @@ type Right struct {
 	Verb   Verb
 	Object Object
 	Name   string // of the object; a key's is BUCKET/KEY
+	// Of is the thing by which the node found Name, such as "run o-1". Callers who may not read the
+	// object are told this in the place of its name. Empty: the request has the name.
+	Of string
 	// Missing is the error for callers who may not read the object, if they have named it by
-	// something that can be guessed, as a run's id. They must not learn that it exists. Nil: they
-	// are told which right they lack.
+	// something that can be guessed, as a run's id. They must not learn that it exists, unless they may
+	// read the cluster's status, whose alarms name it. Nil: they are told that they lack a right.
 	Missing *event.Error
 	// Event is the encoded event for whose append the right is asked; nil: none.
 	Event []byte
+	// Deferred: a caller without the right is not refused where the commit enters. Apply decides, see Granted.
+	Deferred bool
+	// Unseen: the node does not know the thing, so Name is *. If the caller lacks that right, the node
+	// catches up and asks once more.
+	Unseen bool
+	// Delivered is an event's position. If the verb is Consume, the operation settles that event.
+	// Otherwise the right is not needed after such an operation in the same transaction.
+	Delivered event.Position
 }
 
 // String returns the grant of a role that would allow it.
@@ -31,8 +42,11 @@ func (r Right) String() string {
 
 // LackedBy is the error of a principal without the right, who has the rights that allows knows.
 func (r Right) LackedBy(principal string, allows func(Right) bool) *event.Error {
-	if r.Missing != nil && !allows(Right{Verb: Read, Object: r.Object, Name: r.Name}) {
+	switch hidden := !allows(Right{Verb: Read, Object: r.Object, Name: r.Name}); {
+	case hidden && r.Missing != nil && !allows(Right{Verb: Read, Object: Cluster, Name: PartStatus}):
 		return r.Missing
+	case hidden && r.Of != "":
+		return event.Errorf(event.CodeDenied, "%s lacks the right {may: [%s], %s: [...]} for %s", principal, r.Verb, r.Object, r.Of)
 	}
 	return event.Errorf(event.CodeDenied, "%s lacks the right %s", principal, r)
 }
@@ -119,6 +133,17 @@ func Appends(stream, encoded []byte) []Right {
 	return []Right{{Verb: Append, Object: Streams, Name: string(stream), Event: encoded}, {Verb: Append, Object: Sources, Name: string(h.Source)}}
 }
 
+// Found returns the rights to a thing that apply finds again: the caller needs the right, and apply
+// can ask for it.
+func Found(r Right) []Right {
+	deferred := r
+	deferred.Deferred = true
+	return []Right{r, deferred}
+}
+
+// DefersRights reports whether apply learns the deferred rights of callers.
+func (v *View) DefersRights() bool { return v.Feature >= grantedLevel }
+
 // allOwnStreams stands for the streams that only administrators read.
 const allOwnStreams = "edri/*"
 
@@ -156,9 +181,17 @@ func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err err
 			ask(Right{Verb: Produce, Object: Producers, Name: producer})
 		}
 	}
+	var settled []event.Position
 	for _, o := range c.ops {
 		rights, unknown := m.rightsOf(v, o)
 		for _, r := range rights {
+			if r.Delivered != 0 && !c.each {
+				if r.Verb == Consume {
+					settled = append(settled, r.Delivered)
+				} else if slices.Contains(settled, r.Delivered) {
+					continue
+				}
+			}
 			ask(r)
 		}
 		if err == nil {

@@ -64,12 +64,17 @@ type Seal struct {
 	Unseen bool
 	// Refused are events of the commit that do not fit their types.
 	Refused []Refusal
+	// Granted are the deferred rights that the caller has.
+	Granted Granted
 }
 
 // Within returns the part of the seal that every node of a feature level understands.
 func (s Seal) Within(level uint32) Seal {
 	if level < sealsSince {
 		return Seal{Waiter: s.Waiter}
+	}
+	if level < grantedLevel {
+		s.Granted = nil
 	}
 	return s
 }
@@ -88,7 +93,7 @@ func (s *Seal) Append(dst, b []byte, info CommitInfo) []byte {
 	if len(s.Refused) > 0 {
 		dst = wire.AppendBytes(dst, fieldRefused, appendRefusals(nil, s.Refused))
 	}
-	return dst
+	return wire.AppendBytes(dst, fieldGranted, s.Granted)
 }
 
 // append appends the editions as uvarints.

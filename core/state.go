@@ -250,6 +250,7 @@ func (c *State) Publish() {
 	}
 	c.changed = false
 	c.writeRows()
+	c.notify(true, c.meta.Index)
 	meta := c.meta
 	c.publishing.Lock()
 	c.db.Publish()

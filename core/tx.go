@@ -13,6 +13,7 @@ type Tx struct {
 	tx      *store.Tx
 	machine string
 	table   store.Table
+	granted Granted
 }
 
 // Now is the time of the entry, by which timers are set, in nanoseconds since 1970.
@@ -68,7 +69,7 @@ func (t *Tx) Scan(lo, hi []byte, reverse bool) *store.Iterator {
 // In returns the same transaction with the table of another machine, for that machine's
 // methods. It panics if there is no such machine.
 func (t *Tx) In(machine string) *Tx {
-	return &Tx{core: t.core, tx: t.tx, machine: machine, table: t.core.tables.of(machine)}
+	return &Tx{core: t.core, tx: t.tx, machine: machine, table: t.core.tables.of(machine), granted: t.granted}
 }
 
 // Attempt calls f, which must use only the transaction that it is given. If f returns an

@@ -14,7 +14,7 @@ type action interface {
 	// check returns an *event.Error that names the field that is wrong.
 	check(m *Machine) error
 	// rights are those of whoever makes a schedule with it.
-	rights(m *Machine) []core.Right
+	rights(m *Machine, v *core.View) []core.Right
 	// changes is how many events a fire appends at most.
 	changes() int
 	// do executes the action for a fire, within an attempt: an *event.Error fails the fire and

@@ -26,7 +26,7 @@ var _ action = (*appendAction)(nil)
 
 func (a *appendAction) kind() actionKind { return actionAppend }
 
-func (a *appendAction) rights(*Machine) []core.Right { return a.template.rights() }
+func (a *appendAction) rights(*Machine, *core.View) []core.Right { return a.template.rights() }
 
 func (a *appendAction) changes() int { return 1 }
 
@@ -64,7 +64,7 @@ var isRequest = map[string]event.Value{event.AttrKind: event.String(event.KindRe
 
 func (a *requestAction) kind() actionKind { return actionRequest }
 
-func (a *requestAction) rights(*Machine) []core.Right { return a.template.rights() }
+func (a *requestAction) rights(*Machine, *core.View) []core.Right { return a.template.rights() }
 
 func (a *requestAction) changes() int { return 1 }
 

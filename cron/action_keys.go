@@ -21,7 +21,7 @@ var _ action = (*keysAction)(nil)
 
 func (a *keysAction) kind() actionKind { return actionKeys }
 
-func (a *keysAction) rights(m *Machine) []core.Right {
+func (a *keysAction) rights(m *Machine, _ *core.View) []core.Right {
 	rights, _ := m.keys.Rights(nil, ops.KeyTransaction, a.transaction) // it was checked
 	return rights
 }

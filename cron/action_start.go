@@ -34,9 +34,17 @@ var _ lasting = (*startAction)(nil)
 
 func (a *startAction) kind() actionKind { return actionStart }
 
-func (a *startAction) rights(m *Machine) []core.Right {
+// rights are those of the start. If all runs have one id, each fire may meet the run of the last. So the
+// maker needs the deferred rights to its own workflow at once.
+func (a *startAction) rights(m *Machine, v *core.View) []core.Right {
 	runs := m.Runs.StateMachine()
-	rights, _ := runs.Rights(nil, ops.StartRun, a.start) // it was checked
+	rights, _ := runs.Rights(v, ops.StartRun, a.start) // it was checked; apply refuses rights that are missing
+	for _, r := range rights {
+		if r.Deferred && r.Of == "" && len(a.id) > 0 {
+			r.Deferred = false
+			rights = append(rights, r)
+		}
+	}
 	return rights
 }
 
@@ -78,6 +86,10 @@ func (a *startAction) check(m *Machine) error {
 const reasonUnderWay = "a run of the id is under way"
 
 func (a *startAction) do(m *Machine, tx *core.Tx, s *schedule, f fire) (done, error) {
+	tx, err := s.asMaker(tx)
+	if err != nil {
+		return done{}, err
+	}
 	number, position, err := m.Runs.StartIn(tx, a.start, runID(string(s.name), f), f.nominal)
 	if err != nil {
 		return done{}, err

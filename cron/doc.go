@@ -56,6 +56,7 @@
 //	'q' run                         the same by its end: BE8 incarnation, batch of a backfill
 //	'b' BE8 incarnation, BE8 n      fire that waits for the end of another
 //	'e' BE8 incarnation, BE8 until  earlier spec, for times up to a change: paused, spec
+//	'm' BE8 incarnation             core.Granted of its maker, unless that may do everything
 //	'l' 16 bytes of identity        delayed event: at, timer, digest, stream, event
 //	'n'                             number of schedules
 //

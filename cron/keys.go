@@ -17,6 +17,7 @@ const (
 	kindMadeUp   = 'g'
 	kindLater    = 'l'
 	kindEarlier  = 'e'
+	kindGranted  = 'm'
 )
 
 var countKey = []byte{kindCount}

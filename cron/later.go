@@ -51,6 +51,15 @@ func parseLater(row []byte) (laterRow, error) {
 	return l, r.Done(errRow, "delayed event")
 }
 
+// target returns the stream to which the event will be appended.
+func (l *laterRow) target() string {
+	if len(l.stream) > 0 {
+		return string(l.stream)
+	}
+	h, _ := event.ScanHeader(l.event) // appendLater has read it
+	return string(h.DefaultStream())
+}
+
 // laterKey returns the key of an event's row, and its digest.
 func laterKey(h *event.Header) (key []byte, digest [8]byte) {
 	f := h.Fingerprint().AppendTo(nil)
@@ -119,6 +128,9 @@ func (m *Machine) cancelLater(tx *core.Tx, o cancelOp) ([]byte, error) {
 	l, err := parseLater(row)
 	if err != nil {
 		return nil, err
+	}
+	if !tx.Granted().Allows(core.Append, core.Streams, l.target()) {
+		return nil, event.Errorf(event.CodeCheckFailed, "the event with source %q and id %q has changed since the rights were checked", o.source, o.id)
 	}
 	m.timers.Cancel(tx, timers.Timer{Due: l.at, Number: l.timer})
 	tx.Delete(key)

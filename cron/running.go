@@ -167,6 +167,10 @@ func (m *Machine) cancelOthers(tx *core.Tx, s *schedule) error {
 	if err != nil {
 		return err
 	}
+	maker, err := s.asMaker(tx)
+	if err != nil {
+		return err
+	}
 	for _, key := range open {
 		r, o := runOf(key), owner{incarnation: s.incarnation}
 		// Not the schedule's present action: an update may have changed its kind.
@@ -175,7 +179,7 @@ func (m *Machine) cancelOthers(tx *core.Tx, s *schedule) error {
 			return fmt.Errorf("%w: a run of kind %d", errRow, r.kind)
 		}
 		o.delete(tx, r) // first: if it ends at once, this fire and no other is next
-		over, err := began.cancel(m, tx, r.number)
+		over, err := began.cancel(m, maker, r.number)
 		if err != nil {
 			return err
 		}

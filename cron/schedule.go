@@ -38,6 +38,9 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 		spec:       spec,
 	}
 	s.putDefinition(tx)
+	if err := s.putMaker(tx, tx.Granted()); err != nil {
+		return nil, err
+	}
 	s.put(tx)
 	tx.Note(noteSchedule{string(o.name)})
 	return changed(&s), nil
@@ -89,7 +92,7 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 	s.definition.spec, s.spec, s.actor = o.spec, spec, []byte(tx.Principal())
 	s.putDefinition(tx)
 	s.restart(tx)
-	return changed(s), nil
+	return changed(s), s.putMaker(tx, tx.Granted())
 }
 
 // restart begins the schedule's times anew, with those after now; before them come those
@@ -137,6 +140,9 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	}
 	tx.Delete(nameKey(name))
 	tx.Delete(numberKey(kindState, s.incarnation))
+	if err := s.putMaker(tx, nil); err != nil {
+		return nil, err
+	}
 	for _, kind := range [...]byte{kindBuffered, kindBackfill, kindEarlier} {
 		if err := deleteAll(tx, numberKey(kind, s.incarnation), numberKey(kind, s.incarnation+1)); err != nil {
 			return nil, err

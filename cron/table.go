@@ -12,10 +12,10 @@ func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Ops: []core.Row{
 		core.Op(ops.CreateSchedule, "create_schedule", kept(decodeCreate), m.checkCreate, m.create).
 			SinceFor(func(o createOp) uint32 { return m.levelOfSpec(o.spec) }).
-			Needs(func(o createOp) []core.Right { return m.defines(o.name, o.spec) }),
+			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return m.defines(v, o.name, o.spec), nil }),
 		core.Op(ops.UpdateSchedule, "update_schedule", kept(decodeUpdate), m.checkUpdate, m.update).
 			SinceFor(func(o updateOp) uint32 { return m.levelOfSpec(o.spec) }).
-			Needs(func(o updateOp) []core.Right { return m.defines(o.name, o.spec) }),
+			NeedsIn(m.redefines),
 		core.Op(ops.DeleteSchedule, "delete_schedule", kept(decodeName), checkName, m.delete).Spares().
 			Needs(func(name []byte) []core.Right { return on(core.Define, name) }),
 		core.Op(ops.PauseSchedule, "pause_schedule", kept(decodePause), checkPause, m.pause).Spares().
@@ -29,9 +29,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.AppendLater, "append_later", kept(decodeLater), m.checkLater, m.appendLater).
 			Needs(func(o laterOp) []core.Right { return core.Appends(o.stream, o.event) }),
 		core.Op(ops.CancelLater, "cancel_later", kept(decodeCancel), checkCancel, m.cancelLater).Spares().SinceFor(levelOfCancel).
-			Needs(func(o cancelOp) []core.Right {
-				return []core.Right{{Verb: core.Append, Object: core.Sources, Name: string(o.source)}}
-			}),
+			NeedsIn(cancelsLater),
 
 		// The leader's own, see ops_leader.go.
 		core.Op(ops.AdvanceSchedules, "advance_schedules", kept(decodeAdvances), nil, m.advanceAll),
@@ -46,17 +44,3 @@ func kept[T any](decode func([]byte) (T, error)) func([]byte) (T, error) {
 func (m *Machine) checkUpdate(o updateOp) error { return m.checkNamed(o.name, o.spec) }
 
 func checkStop(o stopOp) error { return checkName(o.name) }
-
-// on returns the right to do something to a schedule.
-func on(verb core.Verb, name []byte) []core.Right {
-	return []core.Right{{Verb: verb, Object: core.Schedules, Name: string(name)}}
-}
-
-// defines returns the rights to have a schedule: also to do what it does.
-func (m *Machine) defines(name, spec []byte) []core.Right {
-	s, err := decodeSpec(spec)
-	if err != nil {
-		return nil // refused by check
-	}
-	return append(on(core.Define, name), s.action.rights(m)...)
-}

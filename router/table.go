@@ -26,12 +26,12 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.dismiss).Since(barrierLevel).
 			Needs(func(o dismissOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Settle, "settle", decodeSettle, checkSettle, m.settle).Spares().Alone(settlesAlone).
-			Needs(func(o settleOp) []core.Right { return on(core.Consume, o.name) }),
+			Needs(settles),
 		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(onceLevel).Guards(m.passed),
 		core.Op(ops.SendRequest, "send_request", decodeSend, m.checkSend, m.send).SinceFor(levelOfSend).
 			Needs(func(o sendOp) []core.Right { return core.Appends(o.stream, o.event) }),
 		core.Op(ops.Respond, "respond", decodeRespond, m.checkRespond, m.respond).
-			Needs(func(o respondOp) []core.Right { return responds(o) }),
+			NeedsIn(responds),
 
 		// The leader's own, see ops_leader.go.
 		core.Op(ops.Advance, "advance", decodeAdvance, nil, m.advance),
@@ -64,14 +64,34 @@ func defines(name, config []byte) []core.Right {
 	return rights
 }
 
-// responds returns the rights of a response that does not come with the settlement of its
-// request's delivery.
-func responds(o respondOp) []core.Right {
+func settles(o settleOp) []core.Right {
+	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: string(o.name), Delivered: o.position}}
+}
+
+// responds returns the rights of a response: to its own stream and source, and to the request's stream,
+// since positions can be guessed. A commit that settles the request's delivery needs no right to that stream.
+func responds(v *core.View, o respondOp) ([]core.Right, error) {
 	rights := core.Appends(o.stream, o.event)
 	for i := range rights {
 		rights[i].Verb = core.Respond
 	}
-	return rights
+	if v == nil {
+		return rights, nil
+	}
+	asked := core.Right{Verb: core.Respond, Object: core.Streams, Name: "*", Of: "the request at position " + o.request.String(), Delivered: o.request}
+	if asked.Unseen = o.request > v.Journal().Last(); asked.Unseen {
+		return append(rights, asked), nil
+	}
+	if _, known, err := RequestOf(v, o.request); !known {
+		return rights, err // that position will never have a request
+	}
+	switch request, err := v.Journal().Get(o.request); {
+	case err == nil:
+		asked.Name = request.Stream
+	case event.CodeOf(err) != event.CodeCompacted:
+		return rights, err
+	}
+	return append(rights, asked), nil
 }
 
 func checkUpdate(o updateOp) error { return checkConfig(o.name, o.config) }

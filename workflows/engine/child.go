@@ -25,13 +25,13 @@ func (w *work) startChild(r *run, c startChild) error {
 	if len(c.start.correlation) == 0 {
 		c.start.correlation = r.correlated()
 	}
-	child, _, err := w.start(c.start, origin{parent: r, seq: c.seq})
+	child, _, err := w.start(c.start, origin{parent: r, seq: c.seq, granted: w.tx.Granted()})
 	var refused *event.Error
 	if errors.As(err, &refused) {
 		r.open--
 		typ := workflows.ErrorInvalid
 		switch refused.Code {
-		case event.CodeExists:
+		case event.CodeExists, event.CodeDenied:
 			typ = workflows.ErrorExists
 		case event.CodeNotFound:
 			typ = workflows.ErrorNotFound

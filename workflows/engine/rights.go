@@ -18,13 +18,93 @@ func onRun(verb core.Verb, v *core.View, t target) ([]core.Right, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []core.Right{RightTo(verb, string(r.typ), string(t.id), t.number)}, nil
+	right := RightTo(verb, string(r.typ), string(t.id), t.number)
+	if t.number != 0 {
+		return []core.Right{right}, nil
+	}
+	return core.Found(right), nil
+}
+
+// named returns the run that an operation names.
+func (t target) named() target { return t }
+
+// byID wraps an operation whose rights are those of onRun. If it names no number, a run of another
+// workflow may have taken the id since the rights were checked.
+func byID[T interface{ named() target }](verb core.Verb, do func(*work, T) ([]byte, error)) func(*work, T) ([]byte, error) {
+	return func(w *work, o T) ([]byte, error) {
+		if t, granted := o.named(), w.tx.Granted(); t.number == 0 && len(granted) > 0 {
+			r, err := w.find(t)
+			if err == nil && !granted.Allows(verb, core.Workflows, string(r.typ)) {
+				return nil, event.Errorf(event.CodeCheckFailed, "the id %s has gone to a run of another workflow since the rights were checked", t.id)
+			}
+		}
+		return do(w, o)
+	}
+}
+
+// verbTo returns what a start does to the last run of its id. To use that run, to be refused because
+// of it, or to take its id, a caller must be allowed to start runs of its workflow.
+func (o *startOp) verbTo(running, child bool) core.Verb {
+	switch {
+	case running && o.conflict == conflictTerminate:
+		return core.Control
+	case running && o.conflict == conflictUse && o.signal != nil && !child:
+		return core.Signal
+	}
+	return core.Start
+}
+
+// starts returns the rights of a start. Those to the last run of its id are deferred, see mayMeet: the
+// node may be behind, and a repeated commit meets the run that it started itself.
+func starts(v *core.View, o *startOp, child bool) ([]core.Right, error) {
+	rights := append(on(core.Start, o.typ), o.meeting(o.typ, "", child)...)
+	if v == nil || len(o.id) == 0 {
+		return rights, nil
+	}
+	other, err := findRun(v, target{id: o.id})
+	if event.CodeOf(err) == event.CodeNotFound {
+		return rights, nil
+	} else if err != nil {
+		return rights, err
+	}
+	of := "run " + string(o.id)
+	// A child that cannot start fails by itself. That is no reason to refuse its parent's advance.
+	if verb := o.verbTo(other.status == statusRunning, child); !v.DefersRights() && (!child || verb != core.Start) {
+		rights = append(rights, core.Right{Verb: verb, Object: core.Workflows, Name: string(other.typ), Of: of})
+	}
+	if string(other.typ) != string(o.typ) {
+		rights = append(rights, o.meeting(other.typ, of, child)...)
+	}
+	return rights, nil
+}
+
+// meeting returns the rights for which apply may ask if the start meets a run of a workflow.
+func (o *startOp) meeting(typ []byte, of string, child bool) []core.Right {
+	r := core.Right{Verb: core.Start, Object: core.Workflows, Name: string(typ), Of: of, Deferred: true}
+	rights := []core.Right{r}
+	if r.Verb = o.verbTo(true, child); r.Verb != core.Start {
+		rights = append(rights, r)
+	}
+	return rights
+}
+
+// mayMeet refuses a start whose caller lacks the right to the last run of its id. The error tells nothing
+// about a run of another workflow.
+func (o *startOp) mayMeet(from origin, other *run) error {
+	verb := o.verbTo(other.status == statusRunning, from.parent != nil)
+	switch {
+	case from.granted.Allows(verb, core.Workflows, string(other.typ)):
+		return nil
+	case string(other.typ) != string(o.typ):
+		return event.Errorf(event.CodeExists, "the id %s belongs to a run of another workflow; use another id", o.id)
+	}
+	return event.Errorf(event.CodeDenied, "run %s is under way, and the start lacks the right {may: [%s], workflows: [%q]}", other.name(), verb, o.typ)
 }
 
 // RightTo returns the right to do something to a run of a workflow, which the caller has named by its
 // id, and its number or 0.
 func RightTo(verb core.Verb, workflow, id string, number uint64) core.Right {
-	return core.Right{Verb: verb, Object: core.Workflows, Name: workflow, Missing: noRun(target{[]byte(id), number})}
+	return core.Right{Verb: verb, Object: core.Workflows, Name: workflow, Of: "run " + id, Missing: noRun(target{[]byte(id), number})}
 }
 
 func controls(v *core.View, o noteOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }
@@ -46,7 +126,10 @@ func advances(v *core.View, o advanceOp) ([]core.Right, error) {
 			}
 		case doStartChild:
 			if c, err := decodeStartChild(r.command); err == nil {
-				rights = append(rights, on(core.Start, c.start.typ)...)
+				more, err := starts(v, &c.start, true)
+				if rights = append(rights, more...); err != nil {
+					return rights, err
+				}
 			}
 		}
 	}

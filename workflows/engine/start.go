@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/workflows"
@@ -25,11 +26,13 @@ type origin struct {
 	attributes map[string]value
 	// anyVersion says that nobody asked for one.
 	anyVersion bool
+	// granted are the rights of whoever starts it, to the last run of its id.
+	granted core.Granted
 }
 
 // startOp executes start_run.
 func (w *work) startOp(o startOp) ([]byte, error) {
-	r, byThis, err := w.start(o, origin{})
+	r, byThis, err := w.start(o, origin{granted: w.tx.Granted()})
 	if err != nil {
 		return nil, err
 	}
@@ -116,6 +119,9 @@ func (w *work) meet(o *startOp, from origin, other *run) (use bool, err error) {
 		case made:
 			return false, nil
 		}
+	}
+	if err := o.mayMeet(from, other); err != nil {
+		return false, err
 	}
 	if other.status != statusRunning {
 		if o.reuse == reuseNever || o.reuse == reuseIfFailed && other.status == statusCompleted {

@@ -20,21 +20,21 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, (*work).setVersion)).Since(2).
 			Needs(func(o versionOp) []core.Right { return on(core.Control, o.typ) }),
 		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).
-			Needs(func(o startOp) []core.Right { return on(core.Start, o.typ) }),
-		core.Op(ops.SignalRun, "signal_run", decodeSignalOp, checkSignalOp, execute(m, (*work).signal)).
+			NeedsIn(func(v *core.View, o startOp) ([]core.Right, error) { return starts(v, &o, false) }),
+		core.Op(ops.SignalRun, "signal_run", decodeSignalOp, checkSignalOp, execute(m, byID(core.Signal, (*work).signal))).
 			NeedsIn(func(v *core.View, o signalOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }),
-		core.Op(ops.UpdateRun, "update_run", decodeUpdateOp, checkUpdate, execute(m, (*work).update)).
+		core.Op(ops.UpdateRun, "update_run", decodeUpdateOp, checkUpdate, execute(m, byID(core.Signal, (*work).update))).
 			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }),
-		core.Op(ops.CancelRun, "cancel_run", decodeNote, checkReason, execute(m, (*work).cancel)).NeedsIn(controls),
-		core.Op(ops.TerminateRun, "terminate_run", decodeNote, checkReason, execute(m, (*work).terminate)).Spares().NeedsIn(controls),
-		core.Op(ops.PauseRun, "pause_run", decodePause, checkPause, execute(m, (*work).pause)).
+		core.Op(ops.CancelRun, "cancel_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).cancel))).NeedsIn(controls),
+		core.Op(ops.TerminateRun, "terminate_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).terminate))).Spares().NeedsIn(controls),
+		core.Op(ops.PauseRun, "pause_run", decodePause, checkPause, execute(m, byID(core.Control, (*work).pause))).
 			NeedsIn(func(v *core.View, o pauseOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.RetryRun, "retry_run", decodeNote, checkReason, execute(m, (*work).retry)).NeedsIn(controls),
-		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, (*work).reset)).SinceFor(levelOfReset).
+		core.Op(ops.RetryRun, "retry_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).retry))).NeedsIn(controls),
+		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).
 			NeedsIn(func(v *core.View, o resetOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, (*work).complete)).Since(3).
+		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(3).
 			NeedsIn(func(v *core.View, o completeOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, (*work).deleteOp)).Spares().NeedsIn(controls),
+		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().NeedsIn(controls),
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
 			SinceFor(levelOfAdvance).NeedsIn(advances),
 
@@ -58,7 +58,7 @@ func execute[T any](m *Machine, do func(*work, T) ([]byte, error)) func(*core.Tx
 }
 
 func (m *Machine) countedAdvance() func(*core.Tx, advanceOp) ([]byte, error) {
-	advance := execute(m, (*work).advance)
+	advance := execute(m, byID(core.Work, (*work).advance))
 	return func(tx *core.Tx, o advanceOp) ([]byte, error) {
 		result, err := advance(tx, o)
 		if err == nil {
