@@ -37,7 +37,7 @@ func New() *Access {
 
 // StateMachine returns the machine with its table of operations.
 func (a *Access) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Opened: a.opened, Observe: a.observe, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Opened: a.opened, Observe: a.observe, ObservesFirst: true, Ops: []core.Row{
 		core.Op(ops.SetRole, "set_role", decodeRole, nil, setRole).Since(since),
 		core.Op(ops.BindRole, "bind_role", decodeBind, nil, bind).Since(since),
 		core.Op(ops.AddToken, "add_token", decodeToken, nil, addToken).Since(since),

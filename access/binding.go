@@ -43,6 +43,9 @@ func firstBindings(principal string) []string {
 // Bind gives a role to a principal. CheckRole says before whether there is such a role: one that does
 // not exist allows nothing, until somebody makes it.
 func Bind(ctx context.Context, p Proposer, principal, role string) error {
+	if err := checkNoSecret(principal); err != nil {
+		return err
+	}
 	return proposeBind(ctx, p, bindOp{principal: principal, role: role})
 }
 
@@ -58,10 +61,10 @@ func proposeBind(ctx context.Context, p Proposer, o bindOp) error {
 	if err := event.CheckName("name of a role", o.role); err != nil {
 		return err
 	}
-	switch kind, _, _ := strings.Cut(o.principal, "/"); {
+	switch kind, name, _ := strings.Cut(o.principal, "/"); {
 	case o.principal == Local:
 		return event.Errorf(event.CodeInvalid, "%s is always an administrator", Local)
-	case o.principal != Anonymous && (kind == o.principal || !slices.Contains([]string{"token", "client", "cert", "oidc"}, kind)):
+	case o.principal != Anonymous && (kind == o.principal || name == "" && !o.unbind || !slices.Contains([]string{"token", "client", "cert", "oidc"}, kind)):
 		return event.Errorf(event.CodeInvalid, "principal %q is none of token/NAME, client/NAME, cert/NAME, oidc/NAME and %s", o.principal, Anonymous)
 	}
 	return p.Propose(ctx, ops.BindRole, o.encode())

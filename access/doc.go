@@ -7,8 +7,8 @@
 //	entry ──apply──▶ rows ──note──▶ Observe ──▶ memory ◀── Of, Token, Revoked
 //	                   └──── after a start or a snapshot: Opened ────▲
 //
-// The memory is as new as the entries that this node has applied. When a proposal returns
-// without an error, its node obeys the change; the other nodes do a moment later. A node that
+// The memory is as new as the entries that this node has applied, and changes before views show them.
+// When a proposal returns without an error, its node obeys the change; the other nodes do a moment later. A node that
 // starts obeys all changes that it had written to its disk, and learns of later ones with its
 // first entries. One that fetches a damaged state anew knows nothing until it has that.
 //

@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// The ready-made roles. Each cluster has them, and nobody changes them.
+// The ready-made roles. Each cluster has them, and nobody changes them, but see OnCall.
 const (
 	Admin    = "admin"    // everything
 	Operator = "operator" // the cluster itself, but neither its data nor its roles
@@ -14,7 +14,13 @@ const (
 	Reader   = "reader"   // all events, keys and lists
 	Writer   = "writer"   // programs that produce and read
 	Worker   = "worker"   // programs that also handle events and run workflows
+	// OnCall is for people who answer alarms. It is newer than the first clusters with roles, so a role of
+	// the users with this name takes its place.
+	OnCall = "oncall"
 )
+
+// onCallLevel is the feature level from which on all nodes know OnCall.
+const onCallLevel = 4
 
 var (
 	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.Producers, core.EventTypes)
@@ -32,6 +38,11 @@ var readyMade = map[string][]Grant{
 		core.Cluster: {core.PartStatus, core.PartMembers, core.PartRetention, core.PartMetrics, core.PartProfiles},
 	}}},
 	Backup: {sees, {May: []core.Verb{core.Read}, Names: map[core.Object][]string{core.Cluster: {core.PartBackup}}}},
+	OnCall: {
+		{May: []core.Verb{core.Read}, Names: map[core.Object][]string{core.Cluster: {core.PartStatus, core.PartMetrics}}},
+		grant([]core.Verb{core.Read}, core.Streams, core.Producers, core.EventTypes),
+		grant([]core.Verb{core.Read, core.Control}, core.Subscriptions, core.Schedules, core.Workflows),
+	},
 	Reader: {sees, reads},
 	Writer: {sees, reads, writes},
 	Worker: {sees, reads, writes, works},

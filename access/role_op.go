@@ -40,14 +40,19 @@ func Roles(v *core.View) (list []Role, err error) {
 
 // CheckRole returns not_found if there is no such role.
 func CheckRole(v *core.View, name string) error {
-	if _, ready := readyMade[name]; ready {
+	if _, ready := readyMade[name]; ready && name != OnCall {
 		return nil
 	}
 	row, err := v.Get(machineName, kindRole.key(name))
-	if err == nil && row == nil {
+	switch {
+	case err != nil || row != nil:
+		return err
+	case name != OnCall:
 		return noRole(name)
+	case v.Feature < onCallLevel:
+		return event.Errorf(event.CodeUnavailable, "role %q needs feature level %d, and the cluster has %d; upgrade all nodes first", name, onCallLevel, v.Feature)
 	}
-	return err
+	return nil
 }
 
 func byName(a, b Role) int { return strings.Compare(a.Name, b.Name) }
@@ -90,7 +95,10 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	ready := row == nil && o.name == OnCall && tx.Feature() >= onCallLevel
 	switch {
+	case o.delete && ready:
+		return nil, event.Errorf(event.CodeInvalid, "role %q is ready-made and cannot be deleted", o.name)
 	case o.delete && row == nil:
 		return nil, noRole(o.name)
 	case o.delete:
@@ -104,7 +112,7 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if row != nil {
+	if row != nil || ready {
 		tx.Forbid(core.Rights) // the new grants may be fewer
 	}
 	var m matcher
@@ -112,6 +120,8 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 		// A version that cannot read them grants nothing by them.
 		grants, _ := decodeGrants(o.grants)
 		m = compile(grants)
+	} else if o.name == OnCall {
+		m = compile(readyMade[OnCall])
 	}
 	limit, _ := decodeLimit(o.grants) // it does not look into it either
 	note(tx, func(next *known) {

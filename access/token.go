@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/redact"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -68,11 +69,22 @@ func AddToken(ctx context.Context, p Proposer, t Token) error {
 	if t.Name == "" {
 		return event.Errorf(event.CodeInvalid, "a token needs a name")
 	}
+	if err := checkNoSecret(t.Name); err != nil {
+		return err
+	}
 	o := tokenOp{hash: t.Hash[:], name: t.Name}
 	if !t.Ends.IsZero() {
 		o.ends = t.Ends.UnixNano()
 	}
 	return p.Propose(ctx, ops.AddToken, o.encode())
+}
+
+// checkNoSecret refuses a token in the place of a name. Names stand in lists, in logs and in the audit stream.
+func checkNoSecret(name string) error {
+	if redact.HasToken(name) {
+		return event.Errorf(event.CodeInvalid, "the name contains a token; use the name that 'edri tokens ls' shows")
+	}
+	return nil
 }
 
 // DeleteToken makes the cluster forget a token.

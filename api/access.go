@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -96,14 +97,17 @@ func (s *service) listAccess(ctx context.Context, f *wire.Frame[edriv1.ListAcces
 	v := s.cfg.Node.View()
 	defer v.Close()
 	response := &edriv1.ListAccessResponse{}
-	for _, r := range access.ReadyMade() {
-		m := roleMessage(r)
-		m.ReadyMade = true
-		response.Roles = append(response.Roles, m)
-	}
 	roles, err := access.Roles(v)
 	if err != nil {
 		return nil, err
+	}
+	for _, r := range access.ReadyMade() {
+		if slices.ContainsFunc(roles, func(own access.Role) bool { return own.Name == r.Name }) {
+			continue // see access.OnCall
+		}
+		m := roleMessage(r)
+		m.ReadyMade = true
+		response.Roles = append(response.Roles, m)
 	}
 	for _, r := range roles {
 		response.Roles = append(response.Roles, roleMessage(r))

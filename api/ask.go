@@ -7,12 +7,11 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
 // ask has a member of a subscription answer a request that is not recorded. This node leads.
-// ctx must end when the node stops.
+// The caller's rights were checked. ctx must end when the node stops.
 func (s *service) ask(ctx context.Context, f *sendFrame) (*outcomeFrame, error) {
 	request, err := f.Message()
 	if err != nil {
@@ -22,14 +21,10 @@ func (s *service) ask(ctx context.Context, f *sendFrame) (*outcomeFrame, error) 
 	if err != nil {
 		return nil, invalid(err)
 	}
-	c := callerOf(ctx)
-	if err := c.needs(core.Appends([]byte(request.Stream), encoded)...); err != nil {
-		return nil, err
-	}
 	if err := s.cfg.Types.CheckUnrecorded(encoded); err != nil {
 		return nil, err
 	}
-	response, err := s.cfg.Router.Ask(ctx, c.submits().Principal, f.Bytes)
+	response, err := s.cfg.Router.Ask(ctx, callerOf(ctx).submits().Principal, f.Bytes)
 	if err != nil {
 		return nil, err
 	}

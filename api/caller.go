@@ -154,12 +154,24 @@ func (c caller) hides(verb core.Verb, object core.Object) func(name string) bool
 	return func(name string) bool { return !g.Allows(core.Right{Verb: verb, Object: object, Name: name}) }
 }
 
-// stillNeeds is needs for a stream that is open: its token may have ended.
+// unchecked reports whether the caller has all rights, and cannot lose them.
+func (c caller) unchecked() bool { return c.rights == nil || c.principal == Local }
+
+// stillNeeds is needs for a call that has waited: its credential or its last role may be gone.
 func (c caller) stillNeeds(rights ...core.Right) error {
-	if c.lost() {
-		return errToken()
+	lost := c.lost()
+	if g := c.grants(); g != nil && nothing(g) || lost && c.rights.Outdated() {
+		if err := c.mayCall(); err != nil && (!lost || err.Code == event.CodeUnavailable) {
+			return err
+		}
 	}
-	return c.needs(rights...)
+	switch {
+	case !lost:
+		return c.needs(rights...)
+	case c.token == "":
+		return event.Errorf(event.CodeUnauthenticated, "the key of the certificate is revoked")
+	}
+	return errToken()
 }
 
 func errToken() *event.Error {
@@ -233,12 +245,15 @@ func identify(rights Rights, r *http.Request) (caller, *event.Error) {
 // ForReadersOf serves callers who may read a part of the cluster; see core.PartStatus.
 func ForReadersOf(part string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if err := callerOf(r.Context()).needs(core.Right{Verb: core.Read, Object: core.Cluster, Name: part}); err != nil {
+		right := core.Right{Verb: core.Read, Object: core.Cluster, Name: part}
+		if err := callerOf(r.Context()).stillNeeds(right); err != nil {
 			callerOf(r.Context()).refused(event.AsError(err))
 			writeProblem(w, newProblem(event.AsError(err)))
 			return
 		}
-		next.ServeHTTP(w, r)
+		ctx, stop := whileAllowed(r.Context(), right) // a profile takes as long as its caller likes
+		defer stop()
+		next.ServeHTTP(w, r.WithContext(ctx))
 	})
 }
 
@@ -260,5 +275,5 @@ func holderOf(state *tls.ConnectionState) string {
 	if h, ok := pki.HolderOf(cert); ok {
 		return string(h.Kind) + "/" + h.Name
 	}
-	return "cert/" + cert.Subject.CommonName
+	return "cert/" + pki.ForeignName(cert, func(name string) bool { return event.CheckName("principal", "cert/"+name) == nil })
 }

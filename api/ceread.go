@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -67,7 +68,7 @@ func (s *service) getEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	record, err := s.recordAt(r.Context(), event.Position(position), fresh)
-	if err != nil {
+	if err = cmp.Or(callerOf(r.Context()).stillNeeds(), err); err != nil {
 		return err
 	}
 	body, err := appendJSON(nil, &record)
@@ -140,6 +141,9 @@ func (s *service) writeBatch(ctx context.Context, w http.ResponseWriter, scan *s
 		if len(body) > s.maxMessage() {
 			break // the cursor goes on
 		}
+	}
+	if err := callerOf(ctx).stillNeeds(); err != nil {
+		return err
 	}
 	w.Header().Set("Content-Type", mediaBatch)
 	w.Header().Set(cursorHeader, scan.cursor())

@@ -1,7 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -12,7 +14,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// recheckInterval is how long a stream may outlive the rights of its caller.
+// recheckInterval is how long a call that waits may outlive the rights of its caller.
 const recheckInterval = 500 * time.Millisecond
 
 // guard is the interceptor that checks the rights of callers by the table.
@@ -20,13 +22,34 @@ type guard struct{}
 
 var _ connect.Interceptor = guard{}
 
-// WrapUnary implements connect.Interceptor.
+// WrapUnary implements connect.Interceptor. Any call may wait, if only for its own body. So the rights
+// are checked before the handler, while it runs, and again before the answer of a read.
 func (guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, r connect.AnyRequest) (connect.AnyResponse, error) {
-		if err := check(callerOf(ctx), r.Spec().Procedure, r.Any()); err != nil {
+		c, procedure := callerOf(ctx), r.Spec().Procedure
+		if c.unchecked() {
+			return next(ctx, r)
+		}
+		rights, err := check(c, procedure, r.Any())
+		if err != nil {
 			return nil, err
 		}
-		return next(ctx, r)
+		ctx, stop := whileAllowed(ctx, rights...)
+		defer stop()
+		response, err := next(ctx, r)
+		if n := needs[procedure]; n.changes || n.why == byCommit {
+			if errors.As(err, new(cut)) || errors.Is(err, context.Canceled) {
+				err = cmp.Or(withheld(ctx, nil), err)
+			}
+			return response, err // a change that took effect is no failure
+		}
+		if lost := c.stillNeeds(rights...); lost != nil {
+			return nil, lost
+		}
+		if lost := whyCut(ctx); lost != nil {
+			return nil, lost // the rights are back, but the handler did not finish
+		}
+		return response, err
 	}
 }
 
@@ -58,23 +81,20 @@ func (guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.Str
 	}
 }
 
-// check refuses a request for which the caller lacks a right.
-func check(c caller, procedure string, message any) error {
-	if c.grants() == nil {
-		return nil
+// check refuses a request for which the caller lacks a right. It returns the rights that the table names.
+func check(c caller, procedure string, message any) (rights []core.Right, err error) {
+	switch n, known := needs[procedure]; {
+	case !known && c.grants() != nil:
+		return nil, event.Errorf(event.CodeDenied, "%s may not call %s", c.principal, procedure)
+	case n.rights != nil:
+		request, err := generated(message)
+		if err == nil {
+			rights = n.rights(request)
+		} else if c.grants() != nil { // else the handler decides
+			return nil, invalid(err)
+		}
 	}
-	n, known := needs[procedure]
-	switch {
-	case !known:
-		return event.Errorf(event.CodeDenied, "%s may not call %s", c.principal, procedure)
-	case n.rights == nil:
-		return nil
-	}
-	request, err := generated(message)
-	if err != nil {
-		return invalid(err)
-	}
-	return c.needs(n.rights(request)...)
+	return rights, c.stillNeeds(rights...)
 }
 
 func generated(message any) (proto.Message, error) {
@@ -85,18 +105,26 @@ func generated(message any) (proto.Message, error) {
 }
 
 // whileAllowed returns a context that ends, with the reason as its cause, when the caller loses its
-// credential or one of the rights. It is for long calls that are not streams of connect.
+// credential or one of the rights.
 func whileAllowed(ctx context.Context, rights ...core.Right) (_ context.Context, stop func()) {
 	c := callerOf(ctx)
-	if c.rights == nil {
+	return while(ctx, func() error { return c.stillNeeds(rights...) })
+}
+
+// while returns a context that ends, with the error as its cause, when allowed fails.
+func while(ctx context.Context, allowed func() error) (_ context.Context, stop func()) {
+	if callerOf(ctx).unchecked() {
 		return ctx, func() {}
 	}
 	ctx, end := context.WithCancelCause(ctx)
 	var again func()
 	again = func() {
-		if err := c.stillNeeds(rights...); err != nil {
-			end(err)
-		} else if ctx.Err() == nil {
+		if ctx.Err() != nil {
+			return
+		}
+		if err := allowed(); err != nil {
+			end(cut{event.AsError(err)})
+		} else {
 			time.AfterFunc(recheckInterval, again)
 		}
 	}
@@ -104,7 +132,32 @@ func whileAllowed(ctx context.Context, rights ...core.Right) (_ context.Context,
 	return ctx, func() { first.Stop(); end(nil) }
 }
 
-// checkedConn checks the first message of a stream, and from then on the rights that it needs.
+// cut is the cause of a context that while has ended.
+type cut struct{ why *event.Error }
+
+func (c cut) Error() string { return c.why.Error() }
+func (c cut) Unwrap() error { return c.why }
+
+// whyCut returns why while has ended a context; nil: it has not.
+func whyCut(ctx context.Context) error {
+	if c, ok := context.Cause(ctx).(cut); ok {
+		return c.why
+	}
+	return nil
+}
+
+// withheld returns the error of a caller that has lost its rights while it waited for the outcome of a
+// change, nil if it has not. The error lost itself would say that the change had no effect.
+func withheld(ctx context.Context, lost error) error {
+	if lost = cmp.Or(lost, whyCut(ctx)); lost == nil {
+		return nil
+	}
+	callerOf(ctx).refused(event.AsError(lost))
+	return event.Errorf(event.CodeOutcomeUnknown, "the request may have taken effect, but its caller may no longer get the outcome: %v", lost)
+}
+
+// checkedConn checks the first message of a stream. From then on it checks the same rights before each
+// message that it sends, and from time to time.
 type checkedConn struct {
 	connect.StreamingHandlerConn
 	caller caller
@@ -131,35 +184,49 @@ func (c *checkedConn) Receive(message any) error {
 	return c.beginLocked(message)
 }
 
-func (c *checkedConn) beginLocked(message any) error {
-	procedure := c.Spec().Procedure
-	if err := check(c.caller, procedure, message); err != nil {
-		return err
+func (c *checkedConn) beginLocked(message any) (err error) {
+	if c.caller.lost() {
+		return errReopen()
 	}
-	if rights := needs[procedure].rights; rights != nil {
-		request, err := generated(message)
-		if err != nil {
-			return nil // the handler refuses it
-		}
-		c.rights = rights(request)
+	if c.rights, err = check(c.caller, c.Spec().Procedure, message); err == nil {
+		c.timer = time.AfterFunc(recheckInterval, c.again)
 	}
-	c.timer = time.AfterFunc(recheckInterval, c.again)
-	return nil
+	return err
 }
 
-// again ends the stream if its caller is no longer known, or lacks a right by now.
+// Send implements connect.StreamingHandlerConn.
+func (c *checkedConn) Send(message any) error {
+	c.mu.Lock()
+	err := c.checkLocked()
+	c.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	return c.StreamingHandlerConn.Send(message)
+}
+
+// again looks at a stream that sends nothing.
 func (c *checkedConn) again() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.over {
-		return
+	if !c.over && c.checkLocked() == nil {
+		c.timer.Reset(recheckInterval)
 	}
-	if err := c.caller.stillNeeds(c.rights...); err != nil {
-		// Not the error itself: the caller may have a newer token, and learns why if it has not.
-		c.end(event.Errorf(event.CodeUnavailable, "the rights of the stream's caller have changed; open it again"))
-		return
+}
+
+// checkLocked ends the stream if its caller is no longer known, or lacks a right by now.
+func (c *checkedConn) checkLocked() error {
+	if c.caller.stillNeeds(c.rights...) == nil {
+		return nil
 	}
-	c.timer.Reset(recheckInterval)
+	err := errReopen()
+	c.end(err)
+	return err
+}
+
+// errReopen is not the refusal itself: the caller may have a newer token, and learns why if it has not.
+func errReopen() error {
+	return event.Errorf(event.CodeUnavailable, "the rights of the stream's caller have changed; open it again")
 }
 
 func (c *checkedConn) stop() {

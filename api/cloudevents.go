@@ -28,7 +28,9 @@ func (s *service) mountCloudEvents(mux *http.ServeMux) {
 	} {
 		mux.HandleFunc(pattern, s.metrics.timed(pattern, func(w http.ResponseWriter, r *http.Request) {
 			code := "ok"
-			if err := handle(w, r); err != nil {
+			ctx, stop := whileAllowed(r.Context())
+			defer stop()
+			if err := handle(w, r.WithContext(ctx)); err != nil {
 				e := s.failures.public(r.Context(), err)
 				p := newProblem(e)
 				if unknown := (*encodingError)(nil); errors.As(err, &unknown) {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router"
@@ -24,21 +23,12 @@ const (
 	maxFetchWait = 5 * time.Minute
 )
 
-// fetch has the leader answer. This node watches the caller's rights meanwhile: only it knows the token.
+// fetch answers with the next deliveries. This node leads.
 func (s *service) fetch(ctx context.Context, f *fetchFrame) (*fetchedFrame, error) {
-	const procedure = edriv1connect.SubscriptionsFetchProcedure
-	request, err := f.Message()
+	r, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
 	}
-	ctx, stop := whileAllowed(ctx, needs[procedure].rights(request)...)
-	defer stop()
-	return atLeader(s, procedure, func(ctx context.Context, _ *fetchFrame) (*fetchedFrame, error) {
-		return s.fetchHere(ctx, request)
-	})(ctx, f)
-}
-
-func (s *service) fetchHere(ctx context.Context, r *edriv1.FetchRequest) (*fetchedFrame, error) {
 	limit, err := listed("deliveries", r.Limit, 1, maxFetched)
 	if err != nil {
 		return nil, err

@@ -149,7 +149,7 @@ func (s *service) mountRouter(mux *http.ServeMux, options connect.HandlerOption)
 	unary(mux, edriv1connect.SubscriptionsWaitProcedure, atLeader(s, edriv1connect.SubscriptionsWaitProcedure, s.waitSubscription), options)
 	mux.Handle(edriv1connect.SubscriptionsDeliverProcedure, connect.NewBidiStreamHandler(edriv1connect.SubscriptionsDeliverProcedure,
 		streamAtLeader(s, edriv1connect.SubscriptionsDeliverProcedure, s.deliver), options))
-	unary(mux, edriv1connect.SubscriptionsFetchProcedure, s.fetch, options)
+	unary(mux, edriv1connect.SubscriptionsFetchProcedure, atLeader(s, edriv1connect.SubscriptionsFetchProcedure, s.fetch), options)
 	unary(mux, edriv1connect.SubscriptionsExtendProcedure, atLeader(s, edriv1connect.SubscriptionsExtendProcedure, s.extend), options)
 	unary(mux, edriv1connect.RequestsSendProcedure, s.sendRequest, options)
 	unary(mux, edriv1connect.RequestsCallProcedure, s.call, options)

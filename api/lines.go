@@ -50,12 +50,13 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 func (s *service) writeText(ctx context.Context, w http.ResponseWriter, scan *scan, format textFormat) (begun bool, err error) {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	ctx, stop := whileAllowed(ctx)
-	defer stop()
 	var last time.Time // that something was sent
 	send := func(text []byte) error {
 		if begun {
 			flowOf(ctx).await(ctx)
+		}
+		if err := callerOf(ctx).stillNeeds(); err != nil {
+			return err
 		}
 		begun, last = true, time.Now()
 		if _, err := w.Write(format.progress(text)); err != nil {

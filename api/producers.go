@@ -30,7 +30,11 @@ func (s *service) listProducers(ctx context.Context, f *listProducersFrame) (*ed
 	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	producers, more, err := visible(callerOf(ctx).hides(core.Produce, core.Producers), request.After, limit,
+	c := callerOf(ctx)
+	hides := func(name string) bool {
+		return !c.may(core.Read, core.Producers, name) && !c.may(core.Produce, core.Producers, name)
+	}
+	producers, more, err := visible(hides, request.After, limit,
 		func(p *core.Producer) string { return p.Name },
 		func(after string, limit int) ([]core.Producer, bool, error) {
 			return v.Producers(request.Prefix, after, limit)

@@ -45,8 +45,19 @@ func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, e
 	if err != nil {
 		return nil, invalid(err)
 	}
+	c := callerOf(ctx)
+	mayAsk := func() error {
+		if c.grants() == nil {
+			return c.stillNeeds()
+		}
+		return c.stillNeeds(core.Appends([]byte(request.Stream), request.Event)...)
+	}
 	if s.cfg.Types.IsUnrecorded(string(typ)) {
-		return atLeader(s, edriv1connect.RequestsCallProcedure, s.ask)(ctx, f)
+		if err := mayAsk(); err != nil {
+			return nil, err
+		}
+		outcome, err := atLeader(s, edriv1connect.RequestsCallProcedure, s.ask)(ctx, f)
+		return outcome, cmp.Or(withheld(ctx, mayAsk()), err)
 	}
 	body := f.Bytes
 	if !request.Call {
@@ -57,8 +68,8 @@ func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, e
 		return nil, err
 	}
 	outcome, err := s.outcome(ctx, event.Position(sent.GetPosition()), true)
-	if err != nil {
-		return nil, committed(err)
+	if err = cmp.Or(withheld(ctx, mayAsk()), committed(err)); err != nil {
+		return nil, err
 	}
 	outcome.Replayed = sent.GetReplayed()
 	return &outcomeFrame{Bytes: outcome.Encode()}, nil

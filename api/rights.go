@@ -14,6 +14,8 @@ type need struct {
 	rights func(request proto.Message) []core.Right
 	// why there are none to be checked before.
 	why reason
+	// changes says that the handler changes something, though not by a commit of the caller.
+	changes bool
 }
 
 // reason is why a procedure has no rights of its own.
@@ -29,13 +31,15 @@ const (
 )
 
 func on[M proto.Message](verb core.Verb, object core.Object, name func(M) string) need {
-	return need{rights: func(request proto.Message) []core.Right {
+	return need{changes: verb == core.Control, rights: func(request proto.Message) []core.Right {
 		return []core.Right{{Verb: verb, Object: object, Name: name(request.(M))}}
 	}}
 }
 
 func part(verb core.Verb, name string) need {
-	return need{rights: func(proto.Message) []core.Right { return []core.Right{{Verb: verb, Object: core.Cluster, Name: name}} }}
+	return need{changes: verb == core.Control, rights: func(proto.Message) []core.Right {
+		return []core.Right{{Verb: verb, Object: core.Cluster, Name: name}}
+	}}
 }
 
 // needs has every procedure. One that is missing is refused to everybody.
@@ -70,7 +74,7 @@ var needs = map[string]need{
 	edriv1connect.AccessRestoreKeyProcedure:  part(core.Control, core.PartAccess),
 	edriv1connect.AccessListProcedure:        part(core.Read, core.PartAccess),
 
-	edriv1connect.TypesApplyProcedure: {why: inHandler}, // for each difference
+	edriv1connect.TypesApplyProcedure: {why: inHandler, changes: true}, // for each difference
 	edriv1connect.TypesListProcedure:  {why: filtered},
 	edriv1connect.TypesGetProcedure:   on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName),
 

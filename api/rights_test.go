@@ -145,6 +145,7 @@ func TestCallersAreKnownByTheirFirstCredential(t *testing.T) {
 		"a client's certificate": {tls: certificate("edri://client/bob", "x"), want: "client/bob"},
 		"a node's certificate":   {tls: certificate("edri://node/n1", "x"), want: "node/n1"},
 		"another authority's":    {tls: certificate("", "bob"), want: "cert/bob"},
+		"without a common name":  {tls: certificate("spiffe://shop/bob", ""), want: "cert/spiffe://shop/bob"},
 		"a forged name":          {header: map[string]string{principalHeader: "token/ann"}, want: Anonymous},
 		"the socket":             {conn: &net.UnixConn{}, want: Local},
 		"a member":               {conn: MemberConn{}, header: map[string]string{principalHeader: "token/ann"}, want: "token/ann"},

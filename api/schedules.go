@@ -64,7 +64,11 @@ func (s *service) changeSchedule(ctx context.Context, op int32, body []byte, nam
 	if _, err := s.execute(ctx, wire.AppendOp(nil, op, body, nil)); err != nil {
 		return nil, err
 	}
-	return s.schedule(name)
+	m, err := s.schedule(name)
+	if c := callerOf(ctx); err == nil && !c.may(core.Read, core.Schedules, name) && !c.may(core.Define, core.Schedules, name) {
+		m.Spec.Action = nil // it has data, which the right to pause does not show
+	}
+	return m, err
 }
 
 func (s *service) deleteSchedule(ctx context.Context, f *deleteScheduleFrame) (*edriv1.DeleteScheduleResponse, error) {

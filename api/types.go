@@ -74,15 +74,27 @@ func (s *service) planTypes(ctx context.Context, file *schema.File) (*registry.P
 	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	plan, err := registry.NewPlan(ctx, v, file)
+	c := callerOf(ctx)
+	for _, t := range file.Types {
+		// A plan tells whether a type exists, and in which set.
+		if !c.may(core.Read, core.EventTypes, t.Name()) {
+			if err := c.needs(core.Right{Verb: core.Define, Object: core.EventTypes, Name: t.Name()}); err != nil {
+				return nil, err
+			}
+		}
+	}
+	plan, err := registry.NewPlanFor(ctx, v, file, c.hides(core.Read, core.Streams))
 	if err != nil {
 		return nil, err
 	}
 	rights := make([]core.Right, len(plan.Differences))
 	for i, d := range plan.Differences {
 		rights[i] = core.Right{Verb: core.Define, Object: core.EventTypes, Name: d.Name}
+		if d.Is == "gone" || d.Is == "open" { // the file does not name it
+			rights[i].Of = "all that set " + file.Set + " has now"
+		}
 	}
-	return plan, callerOf(ctx).needs(rights...)
+	return plan, c.stillNeeds(rights...)
 }
 
 func (s *service) listTypes(ctx context.Context, f *wire.Frame[edriv1.ListTypesRequest]) (*edriv1.ListTypesResponse, error) {
@@ -105,9 +117,11 @@ func (s *service) listTypes(ctx context.Context, f *wire.Frame[edriv1.ListTypesR
 	}
 	response := &edriv1.ListTypesResponse{}
 	hides := callerOf(ctx).hides(core.Read, core.EventTypes)
+	shown := map[string]bool{} // sets with a type that the caller may read
 	for i := range types {
 		if hides == nil || !hides(types[i].Name) {
 			response.Types = append(response.Types, typeMessage(&types[i]))
+			shown[types[i].Set] = true
 		}
 	}
 	for _, set := range sets {
@@ -117,7 +131,9 @@ func (s *service) listTypes(ctx context.Context, f *wire.Frame[edriv1.ListTypesR
 				m.Closed = append(m.Closed, prefix)
 			}
 		}
-		response.Sets = append(response.Sets, m)
+		if hides == nil || len(m.Closed) > 0 || shown[set.Name] {
+			response.Sets = append(response.Sets, m)
+		}
 	}
 	return response, nil
 }

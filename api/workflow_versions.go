@@ -20,6 +20,9 @@ func (s *service) listVersions(ctx context.Context, f *wire.Frame[edriv1.ListVer
 	if err := s.cfg.Node.Paused(); err != nil {
 		return nil, err
 	}
+	if m.Workflow != "" && !callerOf(ctx).may(core.Read, core.Workflows, m.Workflow) {
+		return &edriv1.ListVersionsResponse{}, nil // not_found would tell which names exist
+	}
 	v := s.cfg.Node.View()
 	defer v.Close()
 	list, more, err := s.cfg.Workflows.VersionsOf(v, m.Workflow)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -109,9 +110,13 @@ func (s *service) updateRun(ctx context.Context, f *wire.Frame[edriv1.UpdateRun]
 	}
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	result, failure, err := s.cfg.Workflows.AwaitUpdate(ctx, s.cfg.Node, r.GetRunChanged().GetNumber(), m.UpdateId)
-	if err != nil {
-		return nil, committed(s.stopError(err))
+	number := r.GetRunChanged().GetNumber()
+	allowed := s.rightsToRun(ctx, m.Id, number, core.Signal)
+	ctx, stop := while(ctx, allowed)
+	defer stop()
+	result, failure, err := s.cfg.Workflows.AwaitUpdate(ctx, s.cfg.Node, number, m.UpdateId)
+	if err = cmp.Or(withheld(ctx, allowed()), committed(s.stopError(err))); err != nil {
+		return nil, err
 	}
 	return &edriv1.UpdateOutcome{Result: string(result), Error: string(failure)}, nil
 }
@@ -166,6 +171,24 @@ func (s *service) mayRun(ctx context.Context, id string, number uint64, verbs ..
 	return err
 }
 
+// rightsToRun returns the check of a caller that waits for a run: has it still one of some rights to the
+// run's workflow? If the node does not know the run, only the credential is checked.
+func (s *service) rightsToRun(ctx context.Context, id string, number uint64, verbs ...core.Verb) (allowed func() error) {
+	c := callerOf(ctx)
+	if c.unchecked() {
+		return func() error { return nil }
+	}
+	v := s.cfg.Node.View()
+	defer v.Close()
+	var rights []core.Right
+	if r, err := engine.RunOf(v, id, number); err == nil {
+		for _, verb := range verbs {
+			rights = append(rights, core.Right{Verb: verb, Object: core.Workflows, Name: r.Type, Of: "run " + id})
+		}
+	}
+	return func() error { return cmp.Or(c.stillNeeds(), c.needsOne(rights...)) }
+}
+
 func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 	m := &edriv1.WorkflowRun{
 		Id: r.ID, Number: r.Number, Type: r.Type, Version: r.Version, Status: runwire.StatusMessage(r.Status), Paused: r.Paused,
@@ -195,7 +218,10 @@ func (s *service) queryRun(ctx context.Context, f *wire.Frame[edriv1.QueryRunReq
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}
-	if err := s.mayRun(ctx, m.Id, m.Number, core.Read); err != nil {
+	v := s.cfg.Node.View()
+	r, err := runFor(ctx, v, m.Id, m.Number, core.Read)
+	v.Close()
+	if err != nil {
 		return nil, err
 	}
 	if err := s.cfg.Node.Paused(); err != nil {
@@ -203,9 +229,11 @@ func (s *service) queryRun(ctx context.Context, f *wire.Frame[edriv1.QueryRunReq
 	}
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	result, failure, err := s.cfg.Workflows.Query(ctx, m.Id, m.Number, m.Name, []byte(m.Input))
-	if err != nil {
-		return nil, s.stopError(err)
+	allowed := s.rightsToRun(ctx, m.Id, r.Number, core.Read)
+	// By its number: a run of another workflow may have taken the id since.
+	result, failure, err := s.cfg.Workflows.Query(ctx, m.Id, r.Number, m.Name, []byte(m.Input))
+	if err = cmp.Or(allowed(), s.stopError(err)); err != nil {
+		return nil, err
 	}
 	response := &edriv1.QueryRunResponse{Result: string(result)}
 	if failure != nil {

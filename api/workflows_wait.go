@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -29,7 +30,10 @@ func (s *service) waitRun(ctx context.Context, f *wire.Frame[edriv1.WaitRunReque
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}
-	return s.outcomeOf(ctx, m)
+	ctx, stop := while(ctx, s.rightsToRun(ctx, m.Id, m.Number, core.Read, core.Start))
+	defer stop()
+	outcome, err := s.outcomeOf(ctx, m)
+	return outcome, cmp.Or(whyCut(ctx), err)
 }
 
 // outcomeOf waits for a run's end, which this node's own apply brings.

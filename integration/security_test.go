@@ -80,7 +80,7 @@ func TestOpenIDSettingsOfTheSecurityPageAreValid(t *testing.T) {
 	must(t, err)
 	s := newShell(t)
 	s.write(t, "openid.yaml", chapter.Files()["openid.yaml"])
-	s.run(t, []string{"edri-server run --config openid.yaml --node-id n1 --data-dir n1 --peers n1=127.0.0.1:7421 --print-config | grep 'oidc-claim.*email'"})
+	s.run(t, []string{"edri-server run --config openid.yaml --node-id n1 --data-dir n1 --peers n1=127.0.0.1:7421 --print-config | grep 'oidc-claim: sub .*openid.yaml'"})
 }
 
 // The page tells all ready-made roles, and all kinds of objects to which they allow something.

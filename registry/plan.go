@@ -28,6 +28,8 @@ type Difference struct {
 type Plan struct {
 	Change
 	Differences []Difference // none: there is nothing to change
+
+	hides func(stream string) bool // nil: all events are tried
 }
 
 // Breaks reports whether events that were accepted may be refused after the change.
@@ -42,6 +44,12 @@ func (p *Plan) Breaks() bool {
 
 // NewPlan compares a file with its set, and tries the last events of each type that changes.
 func NewPlan(ctx context.Context, v *core.View, f *check.File) (*Plan, error) {
+	return NewPlanFor(ctx, v, f, nil)
+}
+
+// NewPlanFor is NewPlan for a caller from whom some streams are hidden. It does not try their events,
+// since a verdict tells what an event contains.
+func NewPlanFor(ctx context.Context, v *core.View, f *check.File, hides func(stream string) bool) (*Plan, error) {
 	number, err := Number(v)
 	if err != nil {
 		return nil, err
@@ -50,7 +58,7 @@ func NewPlan(ctx context.Context, v *core.View, f *check.File) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Plan{Change: Change{Expected: number, Set: f.Set, Puts: map[string][]byte{}, Closed: f.Closed, Gone: len(f.Types) == 0 && len(f.Closed) == 0}}
+	p := &Plan{hides: hides, Change: Change{Expected: number, Set: f.Set, Puts: map[string][]byte{}, Closed: f.Closed, Gone: len(f.Types) == 0 && len(f.Closed) == 0}}
 	there := map[string]Type{}
 	for _, t := range types {
 		there[t.Name] = t
@@ -109,9 +117,9 @@ func (p *Plan) put(ctx context.Context, v *core.View, t *check.Type, encoded []b
 		p.level = max(p.level, level)
 	}
 	alone := (&known{}).with(change{puts: map[string][]byte{t.Name(): next}})
-	failure, err := try(ctx, v, log.Query{Types: []string{t.Name()}}, alone)
+	failure, err := p.try(ctx, v, log.Query{Types: []string{t.Name()}}, alone)
 	if err == nil && failure == "" && t.Kind() == event.KindRequest {
-		failure, err = try(ctx, v, log.Query{Types: []string{t.Name() + responseSuffix}}, alone)
+		failure, err = p.try(ctx, v, log.Query{Types: []string{t.Name() + responseSuffix}}, alone)
 	}
 	if failure != "" {
 		d.Breaks = append(d.Breaks, failure)
@@ -165,7 +173,7 @@ func (p *Plan) close(ctx context.Context, v *core.View) error {
 		}
 		after.closed = []string{prefix}
 		d := Difference{Name: prefix + "*", Is: "closed"}
-		failure, err := try(ctx, v, log.Query{TypePrefix: prefix}, (&known{}).with(after))
+		failure, err := p.try(ctx, v, log.Query{TypePrefix: prefix}, (&known{}).with(after))
 		if err != nil {
 			return err
 		}
@@ -181,7 +189,7 @@ func (p *Plan) close(ctx context.Context, v *core.View) error {
 }
 
 // try checks the last events of a query, and says which is the newest that would be refused.
-func try(ctx context.Context, v *core.View, q log.Query, types *known) (failure string, err error) {
+func (p *Plan) try(ctx context.Context, v *core.View, q log.Query, types *known) (failure string, err error) {
 	q.Reverse = true
 	records := v.Journal().Read(q)
 	defer records.Close()
@@ -193,6 +201,9 @@ func try(ctx context.Context, v *core.View, q log.Query, types *known) (failure 
 			return "", fmt.Errorf("try the last events: %w", err)
 		}
 		r := records.Record()
+		if p.hides != nil && p.hides(r.Stream) {
+			continue
+		}
 		if why := types.check(r.Event); why != nil {
 			return fmt.Sprintf("the event at position %d would be refused: %s", r.Position, why.Message), nil
 		}

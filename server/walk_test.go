@@ -70,9 +70,20 @@ var allowed = []struct{ role, follows, may string }{
 		Paths: GET/metrics /debug/pprof/ /debug/pprof/cmdline /debug/pprof/profile /debug/pprof/symbol /debug/pprof/trace`},
 	{role: access.Backup, follows: "any", may: `
 		Admin: Backup`},
+	{role: access.OnCall, follows: "any"}, // and onCall
 	{role: access.Admin, may: `
 		Access: SetRole DeleteRole BindRole UnbindRole AddToken DeleteToken RevokeKey RestoreKey List`},
 }
+
+// onCall has the rights of people on call, which are some of several other roles'.
+const onCall = `
+	Subscriptions: Get ListDead Wait Pause Seek Redrive Dismiss
+	Schedules: Get Pause Trigger Backfill StopBackfill
+	Types: Get
+	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
+	Op: pause_subscription seek_subscription redrive dismiss pause_schedule trigger_schedule backfill_schedule stop_backfill
+	Op: set_workflow_version complete_step cancel_run terminate_run pause_run retry_run reset_run delete_run
+	Paths: GET/metrics`
 
 // walked are the rows of the table: who may do each thing.
 func walked(t *testing.T) (may map[string][]string) {
@@ -92,6 +103,12 @@ func walked(t *testing.T) (may map[string][]string) {
 				}
 				may[kind+"."+name] = who
 			}
+		}
+	}
+	for line := range strings.Lines(strings.TrimSpace(onCall)) {
+		kind, names, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		for _, name := range strings.Fields(names) {
+			may[kind+"."+name] = append(may[kind+"."+name], access.OnCall)
 		}
 	}
 	return may
@@ -242,7 +259,7 @@ func TestEachRoleMayDoWhatTheTableSays(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
 	may := walked(t)
-	for _, role := range []string{access.Backup, access.Operator, access.Reader, access.Writer, access.Worker} {
+	for _, role := range []string{access.Backup, access.Operator, access.Reader, access.Writer, access.OnCall, access.Worker} {
 		g.bind(role, role)
 	}
 	g.bind("nobody")
@@ -259,7 +276,7 @@ func TestEachRoleMayDoWhatTheTableSays(t *testing.T) {
 	paths := pathsOf(t)
 	seen := map[string]bool{}
 	// Those who may change something come last.
-	for _, role := range []string{"nobody", access.Backup, access.Operator, access.Reader, access.Writer, access.Worker, access.Admin} {
+	for _, role := range []string{"nobody", access.Backup, access.Operator, access.Reader, access.Writer, access.OnCall, access.Worker, access.Admin} {
 		g.endedRun()
 		for i := range operations.Len() {
 			name := "Op." + string(operations.Get(i).Name())

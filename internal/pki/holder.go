@@ -3,7 +3,9 @@ package pki
 import (
 	"crypto/sha256"
 	"crypto/x509"
+	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -46,6 +48,29 @@ func HolderOf(cert *x509.Certificate) (h Holder, ok bool) {
 		h, ok = Holder{kind, name}, true
 	}
 	return h, ok
+}
+
+// ForeignName names the holder of another authority's certificate. That is its common name. Without one it
+// is the first alternative name that fits: a URI, as SPIFFE has them, a DNS name, an email address or an
+// IP address. Without any it is the hash of the key, so that two holders never share the empty name.
+func ForeignName(cert *x509.Certificate, fits func(name string) bool) string {
+	if cert.Subject.CommonName != "" {
+		return cert.Subject.CommonName
+	}
+	var names []string
+	for _, u := range cert.URIs {
+		names = append(names, u.String())
+	}
+	names = slices.Concat(names, cert.DNSNames, cert.EmailAddresses)
+	for _, ip := range cert.IPAddresses {
+		names = append(names, ip.String())
+	}
+	for _, name := range names {
+		if name != "" && fits(name) {
+			return name
+		}
+	}
+	return fmt.Sprintf("key:%x", KeyHash(cert))
 }
 
 // KeyHash names the key of a certificate.
