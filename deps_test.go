@@ -64,7 +64,7 @@ var layers = map[string][]string{
 	"server": {"event", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "managers", "managers/kv", "cron", "workflows", "workflows/engine", "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest": {"server"},
-	"cmd/...":           {"event", "internal/pki", "internal/redact", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
+	"cmd/...":           {"event", "internal/pki", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":  {"internal/spelling"},
 	".":                 {"event", "schema", "managers", "workflows", "client"},
 	"examples/...":      {"event", "schema", "managers", "workflows", "client", "server"},

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -11,6 +12,15 @@ func prefersHTML(r *http.Request) bool {
 	accept := strings.Join(r.Header.Values("Accept"), ",")
 	return quality(accept, "text/html") > quality(accept, contentJSON)
 }
+
+// varyByAccept tells caches that the answer depends on the header Accept.
+func (x *exchange) varyByAccept() {
+	if h := x.w.Header(); !slices.Contains(h["Vary"], "Accept") {
+		h["Vary"] = append(h["Vary"], "Accept")
+	}
+}
+
+func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 
 func takesGzip(r *http.Request) bool { return quality(r.Header.Get("Accept-Encoding"), "gzip") > 0 }
 

@@ -2,15 +2,19 @@ package gateway
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
 )
+
+const challenge = "WWW-Authenticate"
 
 // answer sends a response to the client: as a page, a redirect or plain data.
 func (x *exchange) answer(rt *route, a *event.Recorded) error {
@@ -47,7 +51,7 @@ func (x *exchange) goOn(rt *route, answer fields) bool {
 		x.logger.Error("no redirect: a field that then needs is missing or invalid", "request", x.id, "then", rt.then.text, "error", err)
 		return false
 	}
-	x.w.Header().Set("Location", at)
+	x.w.Header().Set("Location", x.locate(at))
 	return true
 }
 
@@ -79,6 +83,9 @@ func (x *exchange) setHeaders(reply managers.Reply) {
 		case name == "Set-Cookie" || name == "Vary": // the gateway's own values must stay
 			h.Add(name, value)
 		default:
+			if name == "Location" {
+				value = x.locate(value)
+			}
 			h.Set(name, value)
 			if len(h[exposeHeaders]) > 0 {
 				h.Add(exposeHeaders, name)
@@ -88,6 +95,23 @@ func (x *exchange) setHeaders(reply managers.Reply) {
 	for _, cookie := range reply.Cookies {
 		h.Add("Set-Cookie", cookie)
 	}
+}
+
+// setProblemHeaders sets the headers and cookies that came with a handler's problem, if err is one.
+func (x *exchange) setProblemHeaders(err error) {
+	if answered := (*client.Problem)(nil); errors.As(err, &answered) {
+		reply, _ := replyOf(&answered.Response) // the problem matters more than a mistake in its headers
+		x.setHeaders(reply)
+	}
+}
+
+// writeStatus begins an answer. A 401 must have a challenge (RFC 9110, 15.5.2). Unless a handler has
+// chosen one it is Bearer, for which browsers open no dialog.
+func writeStatus(w http.ResponseWriter, status int) {
+	if h := w.Header(); status == http.StatusUnauthorized && h.Get(challenge) == "" {
+		h.Set(challenge, `Bearer realm="site"`)
+	}
+	w.WriteHeader(status)
 }
 
 // reply sends the data of an answer.
@@ -108,7 +132,7 @@ func (x *exchange) reply(reply managers.Reply, a *event.Recorded) {
 	if status == http.StatusOK && len(a.Data) == 0 {
 		status = http.StatusNoContent
 	}
-	x.w.WriteHeader(status)
+	writeStatus(x.w, status)
 	if status != http.StatusNoContent && status != http.StatusNotModified {
 		_, _ = x.w.Write(a.Data) // fails only if the client has left
 	}

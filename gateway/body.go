@@ -21,6 +21,9 @@ import (
 )
 
 const (
+	contentForm  = "application/x-www-form-urlencoded"
+	contentParts = "multipart/form-data"
+
 	// maxFields is how many fields a request may have.
 	maxFields = 1000
 	// maxWrong limits the wrong fields that one answer reports.
@@ -72,7 +75,7 @@ func (g *received) addAll(values url.Values) {
 	}
 }
 
-// ownNames returns the fields that the query and the body must not set: those of the path and of from.
+// ownNames returns the fields that the query and the body cannot set: those of the path and of from.
 func (rt *route) ownNames() []string {
 	names := slices.Clone(rt.wildcards)
 	for _, s := range rt.from {
@@ -85,7 +88,7 @@ func (rt *route) ownNames() []string {
 func (rt *route) own(r *http.Request, user *User) fields {
 	own := fields{}
 	for _, name := range rt.wildcards {
-		own[name] = field{texts: []string{r.PathValue(name)}}
+		own[name] = field{texts: []string{r.PathValue(name)}, inPath: true}
 	}
 	for _, s := range rt.from {
 		if f, ok := s.of(r, user); ok {
@@ -104,15 +107,20 @@ func (rt *route) receive(r *http.Request, user *User) (fields, invalid, error) {
 			g.refuse(pointerTo(name), reason)
 		}
 	}
-	query, err := url.ParseQuery(r.URL.RawQuery)
-	if err != nil {
-		return nil, nil, event.Errorf(event.CodeInvalid, "query: %v", err)
+	if !isRead(r) && r.Body != http.NoBody {
+		if err := g.addBody(r); err != nil {
+			return nil, nil, err
+		}
 	}
-	g.addAll(query)
-	if r.Method != http.MethodGet && r.Method != http.MethodHead && r.Body != http.NoBody {
-		err = g.addBody(r)
-	}
+	err := g.addQuery(r)
 	return g.fields, g.wrong, err
+}
+
+// isForm reports whether the fields of a request may come from an HTML form, which leaves out the boxes
+// that are not ticked.
+func isForm(r *http.Request) bool {
+	media, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";")
+	return isRead(r) || strings.EqualFold(media, contentForm) || strings.EqualFold(media, contentParts)
 }
 
 // errMedia is the error of a body that is neither a form nor JSON.
@@ -134,14 +142,14 @@ func (g *received) addBody(r *http.Request) error {
 	}
 	media, parameters, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	switch {
-	case media == "application/x-www-form-urlencoded":
+	case media == contentForm:
 		values, err := url.ParseQuery(string(body))
 		if err != nil {
 			return event.Errorf(event.CodeInvalid, "form: %v", err)
 		}
 		g.addAll(values)
 		return nil
-	case media == "multipart/form-data":
+	case media == contentParts:
 		return g.addParts(multipart.NewReader(bytes.NewReader(body), parameters["boundary"]))
 	case media != "" && event.IsJSONType(media):
 		return g.addJSON(textfile.Unmark(body))

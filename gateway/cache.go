@@ -63,7 +63,7 @@ func (rt *route) isCacheable() bool {
 // not: they expect to read their own writes, but might not send wroteCookie.
 func takesCached(r *http.Request) bool {
 	_, noCookie := r.Cookie(wroteCookie)
-	return r.Method == http.MethodGet && noCookie != nil && len(r.Header["Origin"]) == 0 && prefersHTML(r)
+	return isRead(r) && noCookie != nil && len(r.Header["Origin"]) == 0 && prefersHTML(r)
 }
 
 // noteWrite gives the client wroteCookie.

@@ -2,7 +2,7 @@
 //
 // A site is a folder that maps HTTP requests to events, requests and pages:
 //
-//	site.yaml    routes, the guard, allowed origins, folders of static files
+//	site.yaml    routes, the guard, allowed origins, buckets, folders of static files
 //	types.yaml   event types, in the format of 'edri types apply'
 //	pages/       templates for html/template
 //	static/      files that are served unchanged
@@ -12,12 +12,12 @@
 //
 // A request takes these steps:
 //
-//	limits, origin, rate   handler.go, origin.go, rate.go
+//	limits, origin, rate   handler.go, origin.go, rate.go, prefix.go
 //	guard                  guard.go
-//	fields                 body.go, params.go
-//	event or request       send.go, once.go, trace.go
-//	answer                 answer.go, later.go, problem.go
-//	page                   cache.go, read.go, page.go, live.go
+//	fields                 body.go, query.go, params.go, data.go, convert.go
+//	event or request       send.go, once.go, trace.go, buckets.go
+//	answer                 answer.go, later.go, problem.go, refused.go
+//	page                   cache.go, read.go, page.go, number.go, live.go
 //
 // # Data
 //

@@ -27,12 +27,17 @@ type exchange struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	id     string
-	user   *User // nil: anonymous
+	prefix string // see prefixOf
+	user   *User  // nil: anonymous
 	fields fields
 	once   *client.Once // nil: the client sent no idempotency key
 
 	ctx    context.Context // see context
 	cancel context.CancelFunc
+}
+
+func (s *served) newExchange(w http.ResponseWriter, r *http.Request) *exchange {
+	return &exchange{served: s, w: w, r: r, id: w.Header().Get(requestID), prefix: prefixOf(r)}
 }
 
 // context returns the context for calls to the cluster. It ends answerTime after its first use, or
@@ -51,7 +56,7 @@ func (x *exchange) end() {
 	}
 }
 
-// fail answers with an error. It logs the details that clients must not see.
+// fail answers with an error. It logs the details that clients must not see, except in development mode.
 func (x *exchange) fail(err error) {
 	p := problemOf(err)
 	if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
@@ -61,5 +66,15 @@ func (x *exchange) fail(err error) {
 		}
 		x.logger.Log(x.r.Context(), level, "request failed", "request", x.id, "route", x.r.Pattern, "status", p.Status, "error", err)
 	}
+	if x.varyByAccept(); x.comesBack(p.Status) {
+		return
+	}
+	if x.develops && p.Status >= http.StatusInternalServerError {
+		p.Detail = err.Error()
+		if isRead(x.r) {
+			x.w.Header().Set("Refresh", "1") // until the developer has mended the site
+		}
+	}
+	x.setProblemHeaders(err)
 	p.write(x.w, prefersHTML(x.r))
 }

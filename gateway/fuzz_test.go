@@ -45,6 +45,7 @@ func FuzzFields(f *testing.F) {
 	f.Add("application/json", "items=1", `{"items":[1],"items":[2],"x":1e999}`)
 	f.Add("multipart/form-data; boundary=x", "", "--x\r\nContent-Disposition: form-data; name=items\r\n\r\n1\r\n--x--\r\n")
 	f.Add("application/x-www-form-urlencoded", "", "items=1&tree=1&tree=2")
+	f.Add("application/x-www-form-urlencoded", "a=%&a;b&count=1", "count=01.0e1&price=-.5&gift=0&gift=1")
 	f.Add("text/plain", "%", "\x00")
 	file, err := check.Parse(typesFile, []byte(fuzzedTypes))
 	if err != nil {
@@ -61,7 +62,7 @@ func FuzzFields(f *testing.F) {
 		for _, of := range []*eventType{typed, {name: "any", open: true}} {
 			var data json.RawMessage
 			if err == nil {
-				data, err = fields.dataOf(of, rt.ownNames(), wrong)
+				data, err = fields.dataOf(of, rt.ownNames(), wrong, isForm(r))
 			}
 			if err == nil {
 				if !json.Valid(data) || of.checkData(data) != nil {

@@ -141,7 +141,9 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 		return nil, false, err
 	}
 	if reply.Status != 0 {
-		x.reply(reply, &answer)
+		if x.varyByAccept(); !x.comesBack(reply.Status) {
+			x.reply(reply, &answer)
+		}
 		return nil, false, nil
 	}
 	known, err := newUser(answer.Data)

@@ -37,7 +37,7 @@ func readFragments(t *testing.T) fragments {
 			if f[name] != "" {
 				t.Errorf("there are two fragments %q, and only one is tested", name)
 			}
-			if block[1] != "sh" {
+			if block[1] != "sh" && block[1] != "nginx" { // package integration runs those
 				f[name] = block[2]
 			}
 		}
@@ -62,7 +62,7 @@ func TestFragmentsOfTheGuideWork(t *testing.T) {
 	f, s := readFragments(t), openShop(t)
 	orders := &shop{cluster: s.cluster}
 	orders.url, _ = openGateway(t, s.cluster, siteOf(t, map[string]string{
-		"site.yaml":         f.take(t, "Routes: yaml") + f.take(t, "Other origins: yaml"),
+		"site.yaml":         f.take(t, "Routes: yaml") + f.take(t, "Other origins: yaml") + f.take(t, "Buckets: yaml"),
 		"pages/orders.html": f.take(t, "Fields: html") + "{{range .orders}}<li>{{.Key}}{{end}}",
 		"pages/order.html":  f.take(t, "Live pages: html"),
 		"static/app.css":    "p {color: red}",
@@ -98,6 +98,9 @@ func guideRoutes(t *testing.T, s *shop) {
 	s.do(t, "GET", "/", "").want(t, 200, "<li>"+id)
 	s.do(t, "POST", "/orders/"+id+"/seen", "").want(t, 202)
 	s.do(t, "GET", "/assets/app.css", "").want(t, 200, "red")
+	if b, err := s.cluster.BucketInfo(t.Context(), "carts", client.KeyReadOptions{}); err != nil || b.TTL != 7*24*time.Hour {
+		t.Errorf("the bucket carts is %+v, %v", b, err)
+	}
 	for _, origin := range []string{"https://app.example.com", "http://localhost:5173"} {
 		s.do(t, "GET", "/", "", "Origin", origin).wantHeader(t, "Access-Control-Allow-Origin", origin)
 	}

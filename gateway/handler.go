@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/linger"
+	"github.com/edri-io/edri/internal/remote"
 )
 
 // Limits of a request.
@@ -40,10 +41,13 @@ type Options struct {
 	// Logger gets the details of errors, which clients do not see. Default: none.
 	Logger *slog.Logger
 	// Rate limits the requests per second from one address, or from one IPv6 /64 network. 0 means no limit.
-	// Behind a proxy, all clients share the proxy's address.
 	Rate int
+	// TrustedProxies are addresses and networks with commas between them, such as "127.0.0.1,10.0.0.0/8".
+	// For their requests, Rate counts the client in X-Forwarded-For. Default: none, so all clients of a
+	// proxy share its address.
+	TrustedProxies string
 	// Develop turns on development mode. After each change, Follow also applies types.yaml, restarts the
-	// workers of site.yaml and reloads live pages. Browsers see the site's mistakes.
+	// workers of site.yaml and reloads live pages. Browsers see the site's mistakes, and the details of errors.
 	Develop bool
 }
 
@@ -71,12 +75,18 @@ type served struct {
 	mux    *http.ServeMux
 	guards answers
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
-	applied sync.Map
+	applied    sync.Map
+	warned     sync.Map    // the topics of warnOnce
+	hasBuckets atomic.Bool // see createBuckets
 }
 
 // Open returns a handler for the site in a folder. The caller owns the client, and closes it after the
 // handler. If files have mistakes, the error is Faults.
 func Open(c *client.Client, dir string, o Options) (*Handler, error) {
+	rate, err := newRate(o)
+	if err != nil {
+		return nil, err
+	}
 	site, err := Load(dir)
 	if err != nil && !o.Develop {
 		return nil, err
@@ -84,7 +94,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: newRate(o.Rate), develops: o.Develop}
+	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: rate, develops: o.Develop}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
 		h.mistakes.Store(&mistakes{err})
@@ -114,6 +124,13 @@ func (h *Handler) serve(site *Site) {
 	h.serving.Store(s)
 }
 
+// warnOnce logs a warning about a topic once for each version of the site.
+func (s *served) warnOnce(topic, message string, args ...any) {
+	if _, warned := s.warned.LoadOrStore(topic, true); !warned {
+		s.logger.Warn(message, args...)
+	}
+}
+
 // anyPattern matches the requests that no other pattern does.
 const anyPattern = "/"
 
@@ -127,7 +144,7 @@ func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 			allowed = append(allowed, method)
 		}
 	}
-	x := &exchange{served: s, w: w, r: r, id: w.Header().Get(requestID)}
+	x := s.newExchange(w, r)
 	if len(allowed) == 0 {
 		x.fail(event.Errorf(event.CodeNotFound, "there is nothing at this path"))
 		return
@@ -154,7 +171,7 @@ func never(*http.Request) bool { return false }
 // whether an answer must not be compressed here: it is an event stream, or is compressed already.
 func (s *served) handle(pattern string, open bool, allow *eventType, direct func(*http.Request) bool, f func(*exchange) error) {
 	answer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{served: s, w: w, r: r, id: w.Header().Get(requestID)}
+		x := s.newExchange(w, r)
 		defer x.end()
 		passed, err := x.pass(open, allow)
 		if err == nil && passed {
@@ -167,11 +184,16 @@ func (s *served) handle(pattern string, open bool, allow *eventType, direct func
 	wrap, _ := gzhttp.NewWrapper(gzhttp.MinSize(minCompressed)) // its options are valid
 	compressed := wrap(answer)
 	_ = addPattern(s.mux, pattern, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // Load has tried it
-		if len(r.Header["Accept-Encoding"]) == 0 || direct(r) {
+		switch {
+		case len(r.Header["Accept-Encoding"]) == 0 || direct(r):
 			answer(w, r)
-			return
+		case r.Method == http.MethodHead: // gzhttp would not compress it, and so give it other headers than GET
+			get := *r
+			get.Method = http.MethodGet
+			wrap(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answer(w, r) }))(w, &get)
+		default:
+			compressed(w, r)
 		}
-		compressed(w, r)
 	}))
 }
 
@@ -179,8 +201,8 @@ func (s *served) handle(pattern string, open bool, allow *eventType, direct func
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { linger.Serve(w, r, h.answer) }
 
 func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
-	id, header := rand.Text(), w.Header()
-	header[requestID] = []string{id}
+	header := w.Header()
+	header[requestID] = []string{rand.Text()}
 	header["X-Content-Type-Options"] = noSniff
 	if r.Body != http.NoBody {
 		// This comes before any refusal, because net/http reads the rest of a body before it answers.
@@ -195,11 +217,11 @@ func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 	s.site.origins.share(header, r) // errors too
 	switch err := s.admit(r); {
 	case err != nil:
-		(&exchange{served: s, w: w, r: r, id: id}).fail(err)
+		s.newExchange(w, r).fail(err)
 	case isPreflight(r):
 		answerPreflight(w, r)
 	default:
-		s.mux.ServeHTTP(w, r)
+		s.dispatch(w, r)
 	}
 }
 
@@ -213,10 +235,13 @@ func (s *served) admit(r *http.Request) error {
 	case r.ContentLength > maxBody:
 		return event.TooLarge("body in bytes", r.ContentLength, maxBody)
 	case !s.site.origins.allow(r):
-		return refusal{http.StatusForbidden, "the request comes from another origin, which site.yaml does not list under cors"}
+		return originRefusal(r)
 	case isWebSocket(r):
 		return refusal{http.StatusBadRequest, "this version of edri does not support WebSocket; use an event stream"}
-	case !s.rate.allows(r.RemoteAddr):
+	case !s.rate.allows(r):
+		if len(s.rate.proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
+			s.warnOnce("proxy", "all clients of a proxy share one rate: name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
+		}
 		return refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
 	}
 	return nil

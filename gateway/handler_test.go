@@ -42,6 +42,11 @@ func TestShop(t *testing.T) {
 		"credentials stay secret":             credentials,
 		"static files":                        staticFiles,
 		"bad input never gets more than 4xx":  badInput,
+		"a handler's 401 and headers":         challenges,
+		"an unrecorded request has no key":    unrecordedKey,
+		"answers say what they vary by":       varies,
+		"HEAD has the headers of GET":         heads,
+		"a prefix":                            prefixes,
 		"a body of another length":            wrongLength,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -167,7 +172,7 @@ func guard(t *testing.T, s *shop) {
 		s.do(t, "GET", "/me", "", "Cookie", "session=bob").want(t, 200, "<p>bob of guests two</p>")
 	}
 	s.do(t, "GET", "/me", "", "Cookie", "session=ann; session=bob").want(t, 200, "<p>ann of staff one</p>")
-	s.do(t, "GET", "/me?owner=ann", "", "Cookie", "session=bob").want(t, 422, "is given twice")
+	s.do(t, "GET", "/me?owner=ann", "", "Cookie", "session=bob").want(t, 200, "<p>bob of guests two</p>")
 	s.do(t, "POST", "/staff", "", "Cookie", "session=ann").want(t, 200, "total")
 	s.do(t, "POST", "/staff", "", "Cookie", "session=bob").want(t, 403, "Staff only")
 	s.do(t, "GET", "/assets/app.css", "").want(t, 303)

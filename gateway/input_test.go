@@ -27,7 +27,7 @@ func badInput(t *testing.T, s *shop) {
 		{"GET", "/orders/a%00b", "", nil},
 		{"GET", "/orders/%FF", "", nil},
 		{"GET", "/orders/" + strings.Repeat("x", 5000), "", nil},
-		{"GET", "/?a=%zz", "", []string{"Accept", "text/html;q=x"}},
+		{"GET", "/cheap?count=%zz", "", []string{"Accept", "text/html;q=x"}},
 		{"POST", "/orders/a%2Fb/seen", "by=ann", nil},
 		{"POST", "/orders", "items=%zz", nil},
 		{"POST", "/orders", "items=%FF&count=1", nil},
@@ -47,7 +47,7 @@ func badInput(t *testing.T, s *shop) {
 		{"POST", "/orders", "items=tea&count=1", []string{"Sec-Fetch-Site", "cross-site"}},
 		{"POST", "/orders", "items=tea&count=1", []string{"Origin", "https://other.example"}},
 		{"POST", "/orders", `{"items":"tea","count":1,"tags":` + strings.Repeat("[", 10_000) + strings.Repeat("]", 10_000) + "}", nil},
-		{"POST", "/orders?count=1", "items=tea&count=1", nil},
+		{"POST", "/orders?count=1&count=2", "items=tea", nil},
 		{"POST", "/orders/" + strings.Repeat("x", 5000) + "/seen", "by=ann", nil},
 		{"POST", "/note", "about=" + strings.Repeat("<", 200_000), nil}, // six times as long in JSON
 		{"POST", "/me", "", []string{"Edri-User", "ann"}},

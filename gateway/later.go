@@ -68,7 +68,7 @@ func (x *exchange) await(rt *route, position event.Position, id string, wait tim
 	case ctx.Err() == nil || x.context().Err() != nil:
 		return err
 	}
-	at := laterPath + position.String() + "/" + rt.ticket(id)
+	at := x.prefix + laterPath + position.String() + "/" + rt.ticket(id)
 	h := x.w.Header()
 	h.Set("Location", at)
 	h.Set("Cache-Control", "no-store")
@@ -87,6 +87,7 @@ var errNoAnswer = event.Errorf(event.CodeNotFound, "there is no such request")
 
 // later answers a request that the same user made before.
 func (x *exchange) later() error {
+	x.varyByAccept()
 	position, err := strconv.ParseUint(x.r.PathValue("position"), 10, 64)
 	if err != nil || position == 0 {
 		return errNoAnswer

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/live"
+	"github.com/edri-io/edri/internal/sse"
 )
 
 // scriptPath is the URL of the script that updates live blocks.
@@ -24,8 +25,21 @@ var scriptMark = "edri:" + rand.Text()
 // isEndless reports whether the answer to a request is a stream of events: of a route with events, or of
 // the live blocks of a page.
 func (rt *route) isEndless(r *http.Request) bool {
-	return rt.events != nil ||
-		rt.isLive() && strings.HasPrefix(r.Header.Get("Accept"), "text/event-stream")
+	return rt.events != nil || rt.isLive() && isEventSource(r)
+}
+
+func isEventSource(r *http.Request) bool {
+	return isRead(r) && strings.HasPrefix(r.Header.Get("Accept"), sse.MediaType)
+}
+
+// comesBack answers an EventSource whose request failed with a status that may pass, and reports whether
+// it did. A browser gives up for good at any status but 200. So it gets a stream that ends at once.
+func (x *exchange) comesBack(status int) bool {
+	if status < http.StatusInternalServerError && status != http.StatusTooManyRequests || !isEventSource(x.r) {
+		return false
+	}
+	sse.Postpone(x.w)
+	return true
 }
 
 // isLive reports whether the route's page has live blocks. A page that answers a request is never live.
@@ -70,7 +84,7 @@ func (x *exchange) sendEvents(rt *route) error {
 
 // scriptFor returns the element for the live blocks of a page, whose data is read afterwards.
 func (x *exchange) scriptFor(rt *route) (template.HTML, error) {
-	if !rt.isLive() || x.r.Method != http.MethodGet {
+	if !rt.isLive() || !isRead(x.r) {
 		return "", nil
 	}
 	hub, err := x.following()
@@ -78,7 +92,7 @@ func (x *exchange) scriptFor(rt *route) (template.HTML, error) {
 		return "", err
 	}
 	at, err := hub.Now(x.context())
-	return live.ScriptTag(scriptPath, "", at), err
+	return live.ScriptTag(x.prefix+scriptPath, "", at), err
 }
 
 // sendBlocks sends the live blocks of a page whenever they change. They are made once for all clients
@@ -90,7 +104,7 @@ func (x *exchange) sendBlocks(rt *route) error {
 	if err != nil {
 		return err
 	}
-	maker := &exchange{served: x.served, r: x.r, user: x.user, fields: x.fields}
+	maker := &exchange{served: x.served, r: x.r, prefix: x.prefix, user: x.user, fields: x.fields}
 	hub, err := x.following()
 	if err != nil {
 		return err
@@ -108,6 +122,7 @@ func (x *exchange) sendBlocks(rt *route) error {
 // nameOf returns a name for a page. Two clients get the same name only if they see the same page.
 func (x *exchange) nameOf(rt *route, given fields) string {
 	b := appendSized(make([]byte, 0, 256), x.site.version)
+	b = appendSized(b, x.prefix)
 	var user []byte
 	if rt.page.personal && x.user != nil {
 		user = encoded(x.user.fields)
@@ -140,7 +155,11 @@ func (x *exchange) blocks(ctx context.Context, rt *route, given fields) (map[str
 		return nil, err
 	}
 	blocks, err := rt.page.blocks.Render(dot)
+	if err != nil && x.develops {
+		return nil, event.Errorf(event.CodeNotFound, "%v", err) // the browser reloads the page, which shows the error
+	}
 	for name, html := range blocks {
+		html = strings.ReplaceAll(html, prefixMark, x.prefix)
 		blocks[name] = strings.ReplaceAll(html, keyMark, "") // the script fills in a key for each client
 	}
 	return blocks, err

@@ -16,6 +16,8 @@ const (
 	keyField = "Idempotency-Key"
 	// replayed is the header that marks the answer to a retry.
 	replayed = "Idempotency-Replayed"
+	// ignored is the header that marks the answer to a form whose key had no effect.
+	ignored = "Idempotency-Ignored"
 	// minKey is the shortest key of an anonymous user. Others could guess a shorter one.
 	minKey = 16
 	maxKey = 255
@@ -35,11 +37,26 @@ func (x *exchange) takeKey(rt *route) (*client.Once, error) {
 	if key == "" || rt.method == http.MethodGet {
 		return nil, nil
 	}
+	if rt.request != nil && rt.request.isUnrecorded() {
+		return nil, x.refuseKey(rt)
+	}
 	user := x.user.id()
 	if len(key) > maxKey || user == "" && len(key) < minKey {
 		return nil, invalid{{pointerTo(keyField), fmt.Sprintf("must have %d to %d characters", minKey, maxKey)}}
 	}
 	return &client.Once{Key: "gateway/" + hex.EncodeToString(digestOf(x.site.keyScope(rt), rt.pattern(), user, key))}, nil
+}
+
+// refuseKey deals with the key of an unrecorded request, of which the cluster remembers nothing. A program
+// that sends the header relies on it, and gets an error. A form's key comes from the page, and its user
+// could not remove it. So the form is accepted, and the site's author is warned.
+func (x *exchange) refuseKey(rt *route) error {
+	if x.r.Header.Get(keyField) != "" {
+		return invalid{{pointerTo(keyField), "cannot be used here: the request is not recorded, so a retry would be handled again"}}
+	}
+	x.w.Header().Set(ignored, "true")
+	x.warnOnce(rt.pattern(), "a form has an idempotency key, which an unrecorded request cannot use: remove {{key}}, or record the request", "route", rt.pattern())
+	return nil
 }
 
 // keyScope keeps the keys of a site apart from those of other sites. It must be the same at every

@@ -1,9 +1,11 @@
 package gateway
 
 import (
+	"cmp"
 	_ "embed"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -15,146 +17,131 @@ var docsPage []byte
 
 // handleDocs serves the description of the routes, to those whom the guard lets in.
 func (s *served) handleDocs() {
-	description := encoded(s.site.openAPI())
-	for path, of := range map[string]struct {
-		media string
-		text  []byte
-	}{
-		"{$}":          {contentHTML, docsPage},
-		"openapi.json": {contentJSON, description},
-	} {
+	serve := func(path, media string, text func(*exchange) []byte) {
 		s.handle("GET "+ownPath+path, false, nil, never, func(x *exchange) error {
-			x.w.Header().Set("Content-Type", of.media)
-			x.w.Header().Set("Cache-Control", "no-cache")
-			_, _ = x.w.Write(of.text) // fails only if the client has left
+			x.w.Header().Set("Content-Type", media)
+			x.w.Header()["Cache-Control"] = privateNoCache
+			_, _ = x.w.Write(text(x)) // fails only if the client has left
 			return nil
 		})
 	}
+	description := s.site.openAPI()
+	serve("{$}", contentHTML, func(*exchange) []byte { return docsPage })
+	serve("openapi.json", contentJSON, func(x *exchange) []byte {
+		here := maps.Clone(description)
+		here["servers"] = []any{object{"url": cmp.Or(x.prefix, "/")}}
+		return encoded(here)
+	})
 }
 
 // object is one in JSON.
 type object = map[string]any
 
-// openAPI describes the routes by OpenAPI 3.1.
+// problemSchema describes an error as RFC 9457 has it.
+var problemSchema = object{"type": "object", "properties": object{
+	"type": textSchema, "title": textSchema, "status": object{"type": "integer"}, "detail": textSchema,
+	"errors": object{"type": "array", "items": object{"type": "object", "properties": object{"pointer": textSchema, "detail": textSchema}}},
+}}
+
+var notInID = regexp.MustCompile(`[^A-Za-z0-9]+`)
+
+// openAPI describes the routes by OpenAPI 3.1, except for the server's URL.
 func (s *Site) openAPI() object {
-	paths, schemas := object{}, object{}
+	paths, schemas := object{}, components{}
+	parts := object{"schemas": schemas}
+	first := map[string]*route{} // by the path without names: OpenAPI allows one spelling of a path
+	ids := map[string]bool{}
 	for _, rt := range s.routes {
-		path := strings.ReplaceAll(strings.ReplaceAll(rt.path, "{$}", ""), "...}", "}")
-		if paths[path] == nil {
-			paths[path] = object{}
+		pattern := wildcard.ReplaceAllString(rt.describedPath(), "{}")
+		if first[pattern] == nil {
+			first[pattern], paths[rt.describedPath()] = rt, object{}
 		}
-		paths[path].(object)[strings.ToLower(rt.method)] = rt.describe()
-		for _, t := range []*eventType{rt.request, rt.notify} {
-			if t != nil {
-				maps.Copy(schemas, t.schemas)
-			}
+		operation := rt.describe(schemas, first[pattern].wildcards)
+		id := strings.Trim(notInID.ReplaceAllString(strings.ToLower(rt.method)+rt.path, "_"), "_")
+		for ids[id] {
+			id += "_"
 		}
+		ids[id], operation["operationId"], operation["security"] = true, id, []any{}
+		if s.guard != nil && !rt.open || rt.allow != nil {
+			// Only the guard knows its credentials. It may read a token, or anything else that the request has.
+			parts["securitySchemes"] = object{"token": object{"type": "http", "scheme": "bearer"}}
+			operation["security"] = []any{object{"token": []any{}}, object{}}
+		}
+		parts["responses"] = object{"problem": content("a problem (RFC 9457)", contentProblem, problemSchema)}
+		paths[first[pattern].describedPath()].(object)[strings.ToLower(rt.method)] = operation
 	}
-	return moved(object{
-		"openapi":    "3.1.0",
-		"info":       object{"title": s.name, "version": s.version[:12]},
-		"paths":      paths,
-		"components": object{"schemas": schemas},
-	}).(object)
+	return object{"openapi": "3.1.0", "info": object{"title": s.name, "version": s.version[:12]}, "paths": paths, "components": parts}
 }
 
-// moved returns a value whose references lead to the place of schemas in OpenAPI.
-func moved(v any) any {
-	switch v := v.(type) {
-	case object:
-		made := object{}
-		for name, value := range v {
-			if ref, ok := value.(string); ok && name == "$ref" {
-				value = "#/components/schemas/" + strings.TrimPrefix(ref, refPrefix)
-			}
-			made[name] = moved(value)
-		}
-		return made
-	case []any:
-		made := make([]any, len(v))
-		for i := range v {
-			made[i] = moved(v[i])
-		}
-		return made
-	}
-	return v
+func (rt *route) describedPath() string {
+	return strings.ReplaceAll(strings.ReplaceAll(rt.path, "{$}", ""), "...}", "}")
 }
 
-func (rt *route) describe() object {
-	t := rt.request
-	if t == nil {
-		t = rt.notify
-	}
-	about := object{"responses": rt.responses()}
+// describe returns the route's operation. pathNames are the names of its wildcards in the description.
+func (rt *route) describe(c components, pathNames []string) object {
+	about := object{"summary": "a page", "responses": rt.responses(c)}
+	t := cmp.Or(rt.request, rt.notify)
 	parameters := []any{}
-	for _, name := range rt.wildcards {
-		parameters = append(parameters, object{"name": name, "in": "path", "required": true, "schema": t.schemaOf(name)})
+	for i, name := range rt.wildcards {
+		parameters = append(parameters, object{"name": pathNames[i], "in": "path", "required": true, "schema": c.field(t, name)})
 	}
-	if t != nil {
+	switch {
+	case t != nil:
 		about["summary"] = t.name
-		data := t.dataWithout(rt.ownNames())
-		if rt.method == http.MethodGet {
-			for _, name := range slices.Sorted(maps.Keys(t.properties)) {
-				if !slices.Contains(rt.ownNames(), name) {
-					parameters = append(parameters, object{"name": name, "in": "query", "schema": t.schemaOf(name)})
-				}
-			}
-		} else {
-			about["requestBody"] = object{"content": object{
-				contentJSON: object{"schema": data}, "application/x-www-form-urlencoded": object{"schema": data},
-			}}
-		}
+	case rt.events != nil:
+		about["summary"] = "events"
+	}
+	if rt.method == http.MethodGet {
+		parameters = append(parameters, rt.describeQuery(c)...)
+	} else {
+		data := object{"schema": c.data(t, rt.ownNames())}
+		required := slices.ContainsFunc(t.required(), func(name string) bool { return !slices.Contains(rt.ownNames(), name) })
+		about["requestBody"] = object{"required": required, "content": object{contentJSON: data, contentForm: data}}
 	}
 	about["parameters"] = parameters
 	return about
 }
 
-// schemaOf returns the schema of a field, that of a text if there is none.
-func (t *eventType) schemaOf(name string) any {
-	if t != nil && t.properties[name] != nil {
-		return t.properties[name]
+// describeQuery returns the fields of the requests that a GET route makes.
+func (rt *route) describeQuery(c components) (parameters []any) {
+	var types []*eventType
+	for _, r := range append([]read{{request: rt.request}}, rt.with...) {
+		if r.request != nil {
+			types = append(types, r.request)
+		}
 	}
-	return object{"type": "string"}
+	done := rt.ownNames()
+	for _, t := range types {
+		for _, name := range slices.Sorted(maps.Keys(t.properties)) {
+			if !slices.Contains(done, name) {
+				done = append(done, name)
+				required := slices.ContainsFunc(types, func(t *eventType) bool { return slices.Contains(t.required(), name) })
+				parameters = append(parameters, object{"name": name, "in": "query", "required": required, "schema": c.field(t, name)})
+			}
+		}
+	}
+	return parameters
 }
 
-// dataWithout returns the schema of the data that a client sends: without the fields that come from elsewhere.
-func (t *eventType) dataWithout(names []string) any {
-	data := maps.Clone(t.resolve(t.data))
-	if data == nil {
-		return object{"type": "object"}
-	}
-	isOther := func(name any) bool { return slices.Contains(names, name.(string)) }
-	if properties, ok := data["properties"].(object); ok {
-		properties = maps.Clone(properties)
-		maps.DeleteFunc(properties, func(name string, _ any) bool { return isOther(name) })
-		data["properties"] = properties
-	}
-	if required, ok := data["required"].([]any); ok {
-		data["required"] = slices.DeleteFunc(slices.Clone(required), isOther)
-	}
-	return data
+func content(description, media string, schema any) object {
+	return object{"description": description, "content": object{media: object{"schema": schema}}}
 }
 
 // responses describes the answers of a route by their statuses.
-func (rt *route) responses() object {
-	answer := func(description, media string, schema any) object {
-		if schema == nil {
-			schema = true
-		}
-		return object{"description": description, "content": object{media: object{"schema": schema}}}
-	}
-	all := object{"default": answer("a problem (RFC 9457)", contentProblem, nil)}
+func (rt *route) responses(c components) object {
+	problem := object{"$ref": "#/components/responses/problem"}
+	all := object{"4XX": problem, "default": problem}
 	switch {
 	case rt.events != nil:
-		all["200"] = answer("events as they happen", "text/event-stream", nil)
+		all["200"] = content("events as they happen", "text/event-stream", textSchema)
 	case rt.then != nil:
 		all["303"] = object{"description": "redirects to " + rt.then.text}
 	case rt.notify != nil:
 		all["202"] = object{"description": "the event is recorded"}
 	case rt.request != nil:
-		all["200"] = answer("the response", contentJSON, rt.request.response)
+		all["200"] = content("the response", contentJSON, c.schema(rt.request, rt.request.response))
 	default:
-		all["200"] = answer("a page", "text/html", nil)
+		all["200"] = content("a page", "text/html", textSchema)
 	}
 	if rt.wait > 0 {
 		all["202"] = object{"description": "Location will have the response"}

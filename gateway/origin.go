@@ -51,7 +51,24 @@ func (o *origins) allow(r *http.Request) bool {
 		write.Method = http.MethodPost
 		return o.writes.Check(&write) == nil
 	}
-	return o.writes.Check(r) == nil
+	if o.writes.Check(r) == nil {
+		return true
+	}
+	// A proxy may have changed Host. A page of another origin cannot forge this header: it would need a preflight.
+	host, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
+	sent := *r
+	sent.Host = strings.TrimSpace(host)
+	return sent.Host != "" && o.writes.Check(&sent) == nil
+}
+
+// originRefusal says why allow has refused a request. Over plain HTTP, browsers do not say whether the
+// origin is the same. Only Host tells then, which nginx replaces by default.
+func originRefusal(r *http.Request) error {
+	detail := "the request comes from another origin, which site.yaml does not list under cors"
+	if r.Header.Get("Sec-Fetch-Site") == "" {
+		detail += "; or a proxy has changed the header Host, and must pass it on or set X-Forwarded-Host"
+	}
+	return refusal{http.StatusForbidden, detail}
 }
 
 // share adds the headers that let a script of the request's origin read the answer.
@@ -69,7 +86,7 @@ func (o *origins) share(h http.Header, r *http.Request) {
 	default:
 		return
 	}
-	h.Set(exposeHeaders, requestID+", "+replayed+", ETag, Location, Retry-After")
+	h.Set(exposeHeaders, requestID+", "+replayed+", ETag, Location, Retry-After, "+challenge)
 }
 
 func isPreflight(r *http.Request) bool {

@@ -8,12 +8,9 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"net/http"
 	"path"
 	"strings"
 
-	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/live"
 )
 
@@ -26,6 +23,10 @@ var pageFunctions = template.FuncMap{
 	},
 	// edri is where the script of live blocks stands.
 	"edri": func() template.HTML { return template.HTML(scriptMark) },
+	// prefix is the path under which a proxy serves the site.
+	"prefix": func() string { return prefixMark },
+
+	"eq": equal, "ne": unequal, "lt": ordered(-1, -1), "le": ordered(-1, 0), "gt": ordered(1, 1), "ge": ordered(0, 1),
 }
 
 // loadPages parses the templates. Those whose names begin with _ are parts, which all pages may use.
@@ -134,11 +135,19 @@ func (x *exchange) makePage(of *route, given fields, more map[string]any) (*rend
 		return nil, err
 	}
 	maps.Copy(dot, more)
-	var page bytes.Buffer
-	if err := of.page.Execute(&page, dot); err != nil {
+	html, err := x.render(of.page, dot)
+	if err != nil {
+		return nil, err
+	}
+	return newRendered(bytes.Replace(html, []byte(scriptMark), []byte(script), 1)), nil
+}
+
+func (x *exchange) render(p *page, dot map[string]any) ([]byte, error) {
+	var html bytes.Buffer
+	if err := p.Execute(&html, dot); err != nil {
 		return nil, fmt.Errorf("show page: %w", err)
 	}
-	return newRendered(bytes.Replace(page.Bytes(), []byte(scriptMark), []byte(script), 1)), nil
+	return bytes.ReplaceAll(html.Bytes(), []byte(prefixMark), []byte(x.prefix)), nil
 }
 
 // givenTo returns the fields of the request as the page of a route takes them.
@@ -159,36 +168,11 @@ func (x *exchange) dot(of *route, given fields) (map[string]any, error) {
 	}
 	dot := map[string]any{"User": user.view(), "Values": given.texts(), "Errors": map[string]string{}}
 	for _, read := range of.with {
-		v, err := x.read(read, given)
+		v, err := x.read(of, read, given)
 		if err != nil {
 			return nil, err
 		}
 		dot[read.name] = v
 	}
 	return dot, nil
-}
-
-// showForm sends a browser the page of its form again, if err is a refusal of that form. Otherwise it
-// returns err. Both arguments may be nil.
-func (x *exchange) showForm(of *route, err error) error {
-	if err == nil || of == nil || !prefersHTML(x.r) {
-		return err
-	}
-	p := problemOf(err)
-	if p.Status != http.StatusUnprocessableEntity && (p.Status >= 500 || !errors.As(err, new(*client.Problem))) {
-		return err
-	}
-	reasons := map[string]string{}
-	problem := p.Detail
-	for _, wrong := range p.Errors {
-		name, _, _ := strings.Cut(strings.TrimPrefix(wrong.Pointer, "/"), "/")
-		reasons[name] = wrong.Detail
-	}
-	if len(reasons) > 0 {
-		problem = reasons[""]
-	}
-	if event.CodeOf(err) == event.CodeIDConflict { // after the back button; the new page has a new key
-		problem = "This form was sent before, with other data. If you want both, send it again."
-	}
-	return x.show(of, p.Status, map[string]any{"Problem": problem, "Errors": reasons})
 }

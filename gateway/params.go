@@ -2,13 +2,9 @@ package gateway
 
 import (
 	"encoding/json"
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
-
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/schema/check"
 )
 
 const contentJSON = "application/json"
@@ -17,6 +13,12 @@ const contentJSON = "application/json"
 type field struct {
 	texts []string
 	value json.RawMessage
+	// stray marks a parameter of the query that the route does not name, such as utm_source. It never
+	// fails a request.
+	stray bool
+	// inPath marks a part of the path. Its number must have the plain spelling, because guards decide by
+	// the path: /orders/07 must not be another way to /orders/7.
+	inPath bool
 }
 
 // fields are those of a request, by their names.
@@ -110,57 +112,13 @@ var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
 func pointerTo(name string) string { return "/" + pointerEscapes.Replace(name) }
 
-// dataOf builds an event's data from the fields. It drops those in spare if the type lacks them. An error
-// of type invalid lists wrong and all other fields that do not fit.
-func (f fields) dataOf(t *eventType, spare []string, wrong invalid) (json.RawMessage, error) {
-	data := make(map[string]json.RawMessage, len(f))
-	for _, name := range f.names() {
-		value, schema := f[name].value, t.properties[name]
-		switch {
-		case len(wrong) >= maxWrong:
-			return nil, wrong
-		case !t.takes(name):
-			if !slices.Contains(spare, name) {
-				wrong = append(wrong, wrongField{pointerTo(name), "is unknown"})
-			}
-			continue
-		case len(f[name].texts) > 1 && !t.allows(schema, "array"):
-			wrong = append(wrong, wrongField{pointerTo(name), "is given twice"})
-			continue
-		case value == nil:
-			value = t.convert(schema, f[name].texts)
-		}
-		if value != nil {
-			data[name] = value
-		}
-	}
-	encoded, err := json.Marshal(data)
-	if err != nil {
-		return nil, event.Errorf(event.CodeInvalid, "encode fields: %v", err)
-	}
-	if wrong, err = wrong.with(t.checkData(encoded)); err != nil {
-		return nil, err
-	}
-	return encoded, wrong.err()
-}
+var pointerNames = strings.NewReplacer("~1", "/", "~0", "~")
 
-// with adds the failures of a schema check, except for fields that e has already. It returns any other
-// error.
-func (e invalid) with(err error) (invalid, error) {
-	if err == nil {
-		return e, nil
-	}
-	failed := (*check.Error)(nil)
-	if !errors.As(err, &failed) {
-		return e, err
-	}
-	known := slices.Clone(e)
-	for _, f := range failed.Failures {
-		if !slices.ContainsFunc(known, func(k wrongField) bool { return k.Pointer == f.Pointer }) {
-			e = append(e, wrongField{f.Pointer, f.Reason})
-		}
-	}
-	return e, nil
+// fieldAt returns the field to which a pointer leads, or "" for the whole data. Handlers may write the
+// pointer as a URL's fragment, as RFC 9457 does.
+func fieldAt(pointer string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(pointer, "#"), "/"), "/")
+	return pointerNames.Replace(name)
 }
 
 func (e invalid) err() error {
@@ -168,41 +126,6 @@ func (e invalid) err() error {
 		return nil
 	}
 	return e
-}
-
-// convert returns texts as the JSON that a schema asks for, or nil for an empty field. A text that cannot
-// be converted stays a string, and the schema check reports it.
-func (t *eventType) convert(schema any, texts []string) json.RawMessage {
-	if !t.allows(schema, "array") || len(texts) == 1 && t.allows(schema, "string") {
-		return t.convertText(schema, texts[0])
-	}
-	items := []json.RawMessage{}
-	for _, text := range texts {
-		if item := t.convertText(t.resolve(schema)["items"], text); item != nil {
-			items = append(items, item)
-		}
-	}
-	return encoded(items)
-}
-
-func (t *eventType) convertText(schema any, text string) json.RawMessage {
-	trimmed := strings.TrimSpace(text)
-	switch {
-	case t.allows(schema, "string"):
-	case t.allows(schema, "integer", "number") && isNumber(trimmed):
-		return json.RawMessage(trimmed)
-	case t.allows(schema, "boolean") && (trimmed == "true" || trimmed == "false"):
-		return json.RawMessage(trimmed)
-	case t.allows(schema, "boolean") && trimmed == "on": // a box that is ticked
-		return json.RawMessage("true")
-	case trimmed == "" && t.allows(schema, "integer", "number", "boolean", "null"):
-		return nil
-	}
-	return encoded(text)
-}
-
-func isNumber(text string) bool {
-	return text != "" && (text[0] == '-' || text[0] >= '0' && text[0] <= '9') && json.Valid([]byte(text))
 }
 
 func encoded(v any) json.RawMessage {

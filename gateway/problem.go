@@ -122,7 +122,7 @@ var problemPage = template.Must(template.New("problem").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>{{.Title}}</title>
 <h1>{{.Title}}</h1>
-{{with .Detail}}<p>{{.}}</p>{{end}}
+{{with .Detail}}<p>{{.}}</p>{{else}}{{with .Errors}}<p>{{.Error}}</p>{{end}}{{end}}
 `))
 
 // write sends the problem, as a page if the client prefers one.
@@ -134,7 +134,7 @@ func (p problem) write(w http.ResponseWriter, html bool) {
 	}
 	if html {
 		h.Set("Content-Type", contentHTML)
-		w.WriteHeader(p.Status)
+		writeStatus(w, p.Status)
 		_ = problemPage.Execute(w, p) // fails only if the client has left
 		return
 	}
@@ -143,6 +143,6 @@ func (p problem) write(w http.ResponseWriter, html bool) {
 		body = encoded(p)
 	}
 	h.Set("Content-Type", contentProblem)
-	w.WriteHeader(p.Status)
+	writeStatus(w, p.Status)
 	_, _ = w.Write(append(body, '\n')) // fails only if the client has left
 }

@@ -1,36 +1,45 @@
 package gateway
 
 import (
+	"net/http"
 	"net/netip"
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/remote"
 )
 
 // rate counts the requests of each address within a second.
 type rate struct {
-	most int
+	most    int
+	proxies remote.Proxies
 
 	mu     sync.Mutex
 	second int64 // of the counts
 	counts map[netip.Addr]int
 }
 
-func newRate(most int) *rate { return &rate{most: most, counts: map[netip.Addr]int{}} }
+func newRate(o Options) (*rate, error) {
+	proxies, err := remote.ParseProxies(o.TrustedProxies)
+	if err != nil {
+		return nil, event.Errorf(event.CodeInvalid, "trusted proxies: %v", err)
+	}
+	return &rate{most: o.Rate, proxies: proxies, counts: map[netip.Addr]int{}}, nil
+}
 
 // allows counts a request, and reports whether it may be served.
-func (l *rate) allows(address string) bool {
+func (l *rate) allows(r *http.Request) bool {
 	if l.most == 0 {
 		return true
 	}
+	caller := remote.Network(l.proxies.Caller(r))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if second := time.Now().Unix(); second != l.second {
 		l.second = second
 		clear(l.counts)
 	}
-	caller := remote.Network(remote.Address(address))
 	l.counts[caller]++
 	return l.counts[caller] <= l.most
 }

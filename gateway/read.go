@@ -79,7 +79,7 @@ func (l *loader) parseRead(r reader, line int, name, text string, made *read, fo
 }
 
 // read returns something that a page shows. given are the fields of the request.
-func (x *exchange) read(r read, given fields) (any, error) {
+func (x *exchange) read(of *route, r read, given fields) (any, error) {
 	at, err := r.at.fill(given.part)
 	if err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func (x *exchange) read(r read, given fields) (any, error) {
 	case "run":
 		v, err = x.readRun(at)
 	case "request":
-		v, err = x.ask(r.request, given)
+		v, err = x.ask(r.request, given, of.ownNames())
 	}
 	switch {
 	case event.CodeOf(err) != event.CodeNotFound:
@@ -159,14 +159,14 @@ func (x *exchange) readRun(id string) (ShownRun, error) {
 }
 
 // ask makes a request that has no effect, with those of the page's fields that its type has.
-func (x *exchange) ask(t *eventType, given fields) (any, error) {
+func (x *exchange) ask(t *eventType, given fields, own []string) (any, error) {
 	known := fields{}
 	for name, f := range given {
 		if t.takes(name) {
 			known[name] = f
 		}
 	}
-	data, err := known.dataOf(t, nil, nil)
+	data, err := known.dataOf(t, own, nil, true)
 	if err != nil {
 		return nil, err
 	}

@@ -12,8 +12,8 @@ import (
 // lookInterval is how often a folder is looked at.
 const lookInterval = 250 * time.Millisecond
 
-// Follow serves each new version of the site until ctx ends. While files have mistakes, these are logged,
-// and the last good version stays in service.
+// Follow serves each new version of the site until ctx ends, and creates its buckets. While files have
+// mistakes, these are logged, and the last good version stays in service.
 func (h *Handler) Follow(ctx context.Context) {
 	ticker := time.NewTicker(lookInterval)
 	defer ticker.Stop()
@@ -21,6 +21,7 @@ func (h *Handler) Follow(ctx context.Context) {
 	last := ""
 	d := &development{}
 	defer d.end()
+	h.serving.Load().prepare(ctx)
 	for {
 		select {
 		case <-ctx.Done():
@@ -50,6 +51,7 @@ func (h *Handler) reload(ctx context.Context, d *development) {
 	if site.version != h.Site().version {
 		h.serve(site)
 		h.logger.Info("a new version of the site is served", "site", site.name, "version", site.version[:12])
+		h.serving.Load().prepare(ctx)
 	}
 }
 

@@ -41,6 +41,6 @@ func (p *rendered) send(w http.ResponseWriter, r *http.Request, status int) {
 	h["Content-Type"] = typeHTML
 	h["Cache-Control"] = privateNoCache
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
-	w.WriteHeader(status)
+	writeStatus(w, status)
 	_, _ = w.Write(body) // fails only if the client has left
 }

@@ -15,6 +15,7 @@ import (
 
 // follow carries out a route's action.
 func (x *exchange) follow(rt *route) error {
+	x.varyByAccept()
 	var wrong invalid
 	var err error
 	if x.fields, wrong, err = rt.receive(x.r, x.user); err != nil {
@@ -46,7 +47,7 @@ func (x *exchange) follow(rt *route) error {
 
 // send makes an event of the fields, and passes it on with its stream.
 func (x *exchange) send(rt *route, t *eventType, wrong invalid, by func(*route, string, event.Event) error) error {
-	data, err := x.fields.dataOf(t, rt.ownNames(), wrong)
+	data, err := x.fields.dataOf(t, rt.ownNames(), wrong, isForm(x.r))
 	if err != nil {
 		return err
 	}
@@ -57,6 +58,11 @@ func (x *exchange) send(rt *route, t *eventType, wrong invalid, by func(*route, 
 		}
 	}
 	if rt.method != http.MethodGet { // the handler of an unrecorded request may write by a client of its own
+		if !x.hasBuckets.Load() { // else the request needs no timer
+			if err := x.createBuckets(x.context()); err != nil {
+				return err
+			}
+		}
 		x.noteWrite()
 	}
 	return by(rt, stream, x.event(x.id, t, data))

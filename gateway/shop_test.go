@@ -111,6 +111,7 @@ func (s *shop) handle(t testing.TB) {
 		}
 		return e, nil
 	})
+	managers.Handle(m, "login.try", tryLogin)
 	managers.Handle(m, "session.check", checkSession)
 	managers.Handle(m, "staff.check", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
 		if e.Respond(nil); !strings.Contains(string(d.Data), `"team":"staff"`) {

@@ -48,6 +48,7 @@ type Site struct {
 	origins origins
 	routes  []*route
 	assets  []*assets
+	buckets []bucket
 
 	typesText []byte   // types.yaml
 	workers   []worker // while the site is developed
@@ -137,7 +138,7 @@ func (l *loader) loadSite() {
 	}
 	r := reader{siteFile, &l.faults}
 	top := map[string]*yaml.Node{}
-	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "workers") {
+	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers") {
 		top[m.name] = m.value
 		switch m.name {
 		case "guard":
@@ -149,6 +150,8 @@ func (l *loader) loadSite() {
 			}
 		case "cors":
 			l.site.origins.parse(r, m)
+		case "buckets":
+			l.parseBuckets(r, m)
 		case "docs":
 			l.site.docs = r.flag(m)
 		}

@@ -1,9 +1,8 @@
 package gateway
 
 import (
+	"bytes"
 	"encoding/json"
-	"slices"
-	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/schema/check"
@@ -14,11 +13,12 @@ type eventType struct {
 	name string
 	// checks is nil if types.yaml does not have the type. Then all data is taken.
 	checks         *check.Type
-	data, response any // schemas; nil: all data is taken
-	// properties are the schemas of the data's properties, by name. open: there may be others.
-	properties map[string]any
+	data, response any            // schemas; nil: all data is taken
+	schemas        map[string]any // to which they may refer
+	// properties are the data's properties, by name. open: there may be others, of the shape others.
+	properties map[string]shape
 	open       bool
-	schemas    map[string]any // to which they may refer
+	others     shape
 }
 
 // loadTypes reads types.yaml, if the site has one.
@@ -53,83 +53,31 @@ func newEventType(t *check.Type) *eventType {
 		Response any            `json:"response"`
 		Schemas  map[string]any `json:"schemas"`
 	}
-	_ = json.Unmarshal(t.Bundle(), &encoded) // it is JSON
-	e := &eventType{
-		name: t.Name(), checks: t, data: encoded.Data, response: encoded.Response,
-		properties: map[string]any{}, schemas: encoded.Schemas,
-	}
-	e.open = e.gather(encoded.Data, map[string]bool{}) || len(e.properties) == 0
+	d := json.NewDecoder(bytes.NewReader(t.Bundle()))
+	d.UseNumber()          // the description in OpenAPI keeps all digits
+	_ = d.Decode(&encoded) // it is JSON
+	e := &eventType{name: t.Name(), checks: t, data: encoded.Data, response: encoded.Response, schemas: encoded.Schemas}
+	e.findProperties()
 	return e
 }
 
-// gather notes the properties that a schema has, and reports whether there may be others.
-func (t *eventType) gather(schema any, seen map[string]bool) (open bool) {
-	object, ok := schema.(map[string]any)
-	if !ok {
-		return schema != false
+// declares reports whether the type names a field. The type may be nil.
+func (t *eventType) declares(field string) bool {
+	if t == nil {
+		return false
 	}
-	if ref, ok := object["$ref"].(string); ok && !seen[ref] {
-		seen[ref] = true
-		open = t.gather(t.schemas[strings.TrimPrefix(ref, refPrefix)], seen)
-	}
-	properties, _ := object["properties"].(map[string]any)
-	for name, property := range properties {
-		if _, there := t.properties[name]; !there {
-			t.properties[name] = property
-		}
-	}
-	for _, word := range []string{"allOf", "anyOf", "oneOf"} {
-		list, _ := object[word].([]any)
-		for _, part := range list {
-			t.gather(part, seen)
-		}
-	}
-	for _, word := range []string{"if", "then", "else"} {
-		if part, ok := object[word]; ok {
-			t.gather(part, seen)
-		}
-	}
-	others, given := object["additionalProperties"]
-	return open || given && others != false || object["patternProperties"] != nil
+	_, ok := t.properties[field]
+	return ok
 }
-
-const refPrefix = "#/schemas/"
 
 // takes reports whether the data may have a field.
-func (t *eventType) takes(field string) bool {
-	_, ok := t.properties[field]
-	return ok || t.open
-}
+func (t *eventType) takes(field string) bool { return t.open || t.declares(field) }
 
-// maxReferences is how many schemas that refer to another one are followed.
-const maxReferences = 10
-
-// resolve returns a schema, or the one to which it refers.
-func (t *eventType) resolve(schema any) map[string]any {
-	for range maxReferences {
-		object, _ := schema.(map[string]any)
-		ref, ok := object["$ref"].(string)
-		if !ok {
-			return object
-		}
-		schema = t.schemas[strings.TrimPrefix(ref, refPrefix)]
+func (t *eventType) shapeOf(field string) shape {
+	if s, ok := t.properties[field]; ok {
+		return s
 	}
-	return nil
-}
-
-// allows reports whether a schema allows one of the JSON types. One that names no type allows none
-// here: a text is then taken as it is.
-func (t *eventType) allows(schema any, kinds ...string) bool {
-	switch named := t.resolve(schema)["type"].(type) {
-	case string:
-		return slices.Contains(kinds, named)
-	case []any:
-		return slices.ContainsFunc(named, func(v any) bool {
-			name, _ := v.(string)
-			return slices.Contains(kinds, name)
-		})
-	}
-	return false
+	return t.others
 }
 
 // isUnrecorded reports whether the type is a request that never enters the history.

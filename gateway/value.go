@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"strconv"
 
 	"github.com/edri-io/edri/event"
 )
@@ -33,11 +32,7 @@ func valueOf(contentType string, data []byte) any {
 func plain(v any) any {
 	switch v := v.(type) {
 	case json.Number:
-		if n, err := v.Int64(); err == nil {
-			return n
-		}
-		f, _ := v.Float64() // infinite if it is too large
-		return decimal(f)
+		return numberOf(v)
 	case []any:
 		for i := range v {
 			v[i] = plain(v[i])
@@ -49,12 +44,3 @@ func plain(v any) any {
 	}
 	return v
 }
-
-// decimal is a number that pages show without an exponent.
-type decimal float64
-
-// String implements fmt.Stringer.
-func (d decimal) String() string { return strconv.FormatFloat(float64(d), 'f', -1, 64) }
-
-// MarshalJSON implements json.Marshaler, for numbers in scripts.
-func (d decimal) MarshalJSON() ([]byte, error) { return json.Marshal(float64(d)) }

@@ -73,6 +73,8 @@ type Gateway struct {
 	Insecure  bool   // allow a non-loopback address without TLS
 	Rate      int    // requests a second from an address; 0: any number
 	Develop   bool   // see gateway.Options; cannot be set by a setting
+
+	TrustedProxies string // see gateway.Options
 }
 
 // CertFiles are the paths of a certificate, its key, and the authorities that sign the callers'

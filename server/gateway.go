@@ -1,11 +1,16 @@
 package server
 
+import "github.com/edri-io/edri/internal/remote"
+
 func (g *Gateway) check() *problem {
 	if g.Site == "" {
 		return nil
 	}
 	if err := checkListenAddress(g.Listen); err != nil {
 		return &problem{"gateway-listen", err}
+	}
+	if _, err := remote.ParseProxies(g.TrustedProxies); err != nil {
+		return &problem{"gateway-trusted-proxies", err}
 	}
 	switch {
 	case (g.Cert == "") != (g.Key == ""):

@@ -111,6 +111,8 @@ var settings = []Setting{
 		get: func(c *Config) string { return strconv.FormatBool(c.Gateway.Insecure) }},
 	count("gateway-rate", "0", 0, 1_000_000, "maximum requests per second to the site from one address or IPv6 /64 network; 0 for no limit",
 		func(c *Config) *int { return &c.Gateway.Rate }),
+	text("gateway-trusted-proxies", "NETWORKS", "", "addresses or networks of proxies, separated by commas; gateway-rate counts their clients by X-Forwarded-For",
+		func(c *Config) *string { return &c.Gateway.TrustedProxies }),
 	{Name: "log-level", Value: "LEVEL", Default: "info", Doc: "lowest level to log: debug, info, warn or error",
 		set: func(c *Config, s string) (err error) { c.LogLevel, err = parseLevel(s); return err },
 		get: func(c *Config) string { return formatLevel(c.LogLevel) }},

@@ -18,7 +18,7 @@ func (p *program) services(g server.Gateway, logger *slog.Logger) []server.Servi
 	return []server.Service{{Name: "gateway", Run: func(ctx context.Context, c *client.Client) error {
 		return gateway.Service{
 			Dir: g.Site, Listen: g.Listen, Cert: g.Cert, Key: g.Key,
-			Options: gateway.Options{Logger: logger, Rate: g.Rate, Develop: g.Develop},
+			Options: gateway.Options{Logger: logger, Rate: g.Rate, TrustedProxies: g.TrustedProxies, Develop: g.Develop},
 			Ready: func(_ *gateway.Handler, url string) error {
 				logger.Info("site is served", "site", g.Site, "url", url)
 				if !g.Develop {

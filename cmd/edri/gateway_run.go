@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/remote"
 	"github.com/edri-io/edri/server"
 )
 
@@ -16,6 +17,7 @@ type gatewayFlags struct {
 	cert, key string
 	insecure  bool
 	rate      int
+	proxies   string
 }
 
 func (a *app) gatewayRunCommand() *cobra.Command {
@@ -30,7 +32,8 @@ Any number of gateways can serve the same site. To listen on an address other th
 loopback, give --cert and --key. Use --insecure instead if a proxy in front of the
 gateway provides TLS.`,
 		Example: `  edri gateway run ./shop
-  edri gateway run ./shop --listen :443 --cert shop.crt --key shop.key --rate 50`,
+  edri gateway run ./shop --listen :443 --cert shop.crt --key shop.key --rate 50
+  edri gateway run ./shop --rate 50 --trusted-proxies 127.0.0.1`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
@@ -39,6 +42,7 @@ gateway provides TLS.`,
 	flags.StringVar(&f.key, "key", "", "file with the certificate's key")
 	flags.BoolVar(&f.insecure, "insecure", false, "allow serving without TLS on addresses other than loopback")
 	flags.IntVar(&f.rate, "rate", 0, "maximum requests per second from one address or IPv6 /64 network; 0 for no limit")
+	flags.StringVar(&f.proxies, "trusted-proxies", "", "addresses or networks of proxies, separated by commas; --rate counts their clients by X-Forwarded-For")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch {
 		case (f.cert == "") != (f.key == ""):
@@ -47,6 +51,9 @@ gateway provides TLS.`,
 			return usagef("--listen %s is not on the loopback interface: without TLS anyone on the network can read and change pages; give --cert and --key, or --insecure", f.listen)
 		case f.rate < 0:
 			return usagef("--rate %d: must be at least 0", f.rate)
+		}
+		if _, err := remote.ParseProxies(f.proxies); err != nil {
+			return usagef("--trusted-proxies: %w", err)
 		}
 		return a.runGateway(ctx, args[0], f)
 	})
@@ -61,7 +68,7 @@ func (a *app) runGateway(ctx context.Context, dir string, f gatewayFlags) error 
 	}
 	defer c.Close()
 	err = gateway.Service{
-		Dir: dir, Listen: f.listen, Cert: f.cert, Key: f.key, Options: gateway.Options{Logger: logger, Rate: f.rate},
+		Dir: dir, Listen: f.listen, Cert: f.cert, Key: f.key, Options: gateway.Options{Logger: logger, Rate: f.rate, TrustedProxies: f.proxies},
 		Ready: func(h *gateway.Handler, url string) error {
 			_, err := fmt.Fprintf(a.stdout, "site %s is at %s\n", printable(h.Site().Name()), url)
 			return wrapWrite(err)

@@ -39,7 +39,7 @@ func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, o Options, cha
 // serve answers a request. enter returns the room of a viewer, who may be known by an id.
 func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, enter func(v *viewer, known bool) host) {
 	if !h.begun() {
-		http.Error(w, "the gateway is stopping", http.StatusServiceUnavailable)
+		sse.Postpone(w) // the browser comes back to another gateway
 		return
 	}
 	defer h.tasks.Done()

@@ -155,8 +155,9 @@ func TestConnectionsEnd(t *testing.T) {
 	if m, ok := last.next(); ok || last.lines.Err() != nil {
 		t.Errorf("got %v and %v after Close, want the end", m, last.lines.Err())
 	}
-	if got := follow(t, s.url+"/?stream=orders", "").status; got != http.StatusServiceUnavailable {
-		t.Errorf("got status %d after Close, want 503", got)
+	// Any other status would end an EventSource for good.
+	if late := follow(t, s.url+"/?stream=orders", ""); late.status != http.StatusOK || !late.lines.Scan() || !strings.HasPrefix(late.lines.Text(), "retry: ") {
+		t.Errorf("got status %d and %q after Close, want 200 and a time to come back", late.status, late.lines.Text())
 	}
 }
 

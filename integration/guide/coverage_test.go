@@ -19,6 +19,7 @@ var runBy = map[blocks]string{
 	{"gateway.md", "html"}:          "TestFragmentsOfTheGuideWork",
 	{"gateway.md", "js"}:            "TestFragmentsOfTheGuideWork",
 	{"gateway.md", "json"}:          "TestFragmentsOfTheGuideWork",
+	{"gateway.md", "nginx"}:         "TestASiteWorksBehindNginx",
 	{"gateway.md", "sh"}:            "TestCommandsOfTheUsersPagesRun",
 	{"gateway.md", "yaml"}:          "TestFragmentsOfTheGuideWork",
 	{"http.md", "sh"}:               "TestCommandsOfTheHTTPPageGetTheAnswersShown",

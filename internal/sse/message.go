@@ -27,6 +27,13 @@ func SetHeader(h http.Header) {
 	h.Del("Content-Length")
 }
 
+// Postpone answers with a stream that ends at once, so that the browser reconnects later. After a status
+// such as 503 it would give up for good.
+func Postpone(w http.ResponseWriter) {
+	SetHeader(w.Header())
+	_, _ = w.Write(AppendGreeting(nil, ID{})) // a client that has left needs no answer
+}
+
 // AppendGreeting appends the first message, after which the browser knows where to go on even if
 // no event comes.
 func AppendGreeting(b []byte, at ID) []byte {

@@ -1,0 +1,138 @@
+package gateway
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/schema/check"
+)
+
+// maxChecks limits the schema checks of one request. Each check reports up to ten fields.
+const maxChecks = 20
+
+// draft is the data of an event while the gateway looks for readings that fit the schema.
+type draft struct {
+	// fields have their present reading first. Earlier readings have failed.
+	fields map[string]readings
+	// reasons has the failures of each field's first reading, which tell the user most.
+	reasons map[string][]check.Failure
+}
+
+// dataOf builds an event's data from the fields. If the schema refuses a field, its next reading is tried.
+// own are the fields that the client cannot set; they are dropped if the type lacks them. An error of type
+// invalid lists wrong and all other fields that do not fit.
+//
+// Afterwards f has the numbers and boxes as the data has them, so that 07 names the same stream as 7.
+func (f fields) dataOf(t *eventType, own []string, wrong invalid, isForm bool) (json.RawMessage, error) {
+	d := draft{fields: make(map[string]readings, len(f))}
+	for _, name := range f.names() {
+		if len(wrong) >= maxWrong {
+			return nil, wrong
+		}
+		if !t.takes(name) {
+			if !f[name].stray && !slices.Contains(own, name) {
+				wrong = append(wrong, wrongField{pointerTo(name), "is unknown"})
+			}
+		} else if all := t.shapeOf(name).read(f[name]); len(all) > 0 {
+			d.fields[name] = all
+		} else {
+			wrong = append(wrong, wrongField{pointerTo(name), "is given twice"})
+		}
+	}
+	for checks := 1; ; checks++ {
+		data, failures, err := d.check(t)
+		if err != nil {
+			return nil, err
+		}
+		for _, failure := range failures {
+			if name := fieldAt(failure.Pointer); isForm && t.declares(name) && !f.has(name) && !slices.Contains(own, name) && d.fields[name] == nil {
+				d.fields[name] = t.shapeOf(name).readUnsent()
+			}
+		}
+		if len(failures) == 0 || checks == maxChecks || !d.advance(f, failures) {
+			d.respell(f)
+			return data, d.explain(wrong, failures).err()
+		}
+	}
+}
+
+// check returns the data with the present readings, and where it does not fit.
+func (d *draft) check(t *eventType) (json.RawMessage, []check.Failure, error) {
+	values := make(map[string]json.RawMessage, len(d.fields))
+	for name, all := range d.fields {
+		if all[0] != nil {
+			values[name] = all[0]
+		}
+	}
+	data, err := json.Marshal(values)
+	if err != nil {
+		return nil, nil, event.Errorf(event.CodeInvalid, "encode fields: %v", err)
+	}
+	err = t.checkData(data)
+	if failed := (*check.Error)(nil); errors.As(err, &failed) {
+		return data, failed.Failures, nil
+	}
+	return data, nil, err
+}
+
+// advance takes the next reading of each field that has failed, and reports whether there was one. If
+// the failures name no such field but the whole data, it tries the stray fields, and then all.
+func (d *draft) advance(f fields, failures []check.Failure) bool {
+	failed := map[string][]check.Failure{}
+	for _, failure := range failures {
+		name := fieldAt(failure.Pointer)
+		failed[name] = append(failed[name], failure)
+	}
+	if d.reasons == nil {
+		d.reasons = map[string][]check.Failure{}
+	}
+	next := func(chosen func(name string) bool) (found bool) {
+		for name, all := range d.fields {
+			if len(all) > 1 && chosen(name) {
+				d.fields[name], found = all[1:], true
+				if d.reasons[name] == nil {
+					d.reasons[name] = failed[name]
+				}
+			}
+		}
+		return found
+	}
+	return next(func(name string) bool { return failed[name] != nil }) ||
+		failed[""] != nil && (next(func(name string) bool { return f[name].stray }) || next(func(string) bool { return true }))
+}
+
+// explain adds the failures to wrong, except for places that wrong has already.
+func (d *draft) explain(wrong invalid, failures []check.Failure) invalid {
+	known := slices.Clone(wrong)
+	for _, last := range failures {
+		told := d.reasons[fieldAt(last.Pointer)]
+		if told == nil {
+			told = []check.Failure{last}
+		}
+		for _, f := range told {
+			field := wrongField{f.Pointer, f.Reason}
+			if !slices.Contains(wrong, field) && !slices.ContainsFunc(known, func(k wrongField) bool { return k.Pointer == f.Pointer }) {
+				wrong = append(wrong, field)
+			}
+		}
+	}
+	return wrong
+}
+
+// respell gives the fields the texts of their numbers, and a ticked box a single text.
+func (d *draft) respell(f fields) {
+	for name, all := range d.fields {
+		value, given := all[0], f[name]
+		if value == nil || given.texts == nil {
+			continue
+		}
+		isNumber := strings.IndexByte("-0123456789", value[0]) >= 0
+		if isNumber && given.texts[0] != string(value) || len(given.texts) > 1 && slices.Equal(value, jsonTrue) {
+			given.texts = []string{string(value)}
+			f[name] = given
+		}
+	}
+}

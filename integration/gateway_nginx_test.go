@@ -1,0 +1,164 @@
+package integration
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/nginx"
+)
+
+// The site of 'edri gateway new' works behind nginx with its defaults, and under a path with the
+// directives of docs/gateway.md.
+func TestASiteWorksBehindNginx(t *testing.T) {
+	t.Parallel()
+	nginx.Find(t)
+	c := start(t, 1)
+	dir := filepath.Join(t.TempDir(), "book")
+	edri(t, c.URLs()[0], nil, "gateway", "new", dir)
+	site, err := os.ReadFile(filepath.Join(dir, "site.yaml"))
+	must(t, err)
+	site = []byte(strings.Replace(string(site), "routes:\n", "routes:\n  GET /feed: {events: guestbook}\n", 1))
+	must(t, os.WriteFile(filepath.Join(dir, "site.yaml"), site, 0o600))
+	guide, err := os.ReadFile("../docs/gateway.md")
+	must(t, err)
+	directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(guide)
+	if directives == nil {
+		t.Fatal("the guide has no directives for nginx")
+	}
+	underPath := func(url string) string {
+		return nginx.Start(t, strings.ReplaceAll(string(directives[1]), "http://127.0.0.1:8080", url)) + "/book/"
+	}
+	url := runGateway(t, c, dir)
+
+	t.Run("defaults", func(t *testing.T) { signBook(t, nginx.Proxy(t, url)+"/", "Sec-Fetch-Site", "same-origin") })
+	t.Run("under a path", func(t *testing.T) {
+		home := underPath(url)
+		signBook(t, home, "Origin", strings.TrimSuffix(home, "/book/")) // as over plain HTTP
+	})
+	t.Run("rate", func(t *testing.T) {
+		home := underPath(runGateway(t, c, dir, "--rate", "2", "--trusted-proxies", "127.0.0.1"))
+		ctx := within(t, 30*time.Second)
+		for i := 0; ; i++ { // a client cannot choose its address
+			response, _ := (&visitor{t, ctx, http.DefaultClient}).load(http.MethodGet, home, "", "X-Forwarded-For", fmt.Sprintf("192.0.2.%d", i%250))
+			if response.StatusCode == http.StatusTooManyRequests {
+				return
+			}
+		}
+	})
+}
+
+// runGateway serves a site until the test ends, and returns its URL when it answers.
+func runGateway(t *testing.T, c *cluster.Cluster, dir string, flags ...string) string {
+	t.Helper()
+	address, err := cluster.FreeAddresses(1)
+	must(t, err)
+	p := cluster.NewProcess("gateway", filepath.Join(t.TempDir(), "gateway.log"), c.Edri(), []string{"EDRI_URL=" + strings.Join(c.URLs(), ",")},
+		append([]string{"gateway", "run", dir, "--listen", address[0]}, flags...)...)
+	must(t, p.Start())
+	t.Cleanup(func() {
+		if err := p.Kill(); err != nil {
+			t.Errorf("end the gateway: %v\n%s", err, tail(p.LogPath))
+		}
+	})
+	waitUntil(t, within(t, 30*time.Second), func() bool {
+		response, err := http.Head("http://" + address[0])
+		return err == nil && response.Body.Close() == nil
+	})
+	return "http://" + address[0]
+}
+
+// signBook uses the guestbook at a URL as a browser does. origin is the header that the browser adds to a form.
+func signBook(t *testing.T, home string, origin ...string) {
+	jar, err := cookiejar.New(nil)
+	must(t, err)
+	v := &visitor{t, within(t, 30*time.Second), &http.Client{Jar: jar}}
+	link, name := home+"?utm_source=newsletter", strings.NewReplacer("/", "-", " ", "-").Replace(t.Name())
+	response, page := v.load(http.MethodGet, link, "")
+	find := func(pattern string) string {
+		found := regexp.MustCompile(pattern).FindStringSubmatch(page)
+		if found == nil {
+			t.Fatalf("%s is not in %s", pattern, page)
+		}
+		return found[1]
+	}
+	for _, path := range []string{find(`href="([^"]+)"`), find(`src="([^"]+)"`)} {
+		at, err := response.Request.URL.Parse(path)
+		must(t, err)
+		if got, _ := v.load(http.MethodGet, at.String(), ""); got.StatusCode != http.StatusOK {
+			t.Errorf("%s: got %s", at, got.Status)
+		}
+	}
+	blocks, events := v.listen(link+"&last="+find(`data-last="([^"]+)"`)), v.listen(home+"feed")
+	greeting := events("id: ")
+	form := "Idempotency-Key=" + find(`name="Idempotency-Key" value="(\w+)"`) + "&name=" + name
+
+	if got, page := v.load(http.MethodPost, link, form+"&text=", origin...); got.StatusCode != 422 || !strings.Contains(page, "<em>must have") {
+		t.Errorf("an empty text got %s: %s", got.Status, page)
+	}
+	got, page := v.load(http.MethodPost, link, form+"&text=Hello", origin...)
+	if got.Request.URL.String() != home || !strings.Contains(page, name) {
+		t.Errorf("the form led to %s, with %s: %s", got.Request.URL, got.Status, page)
+	}
+	blocks(name)
+	events(name)
+	v.listen(home+"feed", "Last-Event-ID", strings.TrimPrefix(greeting, "id: "))(name)
+}
+
+// visitor sends requests as a browser does.
+type visitor struct {
+	t      *testing.T
+	ctx    context.Context
+	client *http.Client
+}
+
+func (v *visitor) send(method, url, form string, headers ...string) *http.Response {
+	v.t.Helper()
+	r, err := http.NewRequestWithContext(v.ctx, method, url, strings.NewReader(form))
+	must(v.t, err)
+	r.Header.Set("Accept", "text/html")
+	if form != "" {
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	response, err := v.client.Do(r)
+	must(v.t, err)
+	v.t.Cleanup(func() { _ = response.Body.Close() })
+	return response
+}
+
+func (v *visitor) load(method, url, form string, headers ...string) (*http.Response, string) {
+	v.t.Helper()
+	response := v.send(method, url, form, headers...)
+	text, err := io.ReadAll(response.Body)
+	must(v.t, err)
+	return response, string(text)
+}
+
+// listen opens an event stream, and returns a function that waits for a line with a text.
+func (v *visitor) listen(url string, headers ...string) func(text string) string {
+	v.t.Helper()
+	lines := bufio.NewScanner(v.send(http.MethodGet, url, "", append(headers, "Accept", "text/event-stream")...).Body)
+	return func(text string) string {
+		v.t.Helper()
+		for lines.Scan() {
+			if strings.Contains(lines.Text(), text) {
+				return lines.Text()
+			}
+		}
+		v.t.Fatalf("%s ended before %q: %v", url, text, lines.Err())
+		return ""
+	}
+}
