@@ -42,11 +42,11 @@ type shop struct {
 	worker   *os.Process // handles the orders
 }
 
-// openShop starts a copy of the shop, with more lines in its site.yaml.
-func openShop(t *testing.T, more ...string) *shop {
+// develop starts a node that serves the site in a folder.
+func develop(t *testing.T, dir string) *shop {
 	t.Helper()
 	s := &shop{}
-	node := program("edri-server", "dev", "--data-dir", t.TempDir(), "--site", copyShop(t, more),
+	node := program("edri-server", "dev", "--data-dir", t.TempDir(), "--site", dir,
 		"--listen", "127.0.0.1:0", "--raft-listen", "127.0.0.1:0", "--gateway-listen", "127.0.0.1:0")
 	output, err := node.StdoutPipe()
 	if err != nil {
@@ -58,13 +58,20 @@ func openShop(t *testing.T, more ...string) *shop {
 		if _, url, ok := strings.Cut(lines.Text(), "  API "); ok {
 			s.api = strings.TrimSpace(url)
 		}
-		if _, url, ok := strings.Cut(lines.Text(), "shop is at "); ok {
+		if _, url, ok := strings.Cut(lines.Text(), " is at "); ok {
 			s.url = url
 		}
 	}
 	if s.url == "" {
 		t.Fatal("the node ended before it served the site")
 	}
+	return s
+}
+
+// openShop starts a copy of the shop, with more lines in its site.yaml.
+func openShop(t *testing.T, more ...string) *shop {
+	t.Helper()
+	s := develop(t, copyShop(t, more))
 	worker := program("shop")
 	worker.Env = append(os.Environ(), "EDRI_URL="+s.api)
 	run(t, worker)
