@@ -30,6 +30,10 @@ const (
 	stableFirstTx = 3
 
 	stableBucket = "conf" // raft-boltdb's, for what is set by key
+
+	// Raft stores a vote by two calls: first this key, then the candidate. It acts on the vote
+	// only after both.
+	voteTermKey = "LastVoteTerm"
 )
 
 var (
@@ -41,7 +45,8 @@ var (
 /*
 Stable is raft's stable store (current term, last vote) on raft-boltdb.
 
-All keys are kept in one row, written whole at each Set:
+All keys are kept in one row, written whole at each Set. The term of a vote waits in memory for
+the next Set, which brings the candidate. That saves two syncs, and no crash leaves half a vote.
 
 	version u8, transaction u64, count u32, (key length u32, key, value length u32, value) × count, CRC32C u32
 
@@ -139,9 +144,11 @@ func (s *Stable) Set(key, value []byte) error {
 		next[k] = v
 	}
 	next[string(key)] = bytes.Clone(value)
-	if err := s.write(next); err != nil {
-		s.failed = true
-		return s.fatal(fmt.Errorf("write stable store: %w", err))
+	if string(key) != voteTermKey {
+		if err := s.write(next); err != nil {
+			s.failed = true
+			return s.fatal(fmt.Errorf("write stable store: %w", err))
+		}
 	}
 	s.values = next
 	return nil

@@ -99,3 +99,23 @@ func TestOldRowOfTheStableStoreIsNotServed(t *testing.T) {
 		t.Fatalf("got %v, want ErrCorrupt", err)
 	}
 }
+
+func TestAVoteIsOneWrite(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s, err := openStable(dir, true, nil, func() bool { return false }, func(err error) error { return err })
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := s.tx
+	if err := errors.Join(s.SetUint64([]byte("LastVoteTerm"), 7), s.Set([]byte("LastVoteCand"), []byte("n2")), s.close()); err != nil {
+		t.Fatal(err)
+	}
+	values, err := readStable(filepath.Join(dir, stableName))
+	if err != nil || string(values["LastVoteTerm"]) != "\x00\x00\x00\x00\x00\x00\x00\x07" || string(values["LastVoteCand"]) != "n2" {
+		t.Errorf("the file has %q, error %v", values, err)
+	}
+	if writes := s.tx - before; writes != 1 {
+		t.Errorf("the vote took %d writes", writes)
+	}
+}
