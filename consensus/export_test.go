@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -46,9 +47,7 @@ func (n *Node) Compact() error {
 	if r == nil {
 		return errNotStarted
 	}
-	reload := r.ReloadableConfig()
-	reload.TrailingLogs = 16
-	if err := r.ReloadConfig(reload); err != nil {
+	if err := n.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = 16 }); err != nil {
 		return err
 	}
 	return r.Snapshot().Error()
@@ -126,6 +125,11 @@ func (n *Node) Explain() string {
 
 // ScrubNow reads everything once.
 func (n *Node) ScrubNow() error { return n.scrubRound(n.lifetime) }
+
+// ElectionTimeout is Raft's present one.
+func (n *Node) ElectionTimeout() time.Duration {
+	return n.raft.Load().ReloadableConfig().ElectionTimeout
+}
 
 // Term is Raft's current term.
 func (n *Node) Term() uint64 { return n.raft.Load().CurrentTerm() }

@@ -126,9 +126,7 @@ func (f *files) compact() error {
 // truncate deletes the entries of Raft's log that the state has, but for the last ones.
 func (f *files) truncate(r *raft.Raft, trailing uint64) error {
 	index, _ := f.progress.get()
-	reload := r.ReloadableConfig()
-	reload.TrailingLogs = trailing
-	if err := r.ReloadConfig(reload); err != nil {
+	if err := f.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing }); err != nil {
 		return err
 	}
 	if err := r.Snapshot().Error(); err != nil {

@@ -22,6 +22,8 @@ const (
 	kindTerm      byte = 5 // payload: none; reply: uvarint term in which the node is, or an error
 	// As kindCommits, after the uvarint term in which the leader proposes them or never.
 	kindBoundCommits byte = 6
+	// payload: uvarint last index of the asker's log, id of the leader that has ended; reply: none, or an error
+	kindVacancy byte = 7
 )
 
 // Replies begin with one of these.
@@ -80,6 +82,8 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		n.health.servePulse(payload, reply)
 	case kindTerm:
 		reply(binary.AppendUvarint([]byte{replyOK}, n.raft.Load().CurrentTerm()))
+	case kindVacancy:
+		reply(n.succession.serveBacking(payload))
 	default:
 		reply(errorReply(event.Errorf(event.CodeInvalid, "unknown request kind %d", kind)))
 	}

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -16,6 +17,18 @@ type role struct {
 	progress *progress
 	dead     chan struct{}          // closed when Raft has shut down
 	waiting  atomic.Pointer[string] // the reason, before Raft runs
+
+	reloading sync.Mutex // held while Raft's settings are read and changed
+}
+
+// reload changes settings of the Raft that runs.
+func (o *role) reload(change func(*raft.ReloadableConfig)) error {
+	o.reloading.Lock()
+	defer o.reloading.Unlock()
+	r := o.raft.Load()
+	settings := r.ReloadableConfig()
+	change(&settings)
+	return r.ReloadConfig(settings)
 }
 
 // leads reports whether this node leads and has applied a command of its term.

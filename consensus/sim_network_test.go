@@ -36,6 +36,8 @@ type simNetwork struct {
 	delay func(from, to string, kind byte)
 	// silent: a process ends with its host, so that nobody learns of it.
 	silent bool
+	// refused are the nodes whose new connections a firewall refuses.
+	refused map[string]bool
 	// keep makes every transfer of leadership fail.
 	keep bool
 	// carried, if set, is called with the bytes of segments that were carried so far.
@@ -249,7 +251,8 @@ func (p *simPort) LastAck(id raft.ServerID) time.Time { return p.rounds.LastAck(
 func (p *simPort) Gone(id raft.ServerID) bool {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
-	return p.net.nodes[p.node.PeerAddress(id)] == nil && !p.net.silent
+	peer := p.net.nodes[p.node.PeerAddress(id)]
+	return peer == nil && !p.net.silent || peer != nil && p.net.refused[p.name]
 }
 func (p *simPort) Match(id raft.ServerID) uint64 { return p.rounds.Match(id) }
 func (p *simPort) Introduce(_ context.Context, to string, own consensus.Introduction) (consensus.Introduction, error) {

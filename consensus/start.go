@@ -46,10 +46,11 @@ func (n *Node) startRaft() error {
 	}
 	n.writes.begin(r)
 	n.reads.begin(r)
-	n.tasks.Add(4)
+	n.tasks.Add(5)
 	n.raft.Store(r)
 	go n.leader.watchLeadership(r)
 	go n.succession.watchLeader(r)
+	go n.succession.paceElections(r)
 	go n.members.meetPeers()
 	go n.members.driveChanges()
 	return nil

@@ -154,7 +154,7 @@ var settings = []Setting{
 		"time without contact from the leader after which a follower starts an election",
 		func(c *Config) *time.Duration { return &c.HeartbeatTimeout }),
 	interval("election-timeout", "350ms", 50*time.Millisecond, time.Minute,
-		"time after which an undecided election is repeated; not below heartbeat-timeout",
+		"time after which an undecided election is repeated, doubled each time; not below heartbeat-timeout",
 		func(c *Config) *time.Duration { return &c.ElectionTimeout }),
 	{Name: "lease-timeout", Value: "DURATION|auto", Default: "auto",
 		Doc: "time without a majority after which a leader steps down (50ms to heartbeat-timeout; auto is the latter)",

@@ -1,0 +1,168 @@
+package consensus
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/event"
+)
+
+// If the leader's process ends, its host closes its connections and refuses new ones. A follower
+// that sees both stands for election early: Raft's timeouts, which are there for hosts that
+// vanish, take ten times as long. Neither alone means that the leader is dead: a connection also
+// ends by a fault of the network, and a port is refused before its node has started.
+//
+// A firewall can show both to one follower. And an early election skips Raft's pre-vote, which
+// voters refuse until their own timeout. So the follower holds a pre-vote of its own (kindVacancy):
+// it stands only if a majority has lost the leader too, and has no longer log. Members of feature
+// level 3 or below do not know the question; then Raft's timeouts decide.
+//
+// The followers ask one after the other, in the order of their ids. A follower that has backed
+// another does not stand itself: if both stood, each could get one vote.
+const (
+	// The port is closed a moment after the connections, or before them.
+	goneChecks = 6
+	goneEvery  = 20 * time.Millisecond
+	// successorTurn is the time in which a follower asks for backing.
+	successorTurn = 80 * time.Millisecond
+	backingEvery  = 10 * time.Millisecond
+)
+
+// vacancy is a follower's finding that its leader's process has ended.
+type vacancy struct {
+	leader  raft.ServerID
+	yielded atomic.Bool // it has backed another follower
+}
+
+// stander is a transport of Raft that can have Raft stand for election.
+type stander interface{ Stand() }
+
+// HungUp is told by the network that another node has ended a connection on which its Raft
+// called this one.
+func (sc *succession) HungUp() {
+	select {
+	case sc.hungUp <- struct{}{}:
+	default:
+	}
+}
+
+// watchLeader looks after the leader whenever a connection has ended.
+func (sc *succession) watchLeader(r *raft.Raft) {
+	defer sc.tasks.Done()
+	for {
+		select {
+		case <-sc.hungUp:
+			sc.succeed(r)
+		case <-sc.lifetime.Done():
+			return
+		}
+	}
+}
+
+// succeed stands for election if the leader's process has ended.
+func (sc *succession) succeed(r *raft.Raft) {
+	_, leader := r.LeaderWithID()
+	transport, able := sc.peers.Transport().(stander)
+	if !able || leader == "" || leader == sc.serverID || !sc.votes() {
+		return
+	}
+	for check := 1; !sc.peers.Gone(leader); check++ {
+		if check == goneChecks || !sc.pause(goneEvery) {
+			return
+		}
+	}
+	v := &vacancy{leader: leader}
+	sc.vacancy.Store(v)
+	defer sc.vacancy.Store(nil)
+
+	voters := votersOf(r)
+	followers := slices.DeleteFunc(slices.Clone(voters), func(id raft.ServerID) bool { return id == leader })
+	allAsked := time.Now().Add(time.Duration(len(followers)) * successorTurn)
+	rank := max(0, slices.Index(followers, sc.serverID))
+	if sc.pause(time.Duration(rank)*successorTurn) && sc.awaitBacking(r, v, followers, len(voters)/2+1) {
+		sc.logger.Info("the leader's process has ended, so this node stands for election", "leader", leader)
+		transport.Stand()
+	}
+	sc.pause(time.Until(allAsked)) // later followers may need this node's backing
+}
+
+// votersOf returns the ids of the voters in their order.
+func votersOf(r *raft.Raft) (voters []raft.ServerID) {
+	for _, s := range r.GetConfiguration().Configuration().Servers {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, s.ID)
+		}
+	}
+	slices.SortFunc(voters, cmp.Compare)
+	return voters
+}
+
+// awaitBacking reports whether a quorum, this node included, backs it within its turn. It asks
+// again and again, since the others may notice the leader's end a moment later.
+func (sc *succession) awaitBacking(r *raft.Raft, v *vacancy, followers []raft.ServerID, quorum int) bool {
+	term := r.CurrentTerm()
+	vacant := func() bool {
+		_, leader := r.LeaderWithID()
+		return (leader == "" || leader == v.leader) && r.State() == raft.Follower && r.CurrentTerm() == term
+	}
+	backers := map[raft.ServerID]bool{sc.serverID: true}
+	backed := make(chan raft.ServerID, len(followers))
+	turn, again := time.After(successorTurn), time.After(0)
+	for len(backers) < quorum {
+		select {
+		case <-again:
+			if v.yielded.Load() || !vacant() {
+				return false
+			}
+			for _, id := range followers {
+				if !backers[id] {
+					sc.askBacking(id, v.leader, r.LastIndex(), backed)
+				}
+			}
+			again = time.After(backingEvery)
+		case id := <-backed:
+			backers[id] = true
+		case <-turn:
+			return false
+		case <-sc.closing:
+			return false
+		}
+	}
+	return vacant()
+}
+
+// askBacking asks one voter, and sends its id to the channel if it agrees.
+func (sc *succession) askBacking(voter, leader raft.ServerID, lastIndex uint64, backed chan<- raft.ServerID) {
+	question := append(binary.AppendUvarint(nil, lastIndex), leader...)
+	sc.peers.Go(voter, kindVacancy, question, func(reply []byte, err error) {
+		if err == nil && slices.Equal(reply, []byte{replyOK}) {
+			select {
+			case backed <- voter:
+			default: // the voter is asked again
+			}
+		}
+	})
+}
+
+// serveBacking answers a follower that wants to stand early.
+func (sc *succession) serveBacking(question []byte) (reply []byte) {
+	lastIndex, size := binary.Uvarint(question)
+	if size <= 0 {
+		return errorReply(event.Errorf(event.CodeInvalid, "the question lacks the last index"))
+	}
+	r, v := sc.raft.Load(), sc.vacancy.Load()
+	_, leader := r.LeaderWithID()
+	lost := leader == "" || v != nil && v.leader == leader && string(leader) == string(question[size:])
+	if !lost || r.State() != raft.Follower || r.LastIndex() > lastIndex {
+		return errorReply(event.Errorf(event.CodeCheckFailed, "this node has a leader or a longer log, or stands itself"))
+	}
+	if v != nil {
+		v.yielded.Store(true)
+	}
+	return []byte{replyOK}
+}

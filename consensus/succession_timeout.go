@@ -1,0 +1,49 @@
+package consensus
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// A vote is synced to the disks of the candidate and of the voter. If that takes longer than the
+// election timeout, the candidate gives up before it hears the votes, and so in every term. So the
+// timeout doubles with each term that has no working leader. A node without a majority around it
+// fails in the pre-vote, which begins no term, and keeps its short timeout.
+const (
+	maxElectionDoublings = 5
+	// electionLook is how often the terms are counted while there is no working leader.
+	electionLook = 50 * time.Millisecond
+)
+
+// paceElections sets Raft's election timeout by the number of terms since the last working leader.
+func (sc *succession) paceElections(r *raft.Raft) {
+	defer sc.tasks.Done()
+	changes := make(chan raft.Observation, 1)
+	r.RegisterObserver(raft.NewObserver(changes, false, func(o *raft.Observation) bool {
+		_, ok := o.Data.(raft.LeaderObservation)
+		return ok
+	}))
+	started := r.CurrentTerm()
+	for {
+		led := max(started, sc.progress.lastTerm())
+		failed := max(r.CurrentTerm(), led) - led
+		sc.setElectionTimeout(sc.election << min(failed, maxElectionDoublings))
+		var again <-chan time.Time
+		if _, leader := r.LeaderWithID(); leader == "" || failed > 0 {
+			again = time.After(electionLook)
+		}
+		select {
+		case <-changes:
+		case <-again:
+		case <-sc.closing:
+			return
+		}
+	}
+}
+
+func (sc *succession) setElectionTimeout(timeout time.Duration) {
+	if err := sc.reload(func(c *raft.ReloadableConfig) { c.ElectionTimeout = timeout }); err != nil {
+		sc.logger.Warn("the election timeout was not changed", "timeout", timeout, "error", err)
+	}
+}
