@@ -60,11 +60,20 @@ func (w *writes) withinLevel(items []queued) []queued {
 	admitted := make([]queued, 0, len(items))
 	for _, q := range items {
 		if needed := w.machines.NeededLevel(q.commit); needed > level {
-			q.from.refused(q.index, event.Errorf(event.CodeInvalid,
-				"the commit needs feature level %d and the cluster has %d, until every node runs a version that knows more", needed, level))
+			q.from.refused(q.index, w.levelTooLow(needed, level))
 		} else {
 			admitted = append(admitted, q)
 		}
 	}
 	return admitted
+}
+
+// levelTooLow is the refusal of a commit that needs a newer level than the cluster's. If the
+// level is about to rise, as in a cluster's first moments, the client is to try again.
+func (w *writes) levelTooLow(needed, level uint32) *event.Error {
+	if w.comingLevel() >= needed {
+		return event.Errorf(event.CodeUnavailable, "the commit needs feature level %d, which the cluster is about to reach; try again", needed)
+	}
+	return event.Errorf(event.CodeInvalid,
+		"the commit needs feature level %d and the cluster has %d, until every node runs a version that knows more", needed, level)
 }

@@ -46,6 +46,21 @@ func (h *health) commonLevel(servers []raft.Server, reports map[raft.ServerID]re
 	return level
 }
 
+// comingLevel is the level that the cluster is likely to have within seconds: commonLevel, but
+// a member that this node has only begun to ask is taken to be like this one.
+func (h *health) comingLevel() uint32 {
+	level := h.level
+	for _, r := range h.reports.all() {
+		switch {
+		case time.Since(r.at) <= pulseFresh:
+			level = min(level, r.feature)
+		case time.Since(r.since) > pulseFresh:
+			return 1
+		}
+	}
+	return level
+}
+
 // firstLevel returns the commit that gives a new cluster its feature level, nil for
 // level 1. So its first users are not refused commands that every node knows.
 func (h *health) firstLevel(r *raft.Raft) []byte {

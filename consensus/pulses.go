@@ -27,6 +27,7 @@ type reports struct {
 // clock, which no correction of the clock touches.
 type report struct {
 	pulse
+	since   time.Time // when this node began to ask the member
 	at      time.Time // when it came; zero: never
 	clockAt time.Time // when its clock was last read well enough; zero: never
 	anchor  int64     // its clock then, less this node's monotonic one: see clocks
@@ -54,7 +55,7 @@ func (b *reports) keep(servers []raft.Server, self raft.ServerID, now time.Time)
 		}
 		r := known[s.ID]
 		if r == nil {
-			r = &report{}
+			r = &report{since: now}
 		}
 		b.byMember[s.ID] = r
 		if r.asked.IsZero() {
