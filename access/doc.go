@@ -10,7 +10,8 @@
 // The memory is as new as the entries that this node has applied, and changes before views show them.
 // When a proposal returns without an error, its node obeys the change; the other nodes do a moment later. A node that
 // starts obeys all changes that it had written to its disk, and learns of later ones with its
-// first entries. One that fetches a damaged state anew knows nothing until it has that.
+// first entries. One that fetches a damaged state anew knows nothing until it has that. So the API
+// has a node catch up before it relies on the memory; see api/caller_fresh.go.
 //
 // # Rows
 //

@@ -183,12 +183,10 @@ func errToken() *event.Error {
 func Identify(rights Rights, refusals *Refusals, next http.Handler) http.Handler {
 	refuse := refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		c, err := identify(rights, r)
+		c, err := admit(rights, r)
 		c.path, c.refusals = r.URL.Path, refusals
-		if err != nil {
+		if err != nil && c.principal == "" { // a wrong credential
 			err = refusals.slow(r, err)
-		} else if !isHealth(r) {
-			err = c.mayCall()
 		}
 		if err == nil {
 			ctx := consensus.AskedBy(r.Context(), c.submits().Principal)
@@ -225,11 +223,10 @@ func identify(rights Rights, r *http.Request) (caller, *event.Error) {
 	case overSocket:
 		return as(Local), nil
 	}
-	if credentials := r.Header.Get("Authorization"); credentials != "" {
-		scheme, token, _ := strings.Cut(credentials, " ")
-		if strings.EqualFold(scheme, "Bearer") {
-			if principal, ok := rights.HolderOf(strings.TrimSpace(token)); ok {
-				return caller{principal: principal, token: strings.TrimSpace(token), rights: rights}, nil
+	if r.Header.Get("Authorization") != "" {
+		if token := bearerToken(r); token != "" {
+			if principal, ok := rights.HolderOf(token); ok {
+				return caller{principal: principal, token: token, rights: rights}, nil
 			}
 		}
 		return caller{}, errToken()
@@ -240,6 +237,15 @@ func identify(rights Rights, r *http.Request) (caller, *event.Error) {
 		return c, nil
 	}
 	return as(Anonymous), nil
+}
+
+// bearerToken returns the token of a request, empty if it has none.
+func bearerToken(r *http.Request) string {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		return ""
+	}
+	return strings.TrimSpace(token)
 }
 
 // ForReadersOf serves callers who may read a part of the cluster; see core.PartStatus.

@@ -35,11 +35,11 @@ func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 		f.fail(err)
 		return responses
 	}
-	f.progress.advance(last.Index, term)
 	if err := m.notify(); err != nil {
 		f.fail(err)
 		return responses
 	}
+	f.progress.advance(last.Index, term) // after the observers: a read that waited needs their rights and types
 	f.results.resolve(outcomes, term)
 	if f.core.Load().DirtyBytes() > flushBytes {
 		f.flushSoon()

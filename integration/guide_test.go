@@ -35,7 +35,7 @@ func TestCommandsOfTheOperationsGuideRun(t *testing.T) {
 	// A few at a time: each has three nodes.
 	turns := make(chan struct{}, 3)
 	for _, chapter := range chapters {
-		if len(chapter.Commands()) == 0 {
+		if len(chapter.Commands()) == 0 || chapter.Title == threeMachines {
 			continue
 		}
 		t.Run(chapter.Title, func(t *testing.T) {

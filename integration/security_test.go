@@ -45,8 +45,8 @@ func TestCommandsOfTheSecurityPageRun(t *testing.T) {
 
 const threeSecureNodes = "Three secure nodes"
 
-// The commands that start three nodes have the addresses of real machines. They run as far as they can
-// without these: certificates are made, settings are checked, and the flags of others are read.
+// The commands that start three nodes have the addresses of real machines. Where machines_test.go
+// cannot make these, the commands run as far as they can: certificates are made, settings are checked, and the flags of others are read.
 func TestCommandsForRealMachinesAreValid(t *testing.T) {
 	t.Parallel()
 	for page, title := range map[string]string{securityPage: threeSecureNodes, "../README.md": "Three nodes"} {
@@ -56,8 +56,9 @@ func TestCommandsForRealMachinesAreValid(t *testing.T) {
 		must(t, err)
 		commands := chapter.Commands()
 		if len(commands) < 3 {
-			t.Errorf("%s has only %d commands: are they found?", page, len(commands))
+			t.Fatalf("%s has only %d commands: are they found?", page, len(commands))
 		}
+		commands = commands[:3]
 		for i, command := range commands {
 			switch {
 			case strings.HasPrefix(strings.TrimPrefix(command, "./bin/"), "edri certs "):

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,6 +22,7 @@ type shell struct {
 	dir   string
 	env   []string
 	limit time.Duration // for all commands of a run
+	under []string      // a command that runs bash, if any
 }
 
 func newShell(t *testing.T) *shell {
@@ -56,7 +58,8 @@ func (s *shell) run(t *testing.T, commands []string) {
 	output, err := os.Create(log)
 	must(t, err)
 	defer output.Close()
-	cmd := exec.CommandContext(within(t, s.limit), "bash", "commands.sh")
+	words := slices.Concat(s.under, []string{"bash", "commands.sh"})
+	cmd := exec.CommandContext(within(t, s.limit), words[0], words[1:]...)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	cmd.Stdout, cmd.Stderr = output, output // no pipes, which background processes would keep open
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

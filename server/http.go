@@ -26,7 +26,6 @@ func (s *Server) openHTTP(hosts []string) error {
 	if err != nil {
 		return err
 	}
-	s.login = s.openLogin()
 	streams, endStreams := context.WithCancel(context.Background()) // ended by stop
 	handler, err := api.Handler(api.Config{
 		Node:       s.node,
@@ -52,7 +51,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	if s.socket, err = listenLocally(s.cfg.DataDir); err != nil {
 		s.logger.Warn("this node is not reached over a socket", "error", err)
 	}
-	s.http = api.NewServer(api.GuardHosts(hosts, api.Identify(rights{s.access, s.login, &s.heard, s.node.Now}, refusals, withAdmin(handler))),
+	s.http = api.NewServer(api.GuardHosts(hosts, api.Identify(s.rights, refusals, withAdmin(handler))),
 		api.Times{Headers: s.cfg.HeaderTimeout, Idle: s.cfg.IdleTimeout})
 	if s.certs != nil {
 		s.certs.wrong = refusals.WrongCertificate

@@ -23,7 +23,6 @@ import (
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/registry"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/server/login"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine"
 )
@@ -83,10 +82,9 @@ type Server struct {
 	members    fromMembers
 	certs      *certificates // nil: the node speaks no TLS
 	clients    *connections
-	login      *login.Issuer // nil: there is none
+	rights     *rights
 	http       *http.Server
 	serving    atomic.Pointer[http.Server] // http, once it serves
-	heard      atomic.Pointer[time.Time]   // see rights
 	endStreams context.CancelFunc          // also makes the node say that it is not ready
 
 	started atomic.Bool
@@ -109,7 +107,6 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{cfg: cfg, logger: opts.Logger, managers: opts.Managers, services: opts.Services, access: access.New()}
-	s.hear()
 	// The port first: a second start of the same node fails here, with the data
 	// directory untouched.
 	port, err := net.Listen("tcp", cfg.Listen)
@@ -133,11 +130,8 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, errors.Join(fmt.Errorf("open node: %w", err), port.Close())
 	}
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
-	err = s.checkOpen()
-	if err == nil {
-		err = s.openHTTP(cfg.hosts())
-	}
-	if err != nil {
+	s.rights = newRights(s.access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
+	if err := s.openHTTP(cfg.hosts()); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), handOver)
 		defer cancel()
 		return nil, errors.Join(err, s.node.Close(ctx), port.Close())
@@ -244,17 +238,22 @@ func (s *Server) Run(ctx context.Context) error {
 }
 
 // serve serves the API until it is shut down, and watches the certificates until ctx ends. The
-// channel gets the error of a port that fails.
+// channel gets the error of a port that fails, or the reason why the node must not serve.
 func (s *Server) serve(ctx context.Context) <-chan error {
 	port := s.clients.listener(s.port)
 	if s.certs != nil {
 		port = s.certs.listener(port, s.cfg.Insecure, s.cfg.HeaderTimeout)
 		s.tasks.Go(func() { s.certs.run(ctx, s.node, s.logger) })
 	}
-	if s.login != nil {
-		s.tasks.Go(func() { s.login.Run(ctx) })
+	if s.rights.login != nil {
+		s.tasks.Go(func() { s.rights.login.Run(ctx) })
 	}
-	failed := make(chan error, 3)
+	failed := make(chan error, 4)
+	s.tasks.Go(func() {
+		if err := s.rights.learn(ctx); err != nil {
+			failed <- err
+		}
+	})
 	s.serving.Store(s.http)
 	for _, l := range []net.Listener{port, s.members, s.socket} {
 		if l == nil {
@@ -341,12 +340,6 @@ const (
 	steadyInterval = time.Second
 )
 
-// hear notes that the node knows a leader.
-func (s *Server) hear() {
-	now := time.Now()
-	s.heard.Store(&now)
-}
-
 // watchReady logs when the node becomes ready, and when it no longer is. It also looks after the
 // memory, so that an idle node does not wake up for that alone.
 func (s *Server) watchReady(ctx context.Context) {
@@ -357,7 +350,7 @@ func (s *Server) watchReady(ctx context.Context) {
 	for {
 		memory.look(time.Now())
 		if leader, _ := s.node.Leader(); leader != "" {
-			s.hear()
+			s.rights.hear()
 		}
 		err := s.node.Ready()
 		if ready := err == nil; ready != was {

@@ -1,0 +1,85 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+)
+
+// A node's rights are as new as the entries that it has applied, and clients take a refusal as
+// final. So a node catches up with the leader before it refuses a caller, and before it first
+// serves one. If it cannot, it answers unavailable.
+const (
+	catchUpWithin = 2 * time.Second
+	// clusterWithin is how long a tail waits for the first leader of a new cluster.
+	clusterWithin = 5 * time.Second
+)
+
+// replicated are Rights that may lag behind the cluster's.
+type replicated interface {
+	// Behind reports whether the node must catch up before it serves a caller.
+	Behind() bool
+	// AwaitCluster returns when the node has a state, or at once if it must fetch one.
+	AwaitCluster(ctx context.Context) error
+	// CatchUp returns when the node knows all changes of rights that were acknowledged before the
+	// call, and can judge tokens of this kind. The token may be empty.
+	CatchUp(ctx context.Context, token string) error
+}
+
+// admit identifies the caller of a request, and refuses one who may do nothing.
+func admit(rights Rights, r *http.Request) (caller, *event.Error) {
+	replica, lags := rights.(replicated)
+	if !lags {
+		return judge(rights, r)
+	}
+	behind := replica.Behind() // first: the node may catch up meanwhile
+	c, err := judge(rights, r)
+	if err == nil && (!behind || c.servedWhileBehind(r)) {
+		return c, err
+	}
+	if isTail(r) { // it may begin before the cluster does
+		ctx, cancel := context.WithTimeout(r.Context(), clusterWithin)
+		_ = replica.AwaitCluster(ctx) // catchUp gives the reason
+		cancel()
+	}
+	if err := catchUp(r.Context(), replica, bearerToken(r)); err != nil {
+		return c, err
+	}
+	return judge(rights, r)
+}
+
+// judge is admit by the rights that this node knows now.
+func judge(rights Rights, r *http.Request) (caller, *event.Error) {
+	c, err := identify(rights, r)
+	if err == nil && !isHealth(r) {
+		err = c.mayCall()
+	}
+	return c, err
+}
+
+// servedWhileBehind reports whether a node that is behind serves a request
+// nevertheless: operators must see why it is not ready. An empty state lets anonymous do
+// everything, so over TLS the caller needs a credential.
+func (c caller) servedWhileBehind(r *http.Request) bool {
+	aboutNode := r.URL.Path == edriv1connect.ClusterStatusProcedure || r.URL.Path == "/metrics"
+	return c.principal == Local || isHealth(r) || aboutNode && (c.principal != Anonymous || r.TLS == nil)
+}
+
+// isTail reports whether a request follows the history.
+func isTail(r *http.Request) bool {
+	follow, _ := strconv.ParseBool(r.URL.Query().Get("follow")) // getEvents refuses other words
+	return follow || r.URL.Path == edriv1connect.EventsTailProcedure || r.URL.Path == edriv1connect.KeysWatchProcedure
+}
+
+func catchUp(ctx context.Context, replica replicated, token string) *event.Error {
+	ctx, cancel := context.WithTimeout(ctx, catchUpWithin)
+	defer cancel()
+	if err := replica.CatchUp(ctx, token); err != nil {
+		return event.Errorf(event.CodeUnavailable, "this node cannot check rights now: %s", event.AsError(err).Message)
+	}
+	return nil
+}

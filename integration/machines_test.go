@@ -1,0 +1,172 @@
+package integration
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/integration/guide"
+)
+
+const threeMachines = "Three machines"
+
+var machines = []string{"n1", "n2", "n3"}
+
+// The deployment commands of each page are typed as they stand, on hosts with their own addresses.
+// Then the cluster does the README's work, loses a node, and is repaired and restored by the commands of
+// the operator's guide. The test only does what the pages say in words: it copies files and destroys nodes.
+func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
+	t.Parallel()
+	readme := chapterOf(t, "../README.md", "Three nodes")
+	security := chapterOf(t, securityPage, threeSecureNodes)
+	operations := chapterOf(t, operationsGuide, threeMachines)
+	work := slices.IndexFunc(readme.Commands(), startsWith("export "))
+	repair := slices.IndexFunc(onMachines(operations), startsWith("edri cluster replace "))
+	if work < 0 || repair < 0 {
+		t.Fatal("the pages have other commands than this test expects")
+	}
+	for page, deploy := range map[string][]string{
+		"README":     readme.Commands()[:work],
+		"security":   security.Commands(),
+		"operations": onMachines(operations)[:repair],
+	} {
+		t.Run(page, func(t *testing.T) {
+			s := newMachines(t, operations.Files()["/etc/edri/edri.yaml"])
+			var commands []string
+			for _, command := range slices.Concat(deploy, readme.Commands()[work:], onMachines(operations)[repair:]) {
+				commands = append(commands, withItsActs(command)...)
+			}
+			s.runOnMachines(t, append(commands,
+				"crash n1", // the nodes that joined have it all
+				"edri events query --stream order/1 | grep order.placed",
+				"./bin/hello Cleo | grep 'hello, Cleo'",
+				"test $(edri workflow ls --status completed -o jsonl | wc -l) = 3",
+				"test $(curl -s -o /dev/null -w '%{http_code}' --cacert certs/admin/ca.crt https://10.0.0.2:7420/v1/events) = 401",
+			))
+		})
+	}
+}
+
+// withItsActs returns a command of a page with the acts that the text around it asks for.
+func withItsActs(command string) (commands []string) {
+	switch {
+	case isBuild(command):
+		return nil
+	case strings.Contains(command, "edri certs create "):
+		return []string{command, "for n in n1 n2 n3; do cp -r certs/$n hosts/$n/etc/tls; done"}
+	case strings.HasPrefix(command, "edri-server run "):
+		for _, host := range machines {
+			commands = append(commands, on(host, "serve "+settingsOf(host, command)))
+		}
+		return commands
+	case strings.Contains(command, "edri cluster status"): // it tells how things are, and does not wait for a process
+		return []string{"until curl -fs --cacert certs/admin/ca.crt https://10.0.0.1:7420/livez; do sleep 0.1; done", command}
+	case strings.Contains(command, "subscriptions consume "):
+		return []string{"crash n3", command + " | grep order/1"}
+	case strings.HasPrefix(command, "edri cluster replace "):
+		return []string{"lose n3", command}
+	case strings.Contains(command, "edri restore "):
+		return []string{"lose n1 && lose n2 && lose n3", "cp sunday.edri hosts/n1/home", command}
+	}
+	return []string{command}
+}
+
+// A cluster that lets everybody in must not be put on a network by mistake.
+func TestAnOpenClusterLeavesItsMachineOnlyIfTold(t *testing.T) {
+	t.Parallel()
+	const node = "edri-server run --node-id n1 --data-dir /var/lib/edri --tls /etc/edri/tls " +
+		"--listen 10.0.0.1:7420 --raft-listen 10.0.0.1:7421 --peers n1=10.0.0.1:7421"
+	newMachines(t, "").runOnMachines(t, []string{
+		"edri certs create n1=10.0.0.1 && cp -r certs/n1 hosts/n1/etc/tls",
+		"export EDRI_URL=10.0.0.1 EDRI_TLS=certs/admin",
+		on("n1", "serve "+node+" --insecure"),
+		"edri events append --type t --stream s && crash n1",
+		on("n1", node+" 2>node.log") + "; test $? = 2 && grep 'edri roles unbind anonymous admin' hosts/n1/home/node.log",
+		on("n1", "serve "+node+" --insecure"),
+		"edri roles unbind anonymous admin && crash n1", // the state on disk may still be open
+		on("n1", "serve "+node),
+		"edri events query --stream s",
+	})
+}
+
+func chapterOf(t *testing.T, page, title string) *guide.Chapter {
+	t.Helper()
+	chapters, err := guide.Read(page)
+	must(t, err)
+	chapter, err := guide.Find(chapters, title)
+	must(t, err)
+	return &chapter
+}
+
+func startsWith(prefix string) func(string) bool {
+	return func(s string) bool { return strings.HasPrefix(s, prefix) }
+}
+
+// onMachines returns the commands of a chapter whose blocks say where they are typed: "# on n2 n3".
+func onMachines(chapter *guide.Chapter) (commands []string) {
+	for _, b := range chapter.Blocks {
+		typed := (&guide.Chapter{Blocks: []guide.Block{b}}).Commands()
+		if b.Lines[0] == "# on your machine" {
+			commands = append(commands, typed...)
+			continue
+		}
+		for _, host := range strings.Fields(strings.TrimPrefix(b.Lines[0], "# on ")) {
+			for _, command := range typed {
+				commands = append(commands, on(host, command))
+			}
+		}
+	}
+	return commands
+}
+
+// on returns the command that types another one on a host.
+func on(host, command string) string {
+	return fmt.Sprintf("on %s '%s'", host, strings.ReplaceAll(command, "'", `'\''`))
+}
+
+// settingsOf gives n1's flags or file the name and the addresses of a host.
+func settingsOf(host, text string) string {
+	address := "10.0.0." + strings.TrimPrefix(host, "n")
+	return strings.NewReplacer("node-id n1", "node-id "+host, "node-id: n1", "node-id: "+host,
+		"listen 10.0.0.1", "listen "+address, "listen: 10.0.0.1", "listen: "+address).Replace(text)
+}
+
+// newMachines returns a shell in namespaces of its own, for testdata/machines.sh. Each host has its
+// form of n1's configuration file.
+func newMachines(t *testing.T, config string) *shell {
+	t.Helper()
+	s := newShell(t)
+	s.limit = 3 * time.Minute
+	s.under = []string{"unshare", "--map-root-user", "--net", "--mount"}
+	const probe = "mount -t tmpfs tmpfs /run && ip netns add n1 && ip link add lan type bridge && ip link add n1 type veth peer name eth0 netns n1"
+	if out, err := exec.CommandContext(t.Context(), s.under[0], append(s.under[1:], "sh", "-c", probe)...).CombinedOutput(); err != nil {
+		t.Skipf("hosts need Linux with user namespaces, unshare and iproute2: %v: %s", err, out)
+	}
+	deploy := chapterOf(t, operationsGuide, "Deploy")
+	unit := deploy.Blocks[slices.IndexFunc(deploy.Blocks, func(b guide.Block) bool { return b.Language == "ini" })]
+	s.write(t, "edri.service", strings.Join(unit.Lines, "\n"))
+	s.setenv("UNIT", filepath.Join(s.dir, "edri.service"))
+	s.setenv("NO_PROXY", "*")
+	s.setenv("no_proxy", "*")
+	for _, host := range machines {
+		s.write(t, host+".yaml", settingsOf(host, config))
+	}
+	return s
+}
+
+// runOnMachines makes the hosts and types the commands.
+func (s *shell) runOnMachines(t *testing.T, commands []string) {
+	t.Helper()
+	setup, err := filepath.Abs("testdata/machines.sh")
+	must(t, err)
+	s.run(t, append([]string{". '" + setup + "'", "for n in n1 n2 n3; do mv $n.yaml hosts/$n/etc/edri.yaml; done"}, commands...))
+	if t.Failed() {
+		for _, host := range machines {
+			t.Logf("end of the log of %s:\n%s", host, tail(filepath.Join(s.dir, "hosts", host, "home", "node.log")))
+		}
+	}
+}
