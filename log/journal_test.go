@@ -73,7 +73,7 @@ func TestAViewDoesNotSeeWhatIsAppendedLater(t *testing.T) {
 			r := old.Read(q)
 			for r.Next() {
 				rec := r.Record()
-				got = append(got, rec.clone())
+				got = append(got, rec.Clone())
 			}
 			if r.Err() != nil {
 				t.Fatal(r.Err())
@@ -344,4 +344,4 @@ func TestSealedSegmentsBeyondMaxOpenAreClosed(t *testing.T) {
 	requireSame(t, got, want)
 }
 
-func copyOf(r Record) Record { return r.clone() }
+func copyOf(r Record) Record { return r.Clone() }

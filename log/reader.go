@@ -2,6 +2,7 @@ package log
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/poison"
 )
 
 // Reader goes through the records that a query selects, in order. Between calls
@@ -25,6 +26,7 @@ type Reader struct {
 
 	part part
 	file file
+	lent poison.Loans
 }
 
 // part is a stretch of positions that are found in one way.
@@ -46,6 +48,7 @@ func (r *Reader) start() {
 // Next moves to the next record and reports whether there is one. Then the file
 // that the reader holds is released.
 func (r *Reader) Next() bool {
+	r.lent.End()
 	for r.err == nil && r.lo <= r.hi {
 		p := r.lo
 		if r.query.Reverse {
@@ -222,12 +225,17 @@ type nothing struct{}
 func (nothing) seek(event.Position) (event.Position, error) { return 0, nil }
 func (nothing) size() (uint64, error)                       { return 0, nil }
 
-// Record returns the record that Next moved to. Its Stream and Event alias the
+// Record returns the record that Next moved to. Its Stream, Actor and Event alias the
 // journal's pages and are valid until the next call of Next or Close of the
-// reader or its view; copy them to keep them longer. If the system evicts a page after
+// reader or its view; Clone the record to keep it longer. If the system evicts a page after
 // its checksum was verified, and the disk cannot read it again, the process ends, as
 // with every memory map.
-func (r *Reader) Record() Record { return r.record }
+func (r *Reader) Record() Record {
+	if poison.On() {
+		return r.record.copiedBy(r.lent.String, r.lent.Bytes)
+	}
+	return r.record
+}
 
 // Position returns how far the reader looked: the position of the last record,
 // or beyond it if the next ones do not match. Reading goes on after it, in reverse
@@ -241,6 +249,7 @@ func (r *Reader) Err() error { return r.err }
 
 // Close releases the file that the reader holds. It is safe to call twice.
 func (r *Reader) Close() {
+	r.lent.End()
 	r.release()
 	r.lo, r.hi = 1, 0
 }

@@ -1,11 +1,13 @@
 package log
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"math/bits"
+	"strings"
 	"unsafe"
 
 	"github.com/edri-io/edri/event"
@@ -19,8 +21,8 @@ type Record struct {
 	// Stamp is when the event was committed, in nanoseconds since 1970.
 	Stamp int64
 	// Stream and Event, the encoded CloudEvent, must not be modified. In a
-	// record that a Reader returned they alias the file and live as long as the
-	// Reader says.
+	// record that a Reader returned they and Actor alias the file, and live as long
+	// as the Reader says; see Clone.
 	Stream string
 	Event  []byte
 	// Actor is the principal who had the event appended, Cause the position of the event whose
@@ -205,12 +207,16 @@ func (r *Record) size() int64 {
 	return int64(uvarintSize(uint64(n)) + n)
 }
 
-// clone returns a record that shares nothing with r.
-func (r *Record) clone() Record {
+// Clone returns a record that shares no memory with r. It is the one way to keep a record
+// that a Reader returned.
+func (r *Record) Clone() Record {
+	return r.copiedBy(strings.Clone, bytes.Clone)
+}
+
+// copiedBy returns r with copies of all fields that may point into a reader's memory.
+func (r *Record) copiedBy(text func(string) string, data func([]byte) []byte) Record {
 	c := *r
-	c.Stream = string(append([]byte(nil), r.Stream...))
-	c.Event = append([]byte(nil), r.Event...)
-	c.Actor = string(append([]byte(nil), r.Actor...))
+	c.Stream, c.Actor, c.Event = text(r.Stream), text(r.Actor), data(r.Event)
 	return c
 }
 

@@ -95,7 +95,7 @@ func collectAll(j *Journal, q Query) ([]Record, error) {
 	var all []Record
 	for r.Next() {
 		got := r.Record()
-		all = append(all, got.clone())
+		all = append(all, got.Clone())
 	}
 	return all, r.Err()
 }

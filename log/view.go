@@ -35,7 +35,7 @@ func (v *View) Get(p event.Position) (Record, error) {
 	case p > s.mark.Last:
 		return Record{}, event.Errorf(event.CodeNotFound, "position %d: the journal ends at %d", p, v.Last())
 	case p > s.durable:
-		return v.unlessPurged(s.at(p).clone(), nil)
+		return v.unlessPurged(s.at(p).Clone(), nil)
 	default:
 		i := s.find(p)
 		if i < 0 {
@@ -61,7 +61,7 @@ func readOne(s *segment, p event.Position) (r Record, err error) {
 	err = guarded(s.path, func() error {
 		found, err := f.record(p)
 		if err == nil {
-			r = found.clone()
+			r = found.Clone()
 		}
 		return err
 	})
@@ -194,7 +194,7 @@ func (v *View) next(q Query) (Record, error) {
 		return Record{}, r.Err()
 	}
 	record := r.Record()
-	return record.clone(), nil
+	return record.Clone(), nil
 }
 
 // Close closes the readers that are still open.

@@ -1,10 +1,8 @@
 package router
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -222,8 +220,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 			q.more, q.aheadTo = true, rec.Position-1
 			return nil
 		}
-		rec.Stream, rec.Event = strings.Clone(rec.Stream), bytes.Clone(rec.Event)
-		q.ahead = append(q.ahead, rec)
+		q.ahead = append(q.ahead, rec.Clone())
 	}
 	if err := r.Err(); err != nil {
 		q.aheadTo = max(q.matched, r.Position())

@@ -1,11 +1,13 @@
 package server
 
 import (
+	"context"
 	"testing"
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/poison"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -36,5 +38,42 @@ func TestSubscriptionsAndSchedulesNameWhoGaveThemTheirSettings(t *testing.T) {
 	spec := client.ScheduleSpec{Cron: "0 0 * * *", Action: client.ScheduleAction{Event: event.Event{Type: "t", Source: "/s"}}}
 	if made, err := ann.CreateSchedule(g.ctx, "daily", spec); err != nil || made.Actor != "token/ann" {
 		t.Errorf("the schedule was made by %q, %v", made.Actor, err)
+	}
+}
+
+// The leader reads a subscription's backlog ahead, and keeps the records after their reader has moved on.
+func TestDeliveriesOfABacklogNameTheirOwnActors(t *testing.T) {
+	t.Parallel()
+	poison.Enable()
+	g := newGate(t)
+	names := []string{"ann", "bob"}
+	const each = 10
+	for _, name := range names {
+		g.bind(name, access.Writer)
+		c := g.as(name)
+		for range each {
+			if _, err := c.Append(g.ctx, name, event.ExpectAny, event.Event{Type: "paid", Source: "/desk"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	s := event.Subscription{Name: "audit", Filter: event.Filter{Exact: map[string]string{"type": "paid"}}}
+	if err := g.admin.Subscribe(g.ctx, s, managers.Start{First: true}); err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(g.ctx)
+	defer stop()
+	left := each * len(names)
+	err := g.admin.Consume(ctx, s.Name, managers.Consumer{Handle: func(_ context.Context, d managers.Delivery) managers.Settlement {
+		if d.Actor != "token/"+d.Stream {
+			t.Errorf("event %d of stream %q has the actor %q", d.Position, d.Stream, d.Actor)
+		}
+		if left--; left == 0 {
+			stop()
+		}
+		return managers.Settlement{Verb: managers.Ack}
+	}})
+	if err != nil || left > 0 {
+		t.Errorf("%d deliveries did not come: %v", left, err)
 	}
 }

@@ -1,5 +1,7 @@
 package store
 
+import "github.com/edri-io/edri/internal/poison"
+
 // applyState is owned by the apply goroutine. Nothing in it is locked.
 type applyState struct {
 	db     *DB
@@ -11,8 +13,9 @@ type applyState struct {
 	// behind db.current by a finished flush, which moves rows from the frozen layer to
 	// the file and changes none.
 	frozen layer
-	file   *fileView // pinned
-	stack  []frame   // memory for cursors of file
+	file   *fileView    // pinned
+	stack  []frame      // memory for cursors of file
+	lent   poison.Loans // values that were read since the last Publish
 
 	dirty     uint64 // set of tables with changes since the last Publish
 	published int64  // arena.used at the last Publish

@@ -26,6 +26,7 @@ func (f *Frozen) Rows() int { return f.rows.rows() }
 func (db *DB) Publish() {
 	a := db.apply
 	db.tx.mustBeOpen()
+	a.lent.End()
 	active := db.current.active // only Publish and Freeze replace it: no lock needed to read
 	if a.dirty != 0 {
 		active = append(layer(nil), active...)

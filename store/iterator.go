@@ -3,6 +3,8 @@ package store
 import (
 	"bytes"
 	"slices"
+
+	"github.com/edri-io/edri/internal/poison"
 )
 
 // Iterator goes through the rows of one table in order, merging all layers. It
@@ -25,6 +27,7 @@ type Iterator struct {
 	key   []byte
 	value []byte
 	err   error
+	lent  poison.Loans
 }
 
 // head is a layer's rows and the key that they stand at.
@@ -123,16 +126,17 @@ func (it *Iterator) advance(key []byte) {
 }
 
 // Key returns the current row's key.
-func (it *Iterator) Key() []byte { return it.key }
+func (it *Iterator) Key() []byte { return it.lent.Bytes(it.key) }
 
 // Value returns the current row's value, which is not nil.
-func (it *Iterator) Value() []byte { return it.value }
+func (it *Iterator) Value() []byte { return it.lent.Bytes(it.value) }
 
 // Err returns the error that ended the iteration early, ErrCorrupt among others.
 func (it *Iterator) Err() error { return it.err }
 
 // Close ends the iteration. It may be called twice.
 func (it *Iterator) Close() {
+	it.lent.End()
 	it.heads = nil
 	it.file.release()
 	it.file = nil

@@ -40,7 +40,8 @@ func (tx *Tx) Get(t Table, key []byte) ([]byte, error) {
 			return clip(value), nil
 		}
 	}
-	return tx.db.apply.get(t, key)
+	value, err := tx.db.apply.get(t, key)
+	return tx.db.apply.lent.Bytes(value), err
 }
 
 // Put sets a row. It copies key and value. It panics where the key is empty or

@@ -1,6 +1,10 @@
 package store
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/edri-io/edri/internal/poison"
+)
 
 // layers are the layers that every read goes through, below apply's own changes. The
 // struct is replaced, never changed.
@@ -21,6 +25,7 @@ type View struct {
 	db     *DB
 	err    error // set: the view could not be made, and every read says so
 	closed atomic.Bool
+	lent   poison.Loans
 }
 
 // View pins the published state. The caller must call Close.
@@ -37,6 +42,11 @@ func (db *DB) View() *View {
 // Get returns the value of a row, nil if there is none; an empty value is not
 // nil.
 func (v *View) Get(t Table, key []byte) ([]byte, error) {
+	value, err := v.get(t, key)
+	return v.lent.Bytes(value), err
+}
+
+func (v *View) get(t Table, key []byte) ([]byte, error) {
 	if err := v.usable(); err != nil {
 		return nil, err
 	}
@@ -53,6 +63,7 @@ func (v *View) Get(t Table, key []byte) ([]byte, error) {
 // Close gives the view free. It may be called twice.
 func (v *View) Close() {
 	if v.err == nil && !v.closed.Swap(true) {
+		v.lent.End()
 		v.file.release()
 	}
 }
