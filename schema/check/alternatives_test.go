@@ -137,6 +137,8 @@ func TestARefusalNamesTheAlternativeThatWasMeant(t *testing.T) {
 		{pets, `{"kind":"eel"}`, `must fit exactly one of the schemas under oneOf`},
 		{`{oneOf: [{}, {}]}`, `1`, `must fit exactly one of the schemas under oneOf`},
 		{`{anyOf: [{required: [a]}, {required: [b]}]}`, `{}`, `must fit one of the schemas under anyOf`},
+		{`{anyOf: [` + strings.Repeat(`{required: [a], maxProperties: 0},`, 1000) + `]}`, `{"b":1}`, `must fit one of the schemas under anyOf`},
+		{`{not: {}}`, `1`, `must not fit the schema under not`},
 		{`{const: [1, 2]}`, `1`, `must be [1,2]`},
 	} {
 		if got := errorText(version(t, c[0], "").CheckData("", []byte(c[1]))); got != c[2] {

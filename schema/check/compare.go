@@ -270,7 +270,7 @@ func (c *comparison) union(last set, next *node, word string) {
 	default:
 		c.fail(next, "/"+word, "has no schema that accepts all that "+c.describe(last)+" accepted")
 		for _, n := range candidates {
-			if slices.ContainsFunc(last.all, func(was *node) bool { return c.placeOf(was) == c.placeOf(c.follow(n)) }) {
+			if slices.ContainsFunc(last.all, func(was *node) bool { return c.placeOf(was) == c.placeOf(follow(n)) }) {
 				c.compare(last, n)
 			}
 		}

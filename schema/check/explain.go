@@ -13,7 +13,13 @@ import (
 )
 
 // maxExplained is how many errors of the library are looked at. It returns them in no order.
-const maxExplained = 1000
+const maxExplained = 2000
+
+// explainer reads the errors of one check.
+type explainer struct {
+	*library
+	seen int // errors
+}
 
 // found is an error of the library.
 type found struct {
@@ -29,7 +35,7 @@ func (l *library) explain(err error) error {
 		return err
 	}
 	var all []found
-	l.collect(invalid, &all)
+	(&explainer{library: l}).collect(invalid, &all)
 	slices.SortFunc(all, func(a, b found) int {
 		if c := slices.CompareFunc(a.path, b.path, compareNames); c != 0 {
 			return c
@@ -56,13 +62,13 @@ func compareNames(a, b string) int {
 }
 
 // collect appends the errors that say something of their own.
-func (l *library) collect(v *jsonschema.ValidationError, all *[]found) {
+func (l *explainer) collect(v *jsonschema.ValidationError, all *[]found) {
 	note := func(reason string, names ...string) {
 		for _, name := range names {
 			*all = append(*all, found{append(slices.Clone(v.InstanceLocation), name), reason, ""})
 		}
 	}
-	if len(*all) >= maxExplained {
+	if l.seen++; l.seen > maxExplained || len(*all) >= maxExplained {
 		return
 	}
 	switch k := v.ErrorKind.(type) {
@@ -72,6 +78,8 @@ func (l *library) collect(v *jsonschema.ValidationError, all *[]found) {
 		}
 	case *kind.AnyOf, *kind.OneOf:
 		*all = append(*all, l.alternatives(v)...)
+	case *kind.Not: // the library does not name its keyword
+		*all = append(*all, found{v.InstanceLocation, reason("not", nil), ""})
 	case *kind.Type:
 		*all = append(*all, found{v.InstanceLocation, l.reason(v), "type"})
 	case *kind.Required:
@@ -94,13 +102,15 @@ func (l *library) collect(v *jsonschema.ValidationError, all *[]found) {
 
 // alternatives explains a value that fits no schema under anyOf or oneOf. If its type, or a constant
 // property, says which schema was meant, the errors are those of that schema.
-func (l *library) alternatives(v *jsonschema.ValidationError) []found {
+func (l *explainer) alternatives(v *jsonschema.ValidationError) []found {
 	level := len(v.InstanceLocation)
 	var meant [][]found
 	var types []string
 	for _, cause := range v.Causes {
 		var errs []found
-		l.collect(cause, &errs)
+		if l.collect(cause, &errs); l.seen > maxExplained {
+			return []found{{v.InstanceLocation, l.reason(v), ""}}
+		}
 		if i := slices.IndexFunc(errs, func(f found) bool { return f.word == "type" && len(f.path) == level }); i < 0 {
 			meant = append(meant, errs)
 		} else if name := strings.TrimPrefix(errs[i].reason, mustBe); !slices.Contains(types, name) {

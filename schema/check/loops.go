@@ -49,7 +49,7 @@ func (n *node) inPlace() (subs []*node) {
 	if n.target != nil {
 		subs = append(subs, n.target)
 	}
-	for _, word := range n.constraints() {
+	for _, word := range n.constraints {
 		if keywords[word].inPlace {
 			subs = append(subs, n.subs[word]...)
 		}

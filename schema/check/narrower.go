@@ -26,9 +26,8 @@ var looksAt = func() map[string]kinds {
 
 // keywords notes the keywords of a schema, other than $ref and allOf, that may refuse a value of a set.
 func (c *comparison) keywords(last set, next *node) {
-	words := c.about(next).constraints
 	for _, holdsSchemas := range []bool{false, true} { // the cheap ones first
-		for _, word := range words {
+		for _, word := range next.constraints {
 			if of, some := looksAt[word]; last.kinds == 0 || some && last.kinds&of == 0 || c.stopped() {
 				continue
 			}

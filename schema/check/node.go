@@ -30,6 +30,9 @@ type node struct {
 	draft   draft
 	extends bool // it has something that needs extendedLevel
 
+	// constraints has the keywords that are more than notes, except $ref, in the order of their names.
+	constraints []string
+
 	source *source
 	// resource is the schema for which "#" stands: the nearest one with an $id, or the outermost.
 	resource *node
@@ -72,14 +75,6 @@ func (n *node) sub(word string) *node {
 // property returns the schema under properties with a name, or nil.
 func (n *node) property(name string) *node { return n.steps["/properties/"+escapePointer(name)] }
 
-// constraints returns the keywords that are more than notes, except $ref, in the order of their names.
-func (n *node) constraints() []string {
-	words := slices.AppendSeq(slices.Collect(maps.Keys(n.subs)), maps.Keys(n.words))
-	words = slices.DeleteFunc(words, func(word string) bool { return keywords[word].by == byNobody })
-	slices.Sort(words)
-	return words
-}
-
 // read checks the keywords of the schema and of all in it. It follows no reference.
 func (n *node) read(level int) error {
 	if level > maxLevels {
@@ -98,6 +93,9 @@ func (n *node) read(level int) error {
 			return n.fault(word, err)
 		}
 	}
+	n.constraints = slices.AppendSeq(slices.Collect(maps.Keys(n.subs)), maps.Keys(n.words))
+	n.constraints = slices.DeleteFunc(n.constraints, func(word string) bool { return keywords[word].by == byNobody })
+	slices.Sort(n.constraints)
 	for _, step := range slices.Sorted(maps.Keys(n.steps)) {
 		if err := n.steps[step].read(level + 1); err != nil {
 			return err

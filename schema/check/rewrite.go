@@ -59,8 +59,10 @@ func (r *rewriter) values(list []any, reason string) any {
 	r.formats[name] = func(v any, count *counter) error {
 		if text, ok := v.(string); ok {
 			count.add(len(text) / 4096)
+		} else if isContainer(v) && sizeOf(v, set.containers) > set.containers {
+			count.add(set.containers / 256)
 		} else if isContainer(v) {
-			count.add(min(sizeOf(v, set.containers), set.containers) / 8)
+			count.add(len(appendJSON(nil, v)) / 64)
 		}
 		if !set.has(v) {
 			return refusal

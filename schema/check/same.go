@@ -5,20 +5,20 @@ import "slices"
 // same reports whether two schemas mean the same, notes and the order of lists without an order
 // aside. References are followed.
 func (c *comparison) same(last, next *node) bool {
-	last, next = c.follow(last), c.follow(next)
+	last, next = follow(last), follow(next)
 	a, b := c.about(last), c.about(next)
 	c.work.add(1)
-	if a.kinds != b.kinds || !slices.Equal(a.constraints, b.constraints) || (last.target == nil) != (next.target == nil) {
+	if a.kinds != b.kinds || !slices.Equal(last.constraints, next.constraints) || (last.target == nil) != (next.target == nil) {
 		return false
 	}
 	return c.ask("="+a.id+b.id, func() bool {
-		return c.sameKeywords(last, next, a.constraints...) && (last.target == nil || c.same(last.target, next.target))
+		return c.sameKeywords(last, next, last.constraints...) && (last.target == nil || c.same(last.target, next.target))
 	})
 }
 
 // follow returns the schema that a reference leads to, where it stands alone.
-func (c *comparison) follow(n *node) *node {
-	for n.target != nil && len(c.about(n).constraints) == 0 {
+func follow(n *node) *node {
+	for n.target != nil && len(n.constraints) == 0 {
 		n = n.target
 	}
 	return n

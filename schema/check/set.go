@@ -20,9 +20,8 @@ type set struct {
 
 // facts is what a comparison has found out about a schema.
 type facts struct {
-	id          string
-	constraints []string
-	kinds       kinds // no value of another JSON type fits
+	id    string
+	kinds kinds // no value of another JSON type fits
 	// list and values have the values of const, or else of enum; values is nil without both.
 	list   []any
 	values *values
@@ -33,7 +32,7 @@ func (c *comparison) about(n *node) *facts {
 	if f := c.facts[n]; f != nil {
 		return f
 	}
-	f := &facts{id: strconv.Itoa(len(c.facts)) + ",", constraints: n.constraints(), kinds: typesOf(n.words)}
+	f := &facts{id: strconv.Itoa(len(c.facts)) + ",", kinds: typesOf(n.words)}
 	c.facts[n] = f
 	for _, word := range []string{"enum", "const"} {
 		if list, ok := valuesOf(word, n.words); ok {
@@ -242,7 +241,7 @@ func (c *comparison) pieces(s set) (pieces []set) {
 		at := s.all[len(s.all)-1] // gives each value its place
 		for _, v := range list {
 			c.work.add(20)
-			pieces = append(pieces, c.with(s, &node{source: at.source, parent: at.parent, step: at.step, words: map[string]any{"const": v}}))
+			pieces = append(pieces, c.with(s, &node{source: at.source, parent: at.parent, step: at.step, words: map[string]any{"const": v}, constraints: []string{"const"}}))
 		}
 	}
 	return pieces

@@ -68,7 +68,7 @@ func (c *comparison) properties(last set, next *node) {
 
 // isOpen reports whether no schema says what the values of a set look like.
 func (c *comparison) isOpen(s set) bool {
-	return !slices.ContainsFunc(slices.Concat(s.all, c.uncertain(s)), func(n *node) bool { return len(c.about(n).constraints) > 0 })
+	return !slices.ContainsFunc(slices.Concat(s.all, c.uncertain(s)), func(n *node) bool { return len(n.constraints) > 0 })
 }
 
 // otherProperties compares additionalProperties with the properties that have come under it, and with

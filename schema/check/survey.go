@@ -83,18 +83,17 @@ func (s *survey) schema(n *node) (any, error) {
 	}
 	out := make(map[string]any, len(n.words)+len(n.subs))
 	maps.Copy(out, n.words)
-	constraints := n.constraints()
 	if ref, ok := n.keywords()["$ref"].(string); ok {
 		if err := s.follow(n, ref); err != nil {
 			return nil, err
 		}
 		out["$ref"] = schemasPrefix + s.name(n.target)
-		s.library = s.library || len(constraints) > 0
+		s.library = s.library || len(n.constraints) > 0
 		s.extends = s.extends || !n.target.source.named || ref != schemasPrefix+n.target.source.label
 	}
 	s.extends = s.extends || n.extends
 	s.library = s.library || !isScannable(n.words)
-	for _, word := range constraints {
+	for _, word := range n.constraints {
 		s.library = s.library || keywords[word].by == byLibrary
 		if subs, ok := n.subs[word]; ok {
 			var err error
