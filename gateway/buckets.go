@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"strconv"
 	"time"
@@ -67,39 +66,38 @@ func (r reader) count(m member, most int) int {
 	return n
 }
 
-// createBuckets creates the site's buckets that are missing. It never changes a bucket: an operator may
-// have chosen other settings. After one success it costs nothing.
+// createBuckets creates the site's buckets that are missing, for up to answerTime. It never changes a
+// bucket: an operator may have chosen other settings. After one success it costs nothing.
 //
-// If the cluster refuses for good, the site is served all the same, since its handlers may have more
-// rights than the gateway.
-func (s *served) createBuckets(ctx context.Context) error {
+// Errors are only logged. Many routes need no bucket, and handlers may have more rights than the gateway.
+// If a retry may help, the next call tries again.
+func (s *served) createBuckets(ctx context.Context) {
 	if s.hasBuckets.Load() {
-		return nil
+		return
 	}
-	for _, b := range s.site.buckets {
-		_, err := s.client.BucketInfo(ctx, b.name, client.KeyReadOptions{})
-		if code := event.CodeOf(err); code == event.CodeNotFound || code == event.CodeDenied {
-			if _, err = s.client.CreateBucket(ctx, b.name, b.config); err == nil {
-				s.logger.Info("created a bucket of the site", "bucket", b.name)
-			}
-		}
-		switch code := event.CodeOf(err); {
-		case err == nil || code == event.CodeExists:
-		case code == event.CodeDenied || code == event.CodeInvalid:
-			s.logger.Error("cannot create a bucket of the site: if it is missing, use 'edri kv bucket create'", "bucket", b.name, "error", err)
-		default:
-			return fmt.Errorf("create bucket %s: %w", b.name, err)
-		}
-	}
-	s.hasBuckets.Store(true)
-	return nil
-}
-
-// prepare creates the buckets before any request needs them. After a failure, the next write tries again.
-func (s *served) prepare(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	if err := s.createBuckets(limited); err != nil && ctx.Err() == nil {
-		s.logger.Warn("the site's buckets are not created yet", "error", err)
+	done := true
+	for _, b := range s.site.buckets {
+		err := s.createBucket(limited, b)
+		if code := event.CodeOf(err); err != nil && ctx.Err() == nil {
+			s.warnOnce(b.name+" "+string(code), "cannot create a bucket of the site: if it is missing, use 'edri kv bucket create'", "bucket", b.name, "error", err)
+		}
+		done = done && (err == nil || event.CodeOf(err) == event.CodeDenied || event.CodeOf(err) == event.CodeInvalid)
 	}
+	s.hasBuckets.Store(done)
+}
+
+func (s *served) createBucket(ctx context.Context, b bucket) error {
+	_, err := s.client.BucketInfo(ctx, b.name, client.KeyReadOptions{})
+	if code := event.CodeOf(err); code != event.CodeNotFound && code != event.CodeDenied {
+		return err
+	}
+	if _, err = s.client.CreateBucket(ctx, b.name, b.config); err == nil {
+		s.logger.Info("created a bucket of the site", "bucket", b.name)
+	}
+	if event.CodeOf(err) == event.CodeExists { // another gateway was faster
+		return nil
+	}
+	return err
 }

@@ -63,7 +63,7 @@ func (h *Handler) develop(ctx context.Context, d *development, site *Site, loade
 	default:
 		h.serve(site)
 		h.mistakes.Store(nil)
-		h.serving.Load().prepare(ctx)
+		h.serving.Load().createBuckets(ctx)
 	}
 	h.mu.Lock()
 	hub := h.hub

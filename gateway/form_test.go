@@ -35,6 +35,7 @@ func TestEveryReasonOfARefusedFormIsShown(t *testing.T) {
 		"all":     {`{{range $k, $v := .Errors}}[{{$k}}]{{end}}({{.Problem}})`, "[&lt;b&gt;][count]()"},
 		"one":     {`[{{.Errors.count}}]({{.Problem}})`, "[must be an integer](&lt;b&gt; is unknown)"},
 		"own":     {`{{if .Errors.count}}[How many?]{{end}}({{.Problem}})`, "[How many?](&lt;b&gt; is unknown)"},
+		"cut":     {`{{range .Errors}}[{{slice . 0 2}}]{{end}}`, "[is][mu]"},
 		"problem": {`({{.Problem}})`, "(&lt;b&gt; is unknown; count must be an integer)"},
 		"none": {
 			`{{if .Errors}}Sorry{{end}}{{edri}}`,
@@ -96,7 +97,7 @@ func TestOnlyDevelopersSeeTheErrorsOfTemplates(t *testing.T) {
 func TestASiteCreatesItsBuckets(t *testing.T) {
 	t.Parallel()
 	s := openSite(t, gateway.Options{}, map[string]string{
-		"site.yaml": "buckets: {carts: {ttl: 2d, history: 3}, old: {history: 9}, plain: }\nroutes: {POST /: {notify: sent}}",
+		"site.yaml": "buckets: {carts: {ttl: 2d, history: 3}, old: {history: 9}, plain: , wrong: {ttl: 1ns}}\nroutes: {POST /: {notify: sent}}",
 	})
 	if _, err := s.cluster.CreateBucket(t.Context(), "old", client.BucketConfig{History: 2}); err != nil {
 		t.Fatal(err)

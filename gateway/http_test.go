@@ -106,6 +106,15 @@ func prefixes(t *testing.T, s *shop) {
 	(&shop{url: mounted.URL}).do(t, "GET", "/in/links?a=b", "").want(t, 200, `href="/in/me"`)
 }
 
+func TestALateAnswerStaysUnderThePrefix(t *testing.T) {
+	t.Parallel()
+	s := openSite(t, gateway.Options{}, map[string]string{"site.yaml": "routes: {POST /: {request: slow, wait: 1ms}}"})
+	a := s.do(t, "POST", "/", "a=b", "X-Forwarded-Prefix", "/shop", "Accept", "text/html")
+	a.want(t, 202)
+	a.wantHeader(t, "Location", "/shop/_edri/answers/")
+	a.wantHeader(t, "Refresh", "url=/shop/_edri/answers/")
+}
+
 // Over plain HTTP a browser sends Origin without Sec-Fetch-Site.
 func TestAFormPassesAProxyThatNamesTheHost(t *testing.T) {
 	t.Parallel()

@@ -68,24 +68,25 @@ func reasonsOf(p problem, err error) (general []string, byField map[string]strin
 //
 // A page shows a reason if it looks different without it. So a page may also show a text of its own.
 func (x *exchange) renderRefused(p *page, dot map[string]any, general []string, byField map[string]string) ([]byte, error) {
-	var failed error
-	render := func(problem string, reasons map[string]string) []byte {
+	render := func(problem string, reasons map[string]string) ([]byte, error) {
 		dot["Problem"], dot["Errors"] = problem, reasons
-		html, err := x.render(p, dot)
-		failed = cmp.Or(failed, err)
+		return x.render(p, dot)
+	}
+	try := func(reasons map[string]string) []byte {
+		html, _ := render("", reasons) // only the page that is sent must work
 		return html
 	}
-	noField := render("", map[string]string{"": ""}) // not empty, for pages with {{if .Errors}}
+	noField := try(map[string]string{"": ""}) // not empty, for pages with {{if .Errors}}
 	for _, name := range slices.Sorted(maps.Keys(byField)) {
-		if bytes.Equal(render("", map[string]string{name: byField[name]}), noField) {
+		if bytes.Equal(try(map[string]string{name: byField[name]}), noField) {
 			general = append(general, name+" "+byField[name])
 		}
 	}
 	problem := strings.Join(general, "; ")
-	html := render(problem, byField)
-	if problem != "" && bytes.Equal(html, render("", byField)) {
+	html, err := render(problem, byField)
+	if err == nil && problem != "" && bytes.Equal(html, try(byField)) {
 		// The end is the one place that is surely outside of scripts and attributes. autofocus scrolls there.
 		html = append(html, `<p role="alert" tabindex="-1" autofocus>`+template.HTMLEscapeString(problem)+"</p>\n"...)
 	}
-	return html, failed
+	return html, err
 }

@@ -21,7 +21,7 @@ func (h *Handler) Follow(ctx context.Context) {
 	last := ""
 	d := &development{}
 	defer d.end()
-	h.serving.Load().prepare(ctx)
+	h.serving.Load().createBuckets(ctx)
 	for {
 		select {
 		case <-ctx.Done():
@@ -51,7 +51,7 @@ func (h *Handler) reload(ctx context.Context, d *development) {
 	if site.version != h.Site().version {
 		h.serve(site)
 		h.logger.Info("a new version of the site is served", "site", site.name, "version", site.version[:12])
-		h.serving.Load().prepare(ctx)
+		h.serving.Load().createBuckets(ctx)
 	}
 }
 

@@ -58,11 +58,7 @@ func (x *exchange) send(rt *route, t *eventType, wrong invalid, by func(*route, 
 		}
 	}
 	if rt.method != http.MethodGet { // the handler of an unrecorded request may write by a client of its own
-		if !x.hasBuckets.Load() { // else the request needs no timer
-			if err := x.createBuckets(x.context()); err != nil {
-				return err
-			}
-		}
+		x.createBuckets(x.r.Context())
 		x.noteWrite()
 	}
 	return by(rt, stream, x.event(x.id, t, data))
