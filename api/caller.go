@@ -252,7 +252,7 @@ func bearerToken(r *http.Request) string {
 func ForReadersOf(part string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		right := core.Right{Verb: core.Read, Object: core.Cluster, Name: part}
-		if err := callerOf(r.Context()).stillNeeds(right); err != nil {
+		if err := callerOf(r.Context()).needsFresh(r.Context(), right); err != nil {
 			callerOf(r.Context()).refused(event.AsError(err))
 			writeProblem(w, newProblem(event.AsError(err)))
 			return

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
@@ -82,4 +83,18 @@ func catchUp(ctx context.Context, replica replicated, token string) *event.Error
 		return event.Errorf(event.CodeUnavailable, "this node cannot check rights now: %s", event.AsError(err).Message)
 	}
 	return nil
+}
+
+// needsFresh is stillNeeds at the start of a call: a right that the caller lacks may have been
+// granted through another node a moment ago.
+func (c caller) needsFresh(ctx context.Context, rights ...core.Right) error {
+	err := c.stillNeeds(rights...)
+	replica, lags := c.rights.(replicated)
+	if !lags || event.CodeOf(err) != event.CodeDenied {
+		return err
+	}
+	if err := catchUp(ctx, replica, ""); err != nil {
+		return err
+	}
+	return c.stillNeeds(rights...)
 }

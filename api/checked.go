@@ -30,7 +30,7 @@ func (guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		if c.unchecked() {
 			return next(ctx, r)
 		}
-		rights, err := check(c, procedure, r.Any())
+		rights, err := check(ctx, c, procedure, r.Any())
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +71,7 @@ func (guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.Str
 		if f := flowOf(ctx); f != nil {
 			conn = &heldConn{StreamingHandlerConn: conn, ctx: ctx, flow: f}
 		}
-		checked := &checkedConn{StreamingHandlerConn: conn, caller: c, end: end}
+		checked := &checkedConn{StreamingHandlerConn: conn, ctx: ctx, caller: c, end: end}
 		defer checked.stop()
 		err := next(ctx, checked)
 		if denied := event.AsError(context.Cause(ctx)); denied != nil && err != nil {
@@ -82,7 +82,7 @@ func (guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.Str
 }
 
 // check refuses a request for which the caller lacks a right. It returns the rights that the table names.
-func check(c caller, procedure string, message any) (rights []core.Right, err error) {
+func check(ctx context.Context, c caller, procedure string, message any) (rights []core.Right, err error) {
 	switch n, known := needs[procedure]; {
 	case !known && c.grants() != nil:
 		return nil, event.Errorf(event.CodeDenied, "%s may not call %s", c.principal, procedure)
@@ -94,7 +94,7 @@ func check(c caller, procedure string, message any) (rights []core.Right, err er
 			return nil, invalid(err)
 		}
 	}
-	return rights, c.stillNeeds(rights...)
+	return rights, c.needsFresh(ctx, rights...)
 }
 
 func generated(message any) (proto.Message, error) {
@@ -160,6 +160,7 @@ func withheld(ctx context.Context, lost error) error {
 // message that it sends, and from time to time.
 type checkedConn struct {
 	connect.StreamingHandlerConn
+	ctx    context.Context // of the stream
 	caller caller
 	end    context.CancelCauseFunc
 
@@ -188,7 +189,7 @@ func (c *checkedConn) beginLocked(message any) (err error) {
 	if c.caller.lost() {
 		return errReopen()
 	}
-	if c.rights, err = check(c.caller, c.Spec().Procedure, message); err == nil {
+	if c.rights, err = check(c.ctx, c.caller, c.Spec().Procedure, message); err == nil {
 		c.timer = time.AfterFunc(recheckInterval, c.again)
 	}
 	return err

@@ -59,10 +59,6 @@ func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.
 	if _, err := newQuery(request); err != nil {
 		return nil, err // before the wait
 	}
-	if request.Stream != "" && !reader.may(core.Read, core.Streams, request.Stream) {
-		request = proto.CloneOf(request)
-		request.Stream = hiddenStream
-	}
 	fresh, err := newFreshness(request.Consistency, request.MinPosition)
 	if err != nil {
 		return nil, err
@@ -89,6 +85,10 @@ func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.
 	}
 	if err := s.await(ctx, fresh); err != nil {
 		return nil, err
+	}
+	if request.Stream != "" && !reader.may(core.Read, core.Streams, request.Stream) {
+		request = proto.CloneOf(request)
+		request.Stream = hiddenStream
 	}
 	begun, err := newScan(s.cfg.Node, request, tail)
 	if err == nil {

@@ -141,6 +141,10 @@ func TestResetRunGoesOnFromAStep(t *testing.T) {
 		"o-1": {Step: "take", Reason: "again"}, "o-2": {Seq: 1}, "o-3": {Revision: 1},
 	} {
 		run := client.RunID{ID: id}
+		until(t, ctx, func() bool { // else the signal may come before the first step
+			r, err := c.Run(ctx, run, client.Linearizable)
+			return err == nil && r.Advance > 0 && !r.Busy
+		})
 		if err := c.SignalRun(ctx, run, workflows.Signal{Name: "go", Input: []byte(`"fast"`)}); err != nil {
 			t.Fatal(err)
 		}

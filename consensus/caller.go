@@ -32,6 +32,7 @@ type permit struct {
 	fits     func(encoded []byte) *event.Error // nil: all events do
 	view     *core.View                        // nil without grants and fits
 	machines *core.Mux
+	caughtUp bool // the node has caught up since the submission came
 	behind   bool // the last commit names a thing that this node does not know, see core.Right.Unseen
 }
 
@@ -120,10 +121,10 @@ func (p *permit) fit(op int, encoded []byte) *event.Error {
 }
 
 // permit checks a commit. If it names something that this node does not know, such as a run that was begun
-// through another node, the node first catches up.
+// through another node, the node first catches up. So it does before it denies a right, which may be new.
 func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	err := p.check(commit)
-	if event.CodeOf(err) != event.CodeNotFound && !p.behind {
+	if code := event.CodeOf(err); p.caughtUp || code != event.CodeNotFound && code != event.CodeDenied && !p.behind {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(w.lifetime, answerPatience)
@@ -133,6 +134,7 @@ func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	}
 	p.close()
 	*p = w.permitOf(caller)
+	p.caughtUp = true
 	return p.check(commit)
 }
 

@@ -75,8 +75,9 @@ func TestCommitsAreCheckedAgainWhenRightsWereTakenAway(t *testing.T) {
 				}}
 				return submitAs(t, node, caller, commits...)
 			}
-			got := submit(alone(add("a", name+"1")), alone(add("b", name+"2")), alone(add("c", name+"3")), in(session, 1, add("a", name+"4")))
-			if want := []event.Code{"", event.CodeDenied, event.CodeDenied, event.CodeUnavailable}; !slices.Equal(got, want) {
+			// The commit that is denied at once comes last, since the node then asks for the grants again.
+			got := submit(alone(add("a", name+"1")), alone(add("b", name+"2")), in(session, 1, add("a", name+"4")), alone(add("c", name+"3")))
+			if want := []event.Code{"", event.CodeDenied, event.CodeUnavailable, event.CodeDenied}; !slices.Equal(got, want) {
 				t.Errorf("%s answers %q, want %q", name, got, want)
 			}
 		}

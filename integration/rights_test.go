@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,6 +20,12 @@ func statusOfRead(t *testing.T, n *cluster.Node, token string) int {
 	t.Helper()
 	request, err := http.NewRequestWithContext(within(t, 30*time.Second), http.MethodGet, n.URL()+"/v1/events?limit=1&consistency=stale", nil)
 	must(t, err)
+	return statusOf(t, request, token)
+}
+
+// statusOf returns the status of a request, 0 if there is no answer.
+func statusOf(t *testing.T, request *http.Request, token string) int {
+	t.Helper()
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -46,6 +53,37 @@ func TestANewTokenWorksAtEveryNode(t *testing.T) {
 	waitUntil(t, ctx, func() bool { return statusOfRead(t, c.Followers(first)[0], "edri_wrong") == http.StatusUnauthorized })
 }
 
+// The principal has a role already, so that only the single right is new to the follower.
+func TestANewRoleWorksAtEveryNode(t *testing.T) {
+	t.Parallel()
+	c := start(t, 3)
+	ctx := within(t, time.Minute)
+	first := leader(t, c)
+	admin := connect(t, "unix:"+filepath.Join(first.DataDir, "admin.sock"))
+	token, err := admin.CreateToken(ctx, "app", time.Time{})
+	must(t, err)
+	must(t, admin.BindRole(ctx, "token/app", "operator"))
+	must(t, admin.UnbindRole(ctx, "anonymous", "admin"))
+	follower := c.Followers(first)[0]
+	for i := range 30 {
+		name := fmt.Sprint("s", i)
+		must(t, admin.SetRole(ctx, client.Role{Name: name, Grants: []client.Grant{
+			{May: []string{"append", "read"}, Names: map[string][]string{"streams": {name}, "subscriptions": {name}}},
+		}}))
+		must(t, admin.BindRole(ctx, "token/app", name))
+		path, contentType, body := "/edri.v1.Subscriptions/Get", "application/json", `{"name":"`+name+`"}`
+		if i%2 == 0 {
+			path, contentType, body = "/v1/events?stream="+name, "application/cloudevents+json", `{"specversion":"1.0","id":"`+name+`","source":"/s","type":"t"}`
+		}
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, follower.URL()+path, strings.NewReader(body))
+		must(t, err)
+		request.Header.Set("Content-Type", contentType)
+		if got := statusOf(t, request, token); got == http.StatusForbidden || got == http.StatusBadRequest {
+			t.Fatalf("%s gets %d", path, got)
+		}
+	}
+}
+
 // A node that was away knows neither the new tokens nor the deleted ones; one that mends its state knows none.
 func TestANodeWithoutTheCurrentRightsIsUnavailable(t *testing.T) {
 	t.Parallel()
@@ -71,7 +109,7 @@ func TestANodeWithoutTheCurrentRightsIsUnavailable(t *testing.T) {
 			must(t, admin.DeleteToken(ctx, list.Tokens[0]))
 			created := newToken()
 			if damaged {
-				must(t, os.Truncate(filepath.Join(away.DataDir, "data-000000", "state.db"), 4096))
+				must(t, os.Truncate(filepath.Join(away.DataDir, "data-000001", "state.db"), 4096))
 			}
 
 			for _, n := range c.Nodes()[:2] {

@@ -57,6 +57,31 @@ func TestHoldersOfOpenIDTokensHaveTheirRoles(t *testing.T) {
 	}
 }
 
+// A node that joins while the issuer is down must not tell callers that their tokens are wrong.
+func TestANodeWithoutTheIssuersKeysIsUnavailable(t *testing.T) {
+	t.Parallel()
+	down := httptest.NewServer(http.NotFoundHandler())
+	defer down.Close()
+	cfg := single(t)
+	cfg.Login = Login{Issuer: down.URL, Audience: "edri", Claim: "sub"}
+	s := start(t, cfg)
+	s.get(t, "/readyz", isOK)
+	for token, want := range map[string]int{"of.the.issuer": http.StatusServiceUnavailable, "edri_wrong": http.StatusUnauthorized} {
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL()+"/v1/events", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Header.Set("Authorization", "Bearer "+token)
+		response, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if response.Body.Close(); response.StatusCode != want {
+			t.Errorf("%q: %s, want %d", token, response.Status, want)
+		}
+	}
+}
+
 func TestSettingsOfAnIssuerBelongTogether(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ issuer, audience, want string }{

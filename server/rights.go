@@ -109,7 +109,11 @@ func (r *rights) Behind() bool {
 func (r *rights) AwaitCluster(ctx context.Context) error { return r.node.AwaitCluster(ctx) }
 
 // CatchUp returns when the node knows all changes of the rights that were acknowledged before the call.
-func (r *rights) CatchUp(ctx context.Context, _ string) error {
+// It fails for a token that the node cannot judge.
+func (r *rights) CatchUp(ctx context.Context, token string) error {
+	if r.login != nil && login.IsToken(token) && !r.login.HasKeys() {
+		return event.Errorf(event.CodeUnavailable, "it has not got the keys of the OpenID issuer yet; its log has the reason")
+	}
 	if err := r.node.Await(ctx, true, 0); err != nil {
 		return err
 	}

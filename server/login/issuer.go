@@ -72,6 +72,9 @@ func (s signatures) VerifySignature(ctx context.Context, token string) ([]byte, 
 // IsToken reports whether a credential has the form of an issuer's token.
 func IsToken(credential string) bool { return strings.Count(credential, ".") == 2 }
 
+// HasKeys reports whether the issuer has ever told this node its keys.
+func (i *Issuer) HasKeys() bool { return i.keys.Load().document != nil }
+
 // Holder returns the name of a token's holder. The reason of a refusal is for the node's log: a stranger
 // must not learn it.
 func (i *Issuer) Holder(token string) (name string, ok bool) {
