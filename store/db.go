@@ -36,8 +36,10 @@ type DB struct {
 	apply  *applyState
 	tx     *Tx // the top
 
-	flushMu sync.Mutex // held during a commit and while Check pins a state
+	flushMu sync.Mutex // held during a commit or a piece of Wipe, and while Check pins a state
 	stuck   bool       // bbolt may have panicked with its locks held; guarded by flushMu
+
+	views openViews
 
 	mu      sync.Mutex
 	current layers // guarded by mu

@@ -31,12 +31,17 @@
 // Publish and Freeze. Any goroutine may call the rest. At most one layer is
 // frozen; Flush runs on another goroutine while apply goes on. Locks, in
 // order: DB.flushMu (a commit, a check), then DB.mu (which layers are current;
-// held for a few instructions).
+// held for a few instructions) or openViews.mu.
 //
 // Every read holds a bbolt read transaction through a count of references. bbolt
 // cannot reuse pages that an open one sees, so a view held for long makes the
 // file grow; and it cannot move its memory map while one is open, so the file
 // is mapped once, far larger than it is (Config.InitialMmap).
+//
+// # Deleted rows
+//
+// bbolt leaves deleted and replaced rows in free pages until it uses these again. A copy
+// (Pin.WriteTo) has zeros there, and Wipe writes zeros there in the file itself.
 //
 // # Damage
 //

@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"runtime/debug"
+	"sync"
 	"sync/atomic"
 
 	"go.etcd.io/bbolt"
@@ -36,7 +37,42 @@ func (db *DB) openFileView() (f *fileView, err error) {
 			return nil, err
 		}
 	}
+	db.views.add(f)
 	return f, nil
+}
+
+// openViews are the states of the file that somebody reads.
+type openViews struct {
+	mu    sync.Mutex
+	ended map[*fileView]chan struct{} // closed when the view leaves
+}
+
+func (s *openViews) add(f *fileView) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ended == nil {
+		s.ended = map[*fileView]chan struct{}{}
+	}
+	s.ended[f] = make(chan struct{})
+}
+
+func (s *openViews) remove(f *fileView) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	close(s.ended[f])
+	delete(s.ended, f)
+}
+
+// before returns a channel for each state older than f, which is closed when nobody reads that state.
+func (s *openViews) before(f *fileView) (ends []<-chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for other, ended := range s.ended {
+		if other.tx.ID() < f.tx.ID() {
+			ends = append(ends, ended)
+		}
+	}
+	return ends
 }
 
 // findBucket returns where the tree of a bucket begins.
@@ -76,6 +112,7 @@ func (f *fileView) release() {
 	if f == nil || f.refs.Add(-1) > 0 {
 		return
 	}
+	f.db.views.remove(f)
 	_ = f.tx.Rollback() // fails only where the transaction has ended
 }
 

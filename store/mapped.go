@@ -20,26 +20,56 @@ type mapped struct {
 	data      []byte // all pages of this state
 	pageSize  uint64
 	highWater pageID
+	free      pageID // of the freelist; 0: its meta page is damaged
 }
 
 // newMapped returns the pages that tx sees. They are valid while tx is open:
-// the map never moves (DB.options), and bbolt does not reuse the pages.
+// the map never moves (DB.options), and bbolt does not reuse the pages. No commit may have
+// followed the one that tx sees: it would overwrite the meta pages.
 func newMapped(path string, tx *bbolt.Tx) mapped {
 	info := tx.DB().Info()
 	// Info returns, as a number, the address of a map that the garbage collector does
 	// not own.
 	base := *(**byte)(unsafe.Pointer(&info.Data))
 	pageSize := uint64(info.PageSize)
-	return mapped{
+	m := mapped{
 		path:      path,
 		data:      unsafe.Slice(base, tx.Size()),
 		pageSize:  pageSize,
 		highWater: uint64(tx.Size()) / pageSize,
 	}
+	for i := range uint64(2) {
+		if meta, _, err := parseMeta(m.data[i*pageSize:]); err == nil && meta.txid == uint64(tx.ID()) {
+			m.free = meta.freelist
+		}
+	}
+	return m
 }
 
-// page returns page id with its overflow, if its header is sound.
+// freelist returns the free pages. It aliases the map.
+func (m *mapped) freelist() (freelist, error) {
+	p, err := m.anyPage(m.free)
+	if err != nil {
+		return nil, err
+	}
+	free, err := parseFreelist(p)
+	if err != nil {
+		return nil, m.corrupt("%v", err)
+	}
+	return free, nil
+}
+
+// page returns page id of a tree with its overflow, if its header is sound.
 func (m *mapped) page(id pageID) (page, error) {
+	p, err := m.anyPage(id)
+	if err != nil {
+		return page{}, err
+	}
+	return p, m.layout(p)
+}
+
+// anyPage returns page id with its overflow, whatever its kind.
+func (m *mapped) anyPage(id pageID) (page, error) {
 	if id < 2 || id >= m.highWater {
 		return page{}, m.corrupt("page %d is referred to but pages are [2, %d)", id, m.highWater)
 	}
@@ -49,7 +79,7 @@ func (m *mapped) page(id pageID) (page, error) {
 		return page{}, m.corrupt("page %d says that it is page %d and runs on for %d", id, got, n)
 	}
 	p.buf = p.buf[: (1+n)*m.pageSize : (1+n)*m.pageSize]
-	return p, m.layout(p)
+	return p, nil
 }
 
 // layout checks a page's kind, and its count by where its rows start.

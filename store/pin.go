@@ -41,11 +41,16 @@ func (p *Pin) Get(t Table, key []byte) ([]byte, error) {
 func (p *Pin) Size() int64 { return p.file.tx.Size() }
 
 // WriteTo writes the durable state as a database file, which need not be
-// whole before CheckFile has passed on it. An error of reading matches ErrIO;
-// one of w is returned as it is.
+// whole before CheckFile has passed on it. Its free pages are zeros, so it has
+// nothing of deleted rows. An error of reading matches ErrIO or ErrCorrupt; one
+// of w is returned as it is.
 func (p *Pin) WriteTo(w io.Writer) (int64, error) {
 	to := &target{w: w}
-	n, err := p.file.tx.WriteTo(to)
+	wiped, err := p.file.newWipedCopy(to)
+	if err != nil {
+		return 0, err
+	}
+	n, err := p.file.tx.WriteTo(wiped)
 	switch {
 	case to.err != nil:
 		return n, fmt.Errorf("copy %s: %w", p.file.db.path, to.err)

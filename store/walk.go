@@ -29,8 +29,11 @@ type walker struct {
 // walk visits every tree of the file and accounts for every page. Rows come in the
 // order of their buckets' names, and in each bucket in that of their keys.
 func (f *boltFile) walk(ctx context.Context, deep bool, row RowFunc) error {
-	w := f.walker(ctx, deep, row)
-	if f.meta.freelist == noFreelist {
+	return f.walker(ctx, deep, row).all()
+}
+
+func (w *walker) all() error {
+	if w.meta.freelist == noFreelist {
 		return w.trees()
 	}
 	if err := w.freelist(); err != nil {
@@ -80,22 +83,16 @@ func (w *walker) freelist() error {
 	if err != nil {
 		return err
 	}
-	if p.flags() != flagFreelist {
-		return w.corrupt("page %d: flags %#x, want a freelist", p.id, p.flags())
+	ids, err := parseFreelist(p)
+	if err != nil {
+		return w.corrupt("%v", err)
 	}
 	if err := w.use(p.id, p.overflow(), pageUsed); err != nil {
 		return err
 	}
-	ids, count := p.buf[pageHeader:], uint64(p.count())
-	if count == 0xFFFF { // too many for 16 bits: the first id is the count
-		count, ids = native.Uint64(ids), ids[8:]
-	}
-	if count > uint64(len(ids)/8) {
-		return w.corrupt("freelist: %d pages do not fit its page", count)
-	}
 	last := pageID(0)
-	for i := range count {
-		id := native.Uint64(ids[i*8:])
+	for i := range ids.len() {
+		id := ids.at(i)
 		if id <= last {
 			return w.corrupt("freelist: page %d follows page %d", id, last)
 		}
