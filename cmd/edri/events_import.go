@@ -103,6 +103,10 @@ func (a *app) importFile(ctx context.Context, path string, f importFlags) error 
 	switch {
 	case errors.Is(err, errOtherInput), errors.Is(err, errChanged), errors.Is(err, errOtherImport):
 		return err // another run would end like this one
+	case errors.Is(err, errUnpack) && total.Last > 0:
+		return fmt.Errorf("%w; import an intact copy to add the missing events", err)
+	case err != nil && total.sent > total.Last:
+		return fmt.Errorf("%w; lines %d to %d were sent without an answer and are not counted; run the same command again to continue", err, total.Last+1, total.sent)
 	case err != nil && total.Last > 0:
 		return fmt.Errorf("%w; run the same command again to continue after line %d", err, total.Last)
 	case err != nil:
@@ -195,6 +199,7 @@ type summary struct {
 	Seconds float64 `json:"seconds"`
 
 	unit string // "event", if the input is not cut into lines
+	sent uint64 // the last line that was sent
 }
 
 func (a *app) writeSummary(producer string, s summary, took time.Duration) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,10 +132,8 @@ func (im *importer) take(ctx context.Context, f found) error {
 	switch {
 	case f.bad != nil:
 		if im.strict {
-			for len(im.underway)+len(im.waiting) > 0 {
-				if err := im.drain(ctx); err != nil {
-					return err
-				}
+			if err := im.drain(ctx); err != nil {
+				return err
 			}
 		}
 		return im.badLine(reject{line: f.line, why: f.bad, text: f.text, again: f.line <= im.from.line})
@@ -142,7 +141,8 @@ func (im *importer) take(ctx context.Context, f found) error {
 		im.ended = true
 		return im.checkLength(f.lines)
 	case f.err != nil:
-		return f.err
+		// The batches under way are stored all the same, so they must be counted.
+		return cmp.Or(im.drain(ctx), f.err)
 	case f.batch != nil:
 		im.waiting = append(im.waiting, f.batch)
 	}
@@ -161,14 +161,18 @@ func (im *importer) checkLength(lines uint64) error {
 	return nil
 }
 
-// drain sends or settles one batch.
-func (im *importer) drain(ctx context.Context) error {
-	if len(im.underway) > 0 {
-		return im.settle(ctx)
+// drain sends and settles all batches that were read.
+func (im *importer) drain(ctx context.Context) (err error) {
+	for err == nil && len(im.underway)+len(im.waiting) > 0 {
+		if len(im.underway) > 0 {
+			err = im.settle(ctx)
+			continue
+		}
+		b := im.waiting[0]
+		im.waiting = im.waiting[1:]
+		err = im.send(ctx, b)
 	}
-	b := im.waiting[0]
-	im.waiting = im.waiting[1:]
-	return im.send(ctx, b)
+	return err
 }
 
 // badLine counts and reports a line that is not stored. With strict the import
@@ -207,6 +211,7 @@ func (im *importer) send(ctx context.Context, b *batch) error {
 		return im.recover(ctx, s, err)
 	}
 	im.sentUpTo = b.end().line
+	im.total.sent = max(im.total.sent, im.sentUpTo)
 	im.underway = append(im.underway, s)
 	return nil
 }

@@ -3,58 +3,29 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"compress/gzip"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 
-	"github.com/klauspost/compress/zstd"
 	"golang.org/x/text/encoding/unicode"
 )
 
-// The first bytes of files, by their format.
+// The first bytes of text, by its encoding.
 const (
-	magicGzip  = "\x1f\x8b"
-	magicZstd  = "\x28\xb5\x2f\xfd"
 	markUTF8   = "\xef\xbb\xbf"
 	markUTF16B = "\xfe\xff"
 	markUTF16L = "\xff\xfe"
 )
 
-// packed are the formats that are not unpacked here.
-var packed = map[string]string{
-	"PK\x03\x04": "a zip archive or a spreadsheet", "BZh": "packed with bzip2", "\xfd7zXZ": "packed with xz",
-}
-
 // textOf returns the text of r as UTF-8 without a byte-order mark, unpacked if it is
 // packed with gzip or zstd. plain says that r had such text already.
 func textOf(r io.Reader) (text *bufio.Reader, plain bool, err error) {
 	raw := bufio.NewReaderSize(r, inputBuffer)
-	begin := beginning(raw, 6)
-	for magic, what := range packed {
-		if bytes.HasPrefix(begin, []byte(magic)) {
-			return nil, false, fmt.Errorf("the input is %s: unpack it first, or pack it with gzip or zstd", what)
-		}
+	if text, err = unpack(raw); err != nil {
+		return nil, false, err
 	}
-	text = raw
-	switch {
-	case bytes.HasPrefix(begin, []byte(magicGzip)):
-		unpacked, err := gzip.NewReader(raw)
-		if err != nil {
-			return nil, false, fmt.Errorf("unpack input: %w", err)
-		}
-		text = bufio.NewReaderSize(unpacked, inputBuffer)
-	case bytes.HasPrefix(begin, []byte(magicZstd)):
-		// One block at a time needs no goroutine that somebody has to end.
-		unpacked, err := zstd.NewReader(raw, zstd.WithDecoderConcurrency(1))
-		if err != nil {
-			return nil, false, fmt.Errorf("unpack input: %w", err)
-		}
-		text = bufio.NewReaderSize(unpacked, inputBuffer)
-	}
-	begin = beginning(text, 2)
+	begin := beginning(text, 2)
 	order := unicode.LittleEndian
 	switch {
 	case len(begin) < 2:
@@ -83,12 +54,19 @@ func beginning(r *bufio.Reader, n int) []byte {
 var errCSV = errors.New(`the input is CSV, and import takes CloudEvents in JSON. Make an event of each row first, with an id, a source and a type, for example: ` +
 	`python3 -c 'import csv,json,sys; [print(json.dumps({"specversion":"1.0","id":r["id"],"source":"/table","type":"row","data":r})) for r in csv.DictReader(sys.stdin)]' <table.csv >events.ndjson`)
 
+// tarMagicAt is where the header of a tar archive says so.
+const tarMagicAt = 257
+
+var errTar = errors.New("the input is a tar archive: import its files, for example with: tar -xOf FILE | edri events import - --producer NAME")
+
 // unitsOf cuts text into lines or into JSON values, by how it begins.
 func unitsOf(text *bufio.Reader) (u units, lines bool, err error) {
 	_ = beginning(text, 1) // waits for some input; more of it may be long in coming
 	begin := beginning(text, text.Buffered())
 	first := bytes.TrimSpace(begin)
 	switch {
+	case len(begin) > tarMagicAt && (bytes.HasPrefix(begin[tarMagicAt:], []byte("ustar\x00")) || bytes.HasPrefix(begin[tarMagicAt:], []byte("ustar  \x00"))):
+		return nil, false, errTar
 	case bytes.HasPrefix(first, []byte("[")):
 		return newValueReader(text, true), false, nil
 	case goesOverLines(first):

@@ -35,6 +35,9 @@ func zstandard(t *testing.T, s string) string {
 	return string(w.EncodeAll([]byte(s), nil))
 }
 
+// skippable is a frame of zstd without content.
+const skippable = "\x5e" + magicSkippable + "\x02\x00\x00\x00.."
+
 // wide is s in UTF-16, the byte at low being the lower one of two.
 func wide(s string, low int) string {
 	var b []byte
@@ -90,6 +93,10 @@ func TestInputsAreReadHoweverTheyAreSaved(t *testing.T) {
 		"big-endian without mark": {wide(lines, 1), wantLines, true},
 		"gzip":                    {gzipped(t, lines), wantLines, true},
 		"gzip, twice":             {gzipped(t, lines[:len(lines)-8]) + gzipped(t, lines[len(lines)-8:]), wantLines, true},
+		"gzip, padded":            {gzipped(t, lines) + strings.Repeat("\x00", 500), wantLines, true},
+		"gzip, first is empty":    {gzipped(t, "") + gzipped(t, lines), wantLines, true},
+		"zstd, skippable frames":  {skippable + zstandard(t, lines[:5]) + skippable + zstandard(t, lines[5:]) + skippable, wantLines, true},
+		"zstd, window of 2 GiB":   {magicZstd + "\x00\xa8\x19\x00\x00{}\n", []string{"{}"}, true},
 		"zstd of UTF-16":          {zstandard(t, wide("\ufeff"+lines, 0)), wantLines, true},
 		"empty":                   {"", nil, true},
 		"one byte":                {"\n", []string{""}, true},
@@ -119,6 +126,9 @@ func TestInputsThatAreNoEventsSayWhatTheyAre(t *testing.T) {
 		"packed table":     {gzipped(t, "id,total\n1,7\n"), "CSV"},
 		"spreadsheet":      {"PK\x03\x04....", "zip"},
 		"xz":               {"\xfd7zXZ\x00..", "xz"},
+		"lz4":              {"\x04\x22\x4d\x18...", "lz4"},
+		"tar":              {gzipped(t, "events.json"+strings.Repeat("\x00", 246)+"ustar\x0000"), "tar -xOf"},
+		"data behind gzip": {gzipped(t, "{}\n") + "{}\n", "other data follows"},
 		"damaged gzip":     {"\x1f\x8b......", "unpack input"},
 		"cut gzip":         {gzipped(t, "{}\n")[:14], "unexpected EOF"},
 		"array cut off":    {`[{"a":1},`, "unexpected"},

@@ -36,6 +36,9 @@ func (v *valueReader) next() ([]byte, error) {
 	if errors.Is(err, io.EOF) {
 		return nil, io.EOF
 	}
+	if errors.Is(err, errUnpack) {
+		return nil, err
+	}
 	v.at.number++
 	v.at.offset = v.in.InputOffset()
 	if err != nil {
