@@ -72,6 +72,9 @@ history is shortened at its next change. Existing times to live stay.`,
 	flags := cmd.Flags()
 	registerBucketConfig(flags, &given)
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
+		if err := needsChange(cmd); err != nil {
+			return err
+		}
 		return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 			was, err := c.BucketInfo(ctx, args[0], client.KeyReadOptions{})
 			if err != nil {

@@ -30,6 +30,9 @@ already due fire with the old settings. A new --limit counts from zero.`,
 	f.register(cmd)
 	cmd.Flags().Uint64Var(&revision, "revision", 0, "only if the schedule is at this revision; default its revision when the command starts")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
+		if err := needsChange(cmd, "revision"); err != nil {
+			return err
+		}
 		return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 			s, err := c.Schedule(ctx, args[0], client.Linearizable)
 			if err != nil {

@@ -68,6 +68,10 @@ func (a *app) purgeStream(ctx context.Context, name string, before event.Revisio
 	if err := c.PurgeStream(ctx, name, before); err != nil {
 		return err
 	}
+	if before == 1 {
+		a.note("no event comes before revision 1: to purge the whole stream, give its last revision plus one")
+		return a.writePurged(0)
+	}
 	return a.writePurged(1)
 }
 

@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +20,9 @@ func (a *app) subscriptionsDismissCommand() *cobra.Command {
 		Short: "Delete dead letters without handling them",
 		Long: `Permanently delete the dead letters at the given positions, or all with --all. An event
 in the dead-letter stream records them and the reason. If the subscription has --on-dead
-hold, it then delivers the events that they held back.`,
+hold, it then delivers the events that they held back.
+
+The exit code is 3 if a position is not a dead letter. The others are dismissed.`,
 		Example: `  edri subscriptions dismiss orders 17 --reason 'a test order'
   edri subscriptions dismiss orders --all --reason 'the shop is closed'`,
 		Args: cobra.MinimumNArgs(1),
@@ -37,7 +41,7 @@ hold, it then delivers the events that they held back.`,
 				if err != nil {
 					return err
 				}
-				return a.writeDismissed(count)
+				return errors.Join(a.writeDismissed(count), notDead(args[0], positions, count))
 			})
 		}),
 	}
@@ -59,6 +63,20 @@ func eachThousand(positions []event.Position, call func() (int, error)) (count i
 			return count, err
 		}
 	}
+}
+
+// notDead is the error of a command that took only count of the positions, nil if it took all.
+func notDead(subscription string, positions []event.Position, count int) error {
+	named := len(slices.Compact(slices.Sorted(slices.Values(positions))))
+	if count >= named {
+		return nil
+	}
+	what := fmt.Sprintf("%d of the %d positions", named-count, named)
+	if named == 1 {
+		what = "position " + positions[0].String()
+	}
+	return event.Errorf(event.CodeNotFound, "subscription %q has no dead letter at %s: 'edri subscriptions dead' lists the dead letters, and 'edri subscriptions show' the pending events",
+		subscription, what)
 }
 
 func (a *app) writeDismissed(count int) error {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -20,7 +21,10 @@ func (a *app) subscriptionsRedriveCommand() *cobra.Command {
 		Short: "Deliver dead letters again",
 		Long: `Deliver the dead letters at the given positions again, or all with --all. Their attempts
 count from zero. They are delivered without regard to their ordering keys. But if the
-subscription has --on-dead hold, each comes before the other events with its key.`,
+subscription has --on-dead hold, each comes before the other events with its key.
+
+The exit code is 3 if a position is not a dead letter, or lies ahead of the subscription
+after a seek. The others are redriven.`,
 		Example: `  edri subscriptions redrive orders 17 23
   edri subscriptions redrive orders --all`,
 		Args: cobra.MinimumNArgs(1),
@@ -37,7 +41,7 @@ subscription has --on-dead hold, each comes before the other events with its key
 				if err != nil {
 					return err
 				}
-				return a.writeRedriven(count)
+				return errors.Join(a.writeRedriven(count), notDead(args[0], positions, count))
 			})
 		}),
 	}
