@@ -179,15 +179,7 @@ func (a *app) writeStatus(answers []nodeAnswer) error {
 		for i, n := range answers {
 			infos[i] = newNodeInfo(n)
 		}
-		if a.output == outputJSON {
-			return a.writeJSON(infos)
-		}
-		for _, info := range infos {
-			if err := a.writeJSON(info); err != nil {
-				return err
-			}
-		}
-		return nil
+		return a.writeJSON(infos)
 	}
 	if slices.ContainsFunc(answers, func(n nodeAnswer) bool { return isHidden(n.status) }) {
 		return a.writePlaces(answers)

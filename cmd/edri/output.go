@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"reflect"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -178,8 +179,18 @@ func (a *app) writeDeleted(kind, name string) error {
 	return wrapWrite(err)
 }
 
-// writeJSON writes one value: indented as json, on one line as jsonl.
+// writeJSON writes one value: indented as json, on one line as jsonl. A slice has a line for each
+// element in jsonl.
 func (a *app) writeJSON(v any) error {
+	_, encoded := v.(json.RawMessage)
+	if list := reflect.ValueOf(v); a.output == outputJSONL && list.Kind() == reflect.Slice && !encoded {
+		for i := range list.Len() {
+			if err := a.writeJSON(list.Index(i).Interface()); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 	encoder := json.NewEncoder(a.stdout)
 	encoder.SetEscapeHTML(false)
 	if a.output == outputJSON {

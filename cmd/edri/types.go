@@ -179,11 +179,16 @@ func (a *app) writeTypes(types []client.EventType, sets []client.TypeSet) error 
 		all.Types = append(all.Types, s)
 		fmt.Fprintf(table, "%s\t%s\t%s\n", printable(s.Name), printable(s.Kind), printable(s.Set))
 	}
+	rows := all.Types
 	for _, set := range sets {
 		all.Sets = append(all.Sets, shownSet{set.Name, append([]string{}, set.Closed...)})
 		for _, prefix := range set.Closed {
 			fmt.Fprintf(table, "%s*\tclosed\t%s\n", printable(prefix), printable(set.Name))
+			rows = append(rows, shownType{prefix + "*", "closed", set.Name})
 		}
+	}
+	if a.output == outputJSONL {
+		return a.writeJSON(rows)
 	}
 	if a.output != outputText {
 		return a.writeJSON(all)

@@ -97,16 +97,17 @@ func workerMain(code workflows.Defined) {
 // defineWorkflow makes a version of the scripts' workflow known, as a worker does that is gone
 // then.
 //
-//	define VERSION
+//	define VERSION [ANOTHER NAME]
 func defineWorkflow(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 1 {
-		ts.Fatalf("usage: define VERSION")
+	if neg || len(args) == 0 {
+		ts.Fatalf("usage: define VERSION [ANOTHER NAME]")
 	}
+	name := append(args, "fulfil")[1]
 	version, err := strconv.ParseUint(args[0], 10, 32)
 	ts.Check(err)
 	c, err := client.New(client.Config{Servers: []string{ts.Getenv("EDRI_URL")}})
 	ts.Check(err)
-	ts.Check(c.Define(context.Background(), workflows.Definition{Name: "fulfil", Version: uint32(version)}))
+	ts.Check(c.Define(context.Background(), workflows.Definition{Name: name, Version: uint32(version)}))
 	ts.Check(c.Close())
 }
 
