@@ -18,7 +18,30 @@ func (s *service) getRetention(ctx context.Context, f *getRetentionFrame) (*edri
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}
-	return s.retention()
+	response, err := s.retention()
+	if err == nil && request.Holders {
+		response.Holders, err = s.retentionHolders(callerOf(ctx))
+	}
+	return response, err
+}
+
+// retentionHolders names the holders to a caller who controls retention, or may read them.
+func (s *service) retentionHolders(c caller) (list []*edriv1.RetentionHolder, err error) {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	holders, err := v.Holders(s.cfg.Node.Now())
+	if event.CodeOf(err) == event.CodeCompacted {
+		return nil, event.Errorf(event.CodeUnavailable, "retention deleted a file while it was read; try again")
+	}
+	for _, h := range holders {
+		if !c.may(core.Control, core.Cluster, core.PartRetention) && !c.may(h.Read.Verb, h.Read.Object, h.Read.Name) {
+			h.Name = ""
+		}
+		list = append(list, &edriv1.RetentionHolder{
+			StreamPrefix: h.StreamPrefix, TypePrefix: h.TypePrefix, Position: uint64(h.Position), Kind: h.Kind, Name: h.Name,
+		})
+	}
+	return list, err
 }
 
 func (s *service) setRetention(ctx context.Context, f *setRetentionFrame) (*edriv1.RetentionResponse, error) {

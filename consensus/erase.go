@@ -14,8 +14,9 @@ import (
 )
 
 // Erase takes the events that no read returns any more, purged ones and those that retention has
-// ended, from the disks of all nodes. Each does so in the background. It is done where the Pulse of
-// a member has the position that is returned, or a later one.
+// ended, from the disks of all nodes, and all that the state still has of deleted keys, runs and dead
+// letters. Each node does so in the background. It is done where the Pulse of a member has
+// the position that is returned, or a later one.
 func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	id, err := uuid.NewV7()
 	if err != nil {
@@ -37,8 +38,8 @@ func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	return erasure.Position, err
 }
 
-// erase carries out the last erasure in this node's files, unless that was done. While files are
-// copied or sealed the next call does it.
+// erase carries out the last erasure in this node's files, unless that was done. If a step has to
+// wait, the next call goes on. Each step may be repeated, so a node that starts does all again.
 func (p *packing) erase(ctx context.Context) error {
 	state := p.core.Load()
 	erasure, err := p.eraseLog(state)
@@ -46,15 +47,75 @@ func (p *packing) erase(ctx context.Context) error {
 		p.fail(err)
 		return err
 	}
+	if erasure <= state.Erased() || state.Durable().Mark.Segment < erasure {
+		return nil
+	}
+	// Copies come before the rows too, since these take long to search.
+	for _, step := range []erasureStep{p.eraseJournal, p.awaitCopies, p.eraseRows, p.awaitCopies, p.wipeState} {
+		if done, err := step(ctx, state, erasure); !done || err != nil {
+			return p.written(ctx, state, err)
+		}
+	}
+	return nil
+}
+
+// erasureStep does a part of an erasure, and reports whether that part is done.
+type erasureStep func(ctx context.Context, state *core.State, erasure event.Position) (done bool, err error)
+
+func (p *packing) eraseJournal(ctx context.Context, state *core.State, erasure event.Position) (bool, error) {
 	journal := state.Journal()
-	if erasure <= journal.Erased() || state.Durable().Mark.Segment < erasure || !p.hasRoom() {
-		return nil
+	if done := erasure <= journal.Erased(); done || !p.hasRoom() {
+		return done, nil
 	}
-	err = journal.Erase(ctx, erasure, p.pace(state, packRateOf(state)))
+	err := journal.Erase(ctx, erasure, p.pace(state, packRateOf(state)))
 	if errors.Is(err, log.ErrBusy) {
-		return nil
+		return false, nil
 	}
-	return p.written(ctx, state, err)
+	return true, err
+}
+
+// eraseRows has deleted data removed from the rows of the state. It is done when the state on disk has none.
+func (p *packing) eraseRows(ctx context.Context, state *core.State, erasure event.Position) (bool, error) {
+	v := state.View()
+	leftovers, err := v.Leftovers(erasure)
+	v.Close()
+	if err != nil {
+		return false, err
+	}
+	for _, l := range leftovers {
+		if l.Op == 0 {
+			continue
+		}
+		if err := p.writes.Propose(ctx, l.Op, l.Body); err != nil {
+			p.logger.Debug("deleted data was not removed from rows", "error", err)
+			break // the next call finds them again
+		}
+	}
+	if len(leftovers) > 0 {
+		return false, nil
+	}
+	if err := p.files.flush(); err != nil {
+		p.fail(err)
+		return false, err
+	}
+	return true, nil
+}
+
+// erasedStagedTTL is how long an erasure leaves fetched segments to a transfer that may go on.
+const erasedStagedTTL = time.Minute
+
+// awaitCopies is done when the data directory has no copy of state or journal: of a backup, of a snapshot
+// on its way, or a generation that was replaced. Copies that begin after eraseRows have no erased data.
+func (p *packing) awaitCopies(context.Context, *core.State, event.Position) (bool, error) {
+	if err := p.files.staged.expire(time.Now(), erasedStagedTTL); err != nil {
+		return false, err
+	}
+	copies, err := p.gens.hasCopies()
+	return !copies, err
+}
+
+func (p *packing) wipeState(ctx context.Context, state *core.State, erasure event.Position) (bool, error) {
+	return true, state.FinishErasure(ctx, erasure, p.pace(state, func() int64 { return packRate }))
 }
 
 const (

@@ -3,6 +3,7 @@ package consensus_test
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -105,5 +106,41 @@ func TestErasedEventsAreInNoFile(t *testing.T) {
 			t.Errorf("the history is now %q", got)
 		}
 		c.expectAppend("later")
+	})
+}
+
+// A backup has its own copies of state and journal in the data directory while its reader is slow.
+func TestAnErasureWaitsForABackupThatBeganBefore(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		c.startAll()
+		c.eventually("all are ready", c.allReady)
+		c.expectAppend("secret")
+		node := c.node(c.leader())
+		reader, writer := io.Pipe()
+		go func() { writer.CloseWithError(node.Backup(t.Context(), consensus.BackupRequest{}, writer)) }()
+		time.Sleep(time.Second)
+		if err := node.PurgeStream(t.Context(), "space", 2); err != nil {
+			t.Fatal(err)
+		}
+		position, err := node.Erase(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		if c.erased(position) {
+			t.Errorf("the erasure is done, but the event stands in %q", c.filesWith("secret"))
+		}
+		if _, err := io.Copy(io.Discard, reader); err != nil {
+			t.Fatal(err)
+		}
+		c.eventually("all nodes have erased the event", func() bool { return c.erased(position) })
+		for _, path := range c.filesWith("secret") {
+			if filepath.Base(filepath.Dir(path)) != "raft" {
+				t.Errorf("it still stands in %s", path)
+			}
+		}
 	})
 }

@@ -110,6 +110,23 @@ func (g generations) all() ([]string, error) {
 	return all, nil
 }
 
+// hasCopies reports whether there is a second generation, or files are staged.
+func (g generations) hasCopies() (bool, error) {
+	all, err := g.all()
+	if err != nil {
+		return false, err
+	}
+	staged, err := os.ReadDir(g.staging())
+	if err != nil {
+		return false, fmt.Errorf("list staging directory: %w", err)
+	}
+	segments, err := os.ReadDir(g.stagedSegments())
+	if err != nil {
+		return false, fmt.Errorf("list staged segments: %w", err)
+	}
+	return len(all) > 1 || len(staged) > 1 || len(segments) > 0, nil // the folder of segments is always there
+}
+
 // fresh returns the directory of a generation after all that there are, empty.
 func (g generations) fresh() (string, error) {
 	all, err := g.all()

@@ -178,7 +178,7 @@ func (h *health) pulse() pulse {
 		feature:  h.level,
 
 		checkpoint: state.Meta().Checkpoint,
-		erased:     state.Journal().Erased(),
+		erased:     state.Erased(),
 	}
 }
 

@@ -31,7 +31,7 @@ func (n *Node) keepHouse() {
 			n.members.advertise()
 		case <-sessions.C:
 			n.leader.expireSessions()
-			if err := n.files.staged.expire(time.Now()); err != nil {
+			if err := n.files.staged.expire(time.Now(), stagedTTL); err != nil {
 				n.logger.Warn("staged segments were not removed", "error", err)
 			}
 		case <-retention.C:

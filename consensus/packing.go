@@ -90,7 +90,7 @@ func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 	return more && err == nil, p.written(ctx, state, err)
 }
 
-// written deals with the error of a segment that was to be written anew.
+// written deals with the error of a file that was to be written anew.
 func (p *packing) written(ctx context.Context, state *core.State, err error) error {
 	switch {
 	case err == nil, ctx.Err() != nil, p.core.Load() != state:
@@ -98,7 +98,7 @@ func (p *packing) written(ctx context.Context, state *core.State, err error) err
 	case errors.Is(err, store.ErrCorrupt), isOwnFailure(err) && !errors.Is(err, syscall.ENOSPC):
 		p.fail(err)
 	default:
-		p.logger.Warn("a segment was not written anew", "error", err)
+		p.logger.Warn("a file was not written anew", "error", err)
 	}
 	return err
 }

@@ -47,7 +47,7 @@ func (l *leader) passRules() {
 	}
 	view, now := l.core.View(), l.health.Now()
 	defer view.Close()
-	looks := ruleLooks{}
+	looks, before := ruleLooks{}, map[core.Rule]event.Position{}
 	due, err := view.DueRules(now, func(r *core.Rule) bool {
 		rule := *r
 		rule.Through = 0
@@ -56,7 +56,7 @@ func (l *leader) passRules() {
 		if look {
 			last = now
 		}
-		looks[rule] = last
+		looks[rule], before[rule] = last, r.Through
 		return look
 	})
 	switch {
@@ -65,6 +65,12 @@ func (l *leader) passRules() {
 	case err != nil:
 		l.fail(err)
 		return
+	}
+	for _, rule := range due {
+		through := rule.Through
+		if rule.Through = 0; through-before[rule] >= core.MaxNeedsLooked {
+			delete(looks, rule) // the search for needed events may have been cut short: go on at the next tick
+		}
 	}
 	if l.looks = looks; len(due) > 0 {
 		l.writes.submitInternal(func(waiter uint64) []byte {

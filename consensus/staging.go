@@ -101,11 +101,11 @@ func (s *staging) use() (leave func()) {
 	}
 }
 
-// expire removes the staged segments if nobody has used them for stagedTTL.
-func (s *staging) expire(now time.Time) error {
+// expire removes the staged segments if nobody has used them for ttl.
+func (s *staging) expire(now time.Time, ttl time.Duration) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.users > 0 || now.Sub(s.used) < stagedTTL {
+	if s.users > 0 || now.Sub(s.used) < ttl {
 		return nil
 	}
 	return s.clearLocked()

@@ -71,7 +71,8 @@
 // # Idempotence
 //
 // A session keeps its last results, at most 256 and 64 KiB of them (the newest
-// always, whatever its size), less those that the client acknowledged.
+// always, whatever its size), less those that the client acknowledged. An erasure drops
+// those that may quote deleted data (leftovers.go).
 //
 // The window holds the fingerprints of the last W events. A commit is judged by
 // the window as it stood when the commit began, and by its own events. A change

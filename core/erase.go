@@ -12,7 +12,7 @@ import (
 // ones, and those that retention has ended. It is an event of the audit stream, which begins a segment of
 // the journal, so that all events before it stand in segments that have ended. Each node then
 // writes these anew, when it has time (log.Journal.Erase). The state says which events go, so a node
-// that was away, or got files from another one, does it later.
+// that was away, or got files from another one, does it later. leftovers.go is about deleted data in the state.
 
 const (
 	erasureType   = event.OwnTypePrefix + "erasure"
@@ -54,6 +54,9 @@ func (c *State) erase(encoded []byte) error {
 	c.segmentBytes = segmentBytes
 	c.put(c.tables.settings, []byte(settingErased), be8(uint64(r.position)))
 	c.put(c.tables.settings, []byte(settingErasedLog), be8(c.meta.Index))
+	if c.meta.Feature >= erasesResultsLevel {
+		c.eraseResults()
+	}
 	return nil
 }
 

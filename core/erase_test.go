@@ -1,8 +1,10 @@
 package core_test
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -49,5 +51,34 @@ func TestAnErasureBeginsASegment(t *testing.T) {
 	}
 	if failed := failure(core.SettingCommit("erased", 1, 0)); failed == nil {
 		t.Error("a setting takes its place")
+	}
+}
+
+// An error's message names keys and ids, and a producer keeps its last result for ever.
+func TestAnErasureDropsResultsThatQuoteData(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	session := h.openSession()
+	commits := []*edriv1.Commit{
+		in(session, 1, add("s", "1")), in(session, 2, addContent("s", "1", "other")),
+		each(in(session, 3, add("s", "2"), at(0, add("s", "3")))), in(session, 4, add("s", "4")),
+	}
+	h.apply(commits...)
+	repeat := func() (codes []string) {
+		for _, r := range h.apply(commits...) {
+			codes = append(codes, r.GetError().GetCode())
+		}
+		return codes
+	}
+	h.raw(core.FeatureCommit(3, 0))
+	h.raw(core.EraseCommit("a", 0))
+	if got, want := repeat(), []string{"", "id_conflict", "", ""}; !slices.Equal(got, want) {
+		t.Errorf("at level 3: got %q, want %q", got, want)
+	}
+	h.rise()
+	h.raw(core.EraseCommit("b", 0))
+	h.reopen(true)
+	if got, want := repeat(), []string{"", "outcome_unknown", "outcome_unknown", ""}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/log"
 )
 
 // StateMachine executes some operations of commits, in the transaction of the whole commit
@@ -34,6 +35,16 @@ type StateMachine struct {
 	// retention back; an age of 0: as long as it is there. Only a machine that can go on without
 	// the event has it, and never had none: apply does not keep its pins (rules.go).
 	Holds func(v *View, pin Pin) (age time.Duration, bytes uint64, err error)
+	// Needs returns the first event that the owner of a pin needs of those that q selects, 0 if there is
+	// none. q has the prefixes of a rule of retention, From and To. After MaxNeedsLooked events it may
+	// return the position that it has reached. Without Needs, a pin stops every rule (holders.go).
+	Needs func(v *View, pin Pin, q log.Query) (event.Position, error)
+	// Owner says whose a pin is.
+	Owner func(v *View, pin Pin) (Owner, error)
+	// Leftovers finds rows with data that was deleted before an erasure, and Quotes reports whether an
+	// edri.v1.OpResult has stored data of the machine. See leftovers.go. Apply calls Quotes.
+	Leftovers func(v *View, erasure event.Position) ([]Leftover, error)
+	Quotes    func(result []byte) bool
 	// Rules returns the present rules for events, see refusal.go. One machine may have some.
 	Rules func() EventRules
 	// Admits and Admit are the leader's check of operations, see admit.go.

@@ -139,8 +139,8 @@ func PassRulesCommit(rules []Rule, waiter uint64) []byte {
 }
 
 // passRules ends events by rules, which never go back. It takes the leader's word for how old
-// they are, and for how long pins of machines that can go on without them hold rules back. The
-// pins of others hold here too.
+// they are, and for which of them the owners of pins need (holders.go). The pins of a machine that
+// cannot say so hold here too.
 func (c *State) passRules(list []byte) error {
 	r := wire.ReadRow(list)
 	for r.More() {
@@ -159,7 +159,7 @@ func (c *State) passRules(list []byte) error {
 			return err
 		}
 		rule.Through = min(rule.Through, c.meta.Mark.Last)
-		pin, err := c.mux.lowestKept(c.tx.Scan(c.tables.pins, nil, be8(uint64(rule.Through)+1), false))
+		pin, err := c.lowestKept(min(is.Through, rule.Through), rule.Through)
 		if err != nil {
 			return err
 		}

@@ -99,6 +99,22 @@ func (s *session) dropOldest() {
 	}
 }
 
+// dropIf lets go of the results for which drop is true, and reports whether there were any.
+func (s *session) dropIf(drop func(result []byte) bool) bool {
+	kept, before := s.kept[:0], s.results
+	for b := s.kept[s.head:]; len(b) > 0; {
+		r, rest, _ := nextKept(b)
+		if drop(r.bytes) {
+			s.results--
+		} else {
+			kept = append(kept, b[:len(b)-len(rest)]...)
+		}
+		b = rest
+	}
+	s.kept, s.head = kept, 0
+	return s.results < before
+}
+
 // acknowledge lets go of the results up to and including a sequence.
 func (s *session) acknowledge(through uint64) {
 	for s.results > 0 {

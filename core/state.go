@@ -136,6 +136,8 @@ type State struct {
 	// its mark.
 	durable atomic.Pointer[Meta]
 
+	erased atomic.Uint64 // see Erased
+
 	checkpoints atomic.Pointer[[]Checkpoint] // oldest first; replaced, never changed
 }
 

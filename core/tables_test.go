@@ -17,7 +17,7 @@ import (
 // nodesOwn are the operations of state machines that only nodes propose: they have no message
 // in the schema.
 var nodesOwn = []uint32{
-	ops.Fire, ops.Advance, ops.Fail, ops.Checkpoint, ops.Sweep, ops.Release, ops.Answer, ops.Forget,
+	ops.Fire, ops.Advance, ops.Fail, ops.Checkpoint, ops.Sweep, ops.Release, ops.Answer, ops.Forget, ops.EraseReasons,
 	ops.AdvanceSchedules, ops.LoseRuns, ops.Looked, ops.ServeVersion, ops.MoveRuns,
 	ops.SetRole, ops.BindRole, ops.AddToken, ops.DeleteToken, ops.RevokeKey,
 }

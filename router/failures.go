@@ -70,6 +70,16 @@ func (f failures) with(stamp int64, reason []byte) failures {
 	return joinFailures(list)
 }
 
+// dropReasons empties all reasons, and reports whether there were any.
+func (f *failures) dropReasons() bool {
+	list, before := f.all(), len(f.list)
+	for i := range list {
+		list[i].reason = ""
+	}
+	*f = joinFailures(list)
+	return len(f.list) < before
+}
+
 func joinFailures(list []failure) failures {
 	f := failures{count: len(list)}
 	for _, one := range list {

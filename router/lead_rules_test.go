@@ -54,7 +54,7 @@ func TestARuleWaitsForASubscriptionAndSparesItsOtherEvents(t *testing.T) {
 	h.must(pauseOf("s", true, ""))
 	k := ruled(h)
 	k.wait(holdFor / 2)
-	if through := k.passRules(); through != 0 {
+	if through := k.passRules(); through != 1 { // up to the first event of the rule
 		t.Fatalf("the rule went to %d", through)
 	}
 	k.wait(holdFor / 2)
@@ -72,7 +72,7 @@ func TestARuleWaitsForASubscriptionAndSparesItsOtherEvents(t *testing.T) {
 	}
 }
 
-// A dead letter holds a rule back no longer either, whatever its type.
+// A dead letter holds a rule back no longer either.
 func TestARuleWaitsForDeadLetters(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
@@ -84,7 +84,7 @@ func TestARuleWaitsForDeadLetters(t *testing.T) {
 	h.must(ack("s", g, 3))
 	k := ruled(h)
 	k.wait(holdFor / 2)
-	if through := k.passRules(); through != 0 {
+	if through := k.passRules(); through != 1 { // up to the first event of the rule
 		t.Fatalf("the rule went to %d", through)
 	}
 	k.wait(holdFor / 2)

@@ -30,22 +30,14 @@ func pin(tx *core.Tx, position event.Position, name []byte) (event.Position, err
 	return position, tx.Pin(position, name)
 }
 
-// holds says for how long a pin keeps rules of retention back. They pass the pin of a generation
+// holds says for how long a pin keeps an event from rules of retention. They pass the pin of a generation
 // then, and leave it: retention still needs it for events that no rule ends. The leader ends the
 // other pins (lead_held.go).
 func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
 	if len(p.Name) != 9 || p.Name[0] != kindProgress {
 		return 0, 0, nil
 	}
-	row, err := v.Get(machineName, p.Name)
-	if row == nil || err != nil {
-		return 0, 0, err
-	}
-	g, err := parseProgress(row)
-	if err != nil {
-		return 0, 0, err
-	}
-	s, _, err := SubscriptionOf(v, string(g.name))
+	s, _, err := subscriptionOfPin(v, p)
 	return s.Config.MaxHoldAge, uint64(s.Config.MaxHoldBytes), err
 }
 

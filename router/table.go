@@ -8,7 +8,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Holds: holds, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Leftovers: leftovers, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
 			SinceFor(func(o createOp) uint32 { return levelOfConfig(o.config) }).
 			Needs(func(o createOp) []core.Right { return defines(o.name, o.config) }),
@@ -41,6 +41,9 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.Release, "release", decodeRelease, nil, m.release).Spares(),
 		core.Op(ops.Answer, "answer", decodeAnswer, nil, m.answer),
 		core.Op(ops.Forget, "forget", decodeForget, nil, m.forget).Spares().Since(forgetLevel),
+
+		// Any node's own, see erase.go.
+		core.Op(ops.EraseReasons, "erase_reasons", decodeEraseReasons, nil, eraseReasons).Spares().Since(eraseReasonsLevel),
 	}}
 }
 

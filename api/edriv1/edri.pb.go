@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -4565,8 +4565,10 @@ func (*DeleteProducerResponse) Descriptor() ([]byte, []int) {
 }
 
 type GetRetentionRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Consistency Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
+	// Also find the holders.
+	Holders       bool `protobuf:"varint,2,opt,name=holders,proto3" json:"holders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4606,6 +4608,13 @@ func (x *GetRetentionRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+func (x *GetRetentionRequest) GetHolders() bool {
+	if x != nil {
+		return x.Holders
+	}
+	return false
 }
 
 // SetRetentionRequest changes what is present.
@@ -4822,7 +4831,10 @@ type RetentionResponse struct {
 	Window uint64 `protobuf:"varint,6,opt,name=window,proto3" json:"window,omitempty"`
 	// In the order of their prefixes. One that was unset is listed until retention has
 	// passed the events that it has ended.
-	Rules         []*RetentionRule `protobuf:"bytes,7,rep,name=rules,proto3" json:"rules,omitempty"`
+	Rules []*RetentionRule `protobuf:"bytes,7,rep,name=rules,proto3" json:"rules,omitempty"`
+	// Only if the request asks for them: at most one for the whole history, and one for
+	// each rule.
+	Holders       []*RetentionHolder `protobuf:"bytes,8,rep,name=holders,proto3" json:"holders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4906,6 +4918,95 @@ func (x *RetentionResponse) GetRules() []*RetentionRule {
 	return nil
 }
 
+func (x *RetentionResponse) GetHolders() []*RetentionHolder {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
+// RetentionHolder keeps events that are old enough to go.
+type RetentionHolder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The rule that waits. Both are empty for the retention of the whole history.
+	StreamPrefix string `protobuf:"bytes,1,opt,name=stream_prefix,json=streamPrefix,proto3" json:"stream_prefix,omitempty"`
+	TypePrefix   string `protobuf:"bytes,2,opt,name=type_prefix,json=typePrefix,proto3" json:"type_prefix,omitempty"`
+	// The first event that is kept.
+	Position uint64 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
+	// "subscription", "dead_letter", "request" or "run".
+	Kind string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The subscription's name, also for a dead letter; the request's position; or the run's
+	// id. Empty if the caller may neither read that thing nor control retention.
+	Name          string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetentionHolder) Reset() {
+	*x = RetentionHolder{}
+	mi := &file_edriv1_edri_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetentionHolder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetentionHolder) ProtoMessage() {}
+
+func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetentionHolder.ProtoReflect.Descriptor instead.
+func (*RetentionHolder) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *RetentionHolder) GetStreamPrefix() string {
+	if x != nil {
+		return x.StreamPrefix
+	}
+	return ""
+}
+
+func (x *RetentionHolder) GetTypePrefix() string {
+	if x != nil {
+		return x.TypePrefix
+	}
+	return ""
+}
+
+func (x *RetentionHolder) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+func (x *RetentionHolder) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RetentionHolder) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 type PurgeStreamRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -4917,7 +5018,7 @@ type PurgeStreamRequest struct {
 
 func (x *PurgeStreamRequest) Reset() {
 	*x = PurgeStreamRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4929,7 +5030,7 @@ func (x *PurgeStreamRequest) String() string {
 func (*PurgeStreamRequest) ProtoMessage() {}
 
 func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4942,7 +5043,7 @@ func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PurgeStreamRequest) GetStream() string {
@@ -4967,7 +5068,7 @@ type PurgeStreamResponse struct {
 
 func (x *PurgeStreamResponse) Reset() {
 	*x = PurgeStreamResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4979,7 +5080,7 @@ func (x *PurgeStreamResponse) String() string {
 func (*PurgeStreamResponse) ProtoMessage() {}
 
 func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4992,7 +5093,7 @@ func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
 }
 
 type EraseRequest struct {
@@ -5003,7 +5104,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5015,7 +5116,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5028,7 +5129,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
 }
 
 type EraseResponse struct {
@@ -5041,7 +5142,7 @@ type EraseResponse struct {
 
 func (x *EraseResponse) Reset() {
 	*x = EraseResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5053,7 +5154,7 @@ func (x *EraseResponse) String() string {
 func (*EraseResponse) ProtoMessage() {}
 
 func (x *EraseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5066,7 +5167,7 @@ func (x *EraseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseResponse.ProtoReflect.Descriptor instead.
 func (*EraseResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EraseResponse) GetPosition() uint64 {
@@ -5084,7 +5185,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5096,7 +5197,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5109,7 +5210,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
 }
 
 type StatusResponse struct {
@@ -5155,7 +5256,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5167,7 +5268,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5180,7 +5281,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -5355,7 +5456,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5367,7 +5468,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5380,7 +5481,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Member) GetServerId() string {
@@ -5456,7 +5557,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5468,7 +5569,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5481,7 +5582,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MemberChange) GetText() string {
@@ -5529,7 +5630,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5541,7 +5642,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5554,7 +5655,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -5583,7 +5684,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5595,7 +5696,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5608,7 +5709,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -5639,7 +5740,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5651,7 +5752,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5664,7 +5765,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -5696,7 +5797,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5708,7 +5809,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5721,7 +5822,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
 }
 
 type ResumeResponse struct {
@@ -5732,7 +5833,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5744,7 +5845,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5757,7 +5858,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
 }
 
 type MemberResponse struct {
@@ -5770,7 +5871,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5782,7 +5883,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5795,7 +5896,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -5837,7 +5938,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5849,7 +5950,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5862,7 +5963,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -5964,7 +6065,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5976,7 +6077,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5989,7 +6090,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -6027,7 +6128,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6039,7 +6140,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6052,7 +6153,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -6085,7 +6186,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6097,7 +6198,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6110,7 +6211,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -6134,7 +6235,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6146,7 +6247,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6159,7 +6260,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -6204,7 +6305,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6216,7 +6317,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6229,7 +6330,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -6270,7 +6371,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6282,7 +6383,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6295,7 +6396,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -6352,7 +6453,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6364,7 +6465,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6377,7 +6478,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Subscription) GetName() string {
@@ -6528,7 +6629,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6540,7 +6641,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6553,7 +6654,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -6598,7 +6699,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6610,7 +6711,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6623,7 +6724,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -6688,7 +6789,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6700,7 +6801,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6713,7 +6814,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -6755,7 +6856,7 @@ type SubscriptionHandled struct {
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6767,7 +6868,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6780,7 +6881,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -6825,7 +6926,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6837,7 +6938,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6850,7 +6951,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -6891,7 +6992,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6903,7 +7004,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6916,7 +7017,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -6947,7 +7048,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6959,7 +7060,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6972,7 +7073,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -7014,7 +7115,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7026,7 +7127,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7039,7 +7140,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -7086,7 +7187,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7098,7 +7199,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7111,7 +7212,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -7187,7 +7288,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7199,7 +7300,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7212,7 +7313,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -7245,7 +7346,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7257,7 +7358,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7270,7 +7371,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -7307,7 +7408,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7319,7 +7420,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7332,7 +7433,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -7376,7 +7477,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7388,7 +7489,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7401,7 +7502,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -7466,7 +7567,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7478,7 +7579,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7491,7 +7592,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -7533,7 +7634,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7545,7 +7646,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7558,7 +7659,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -7599,7 +7700,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7611,7 +7712,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7624,7 +7725,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -7648,7 +7749,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7660,7 +7761,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7673,7 +7774,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -7709,7 +7810,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7721,7 +7822,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7734,7 +7835,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -7763,7 +7864,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7775,7 +7876,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7788,7 +7889,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -7817,7 +7918,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7829,7 +7930,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7842,7 +7943,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -7870,7 +7971,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7882,7 +7983,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7895,7 +7996,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -7921,7 +8022,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7933,7 +8034,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7946,7 +8047,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -7968,7 +8069,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7980,7 +8081,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7993,7 +8094,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -8032,7 +8133,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8044,7 +8145,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8057,7 +8158,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -8418,9 +8519,10 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12#\n" +
 	"\rlast_sequence\x18\x02 \x01(\x04R\flastSequence\x12\x1b\n" +
 	"\tlast_used\x18\x03 \x01(\x03R\blastUsed\"\x18\n" +
-	"\x16DeleteProducerResponse\"M\n" +
+	"\x16DeleteProducerResponse\"g\n" +
 	"\x13GetRetentionRequest\x126\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"\x81\x01\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12\x18\n" +
+	"\aholders\x18\x02 \x01(\bR\aholders\"\x81\x01\n" +
 	"\x13SetRetentionRequest\x12\x15\n" +
 	"\x03age\x18\x01 \x01(\x03H\x00R\x03age\x88\x01\x01\x12\x19\n" +
 	"\x05bytes\x18\x02 \x01(\x04H\x01R\x05bytes\x88\x01\x01\x12\x1b\n" +
@@ -8438,7 +8540,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vtype_prefix\x18\x02 \x01(\tR\n" +
 	"typePrefix\x12\x10\n" +
 	"\x03age\x18\x03 \x01(\x03R\x03age\x12\x18\n" +
-	"\athrough\x18\x04 \x01(\x04R\athrough\"\xe5\x01\n" +
+	"\athrough\x18\x04 \x01(\x04R\athrough\"\x99\x02\n" +
 	"\x11RetentionResponse\x12\x10\n" +
 	"\x03age\x18\x01 \x01(\x03R\x03age\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x16\n" +
@@ -8446,7 +8548,15 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x0efirst_position\x18\x04 \x01(\x04R\rfirstPosition\x12#\n" +
 	"\rlast_position\x18\x05 \x01(\x04R\flastPosition\x12\x16\n" +
 	"\x06window\x18\x06 \x01(\x04R\x06window\x12,\n" +
-	"\x05rules\x18\a \x03(\v2\x16.edri.v1.RetentionRuleR\x05rules\"D\n" +
+	"\x05rules\x18\a \x03(\v2\x16.edri.v1.RetentionRuleR\x05rules\x122\n" +
+	"\aholders\x18\b \x03(\v2\x18.edri.v1.RetentionHolderR\aholders\"\x9b\x01\n" +
+	"\x0fRetentionHolder\x12#\n" +
+	"\rstream_prefix\x18\x01 \x01(\tR\fstreamPrefix\x12\x1f\n" +
+	"\vtype_prefix\x18\x02 \x01(\tR\n" +
+	"typePrefix\x12\x1a\n" +
+	"\bposition\x18\x03 \x01(\x04R\bposition\x12\x12\n" +
+	"\x04kind\x18\x04 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04name\x18\x05 \x01(\tR\x04name\"D\n" +
 	"\x12PurgeStreamRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x04R\x06before\"\x15\n" +
@@ -8753,7 +8863,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 98)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 99)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -8810,93 +8920,94 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*SetRetentionRuleRequest)(nil),    // 52: edri.v1.SetRetentionRuleRequest
 	(*RetentionRule)(nil),              // 53: edri.v1.RetentionRule
 	(*RetentionResponse)(nil),          // 54: edri.v1.RetentionResponse
-	(*PurgeStreamRequest)(nil),         // 55: edri.v1.PurgeStreamRequest
-	(*PurgeStreamResponse)(nil),        // 56: edri.v1.PurgeStreamResponse
-	(*EraseRequest)(nil),               // 57: edri.v1.EraseRequest
-	(*EraseResponse)(nil),              // 58: edri.v1.EraseResponse
-	(*StatusRequest)(nil),              // 59: edri.v1.StatusRequest
-	(*StatusResponse)(nil),             // 60: edri.v1.StatusResponse
-	(*Member)(nil),                     // 61: edri.v1.Member
-	(*MemberChange)(nil),               // 62: edri.v1.MemberChange
-	(*Replacement)(nil),                // 63: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 64: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 65: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 66: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 67: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 68: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 69: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 70: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 71: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 72: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 73: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 74: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 75: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 76: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 77: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 78: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 79: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 80: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 81: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 82: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 83: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 84: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 85: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 86: edri.v1.Held
-	(*Settlement)(nil),                 // 87: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 88: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 89: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 90: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 91: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 92: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 93: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 94: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 95: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 96: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 97: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 98: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 99: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 100: edri.v1.RequestOutcome
-	(*CreateBucket)(nil),               // 101: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 102: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 103: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 104: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 105: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 106: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 107: edri.v1.KeyTransaction
-	(*CreateSchedule)(nil),             // 108: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 109: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 110: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 111: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 112: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 113: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 114: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 115: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 116: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 117: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 118: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 119: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 120: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 121: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 122: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 123: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 124: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 125: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 126: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 127: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 128: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 129: edri.v1.CompleteStep
-	(*CloudEvent)(nil),                 // 130: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 131: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 132: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 133: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 134: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 135: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 136: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 137: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 138: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 139: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 140: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 141: edri.v1.RunAdvanced
+	(*RetentionHolder)(nil),            // 55: edri.v1.RetentionHolder
+	(*PurgeStreamRequest)(nil),         // 56: edri.v1.PurgeStreamRequest
+	(*PurgeStreamResponse)(nil),        // 57: edri.v1.PurgeStreamResponse
+	(*EraseRequest)(nil),               // 58: edri.v1.EraseRequest
+	(*EraseResponse)(nil),              // 59: edri.v1.EraseResponse
+	(*StatusRequest)(nil),              // 60: edri.v1.StatusRequest
+	(*StatusResponse)(nil),             // 61: edri.v1.StatusResponse
+	(*Member)(nil),                     // 62: edri.v1.Member
+	(*MemberChange)(nil),               // 63: edri.v1.MemberChange
+	(*Replacement)(nil),                // 64: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 65: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 66: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 67: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 68: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 69: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 70: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 71: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 72: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 73: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 74: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 75: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 76: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 77: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 78: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 79: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 80: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 81: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 82: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 83: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 84: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 85: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 86: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 87: edri.v1.Held
+	(*Settlement)(nil),                 // 88: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 89: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 90: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 91: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 92: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 93: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 94: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 95: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 96: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 97: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 98: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 99: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 100: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 101: edri.v1.RequestOutcome
+	(*CreateBucket)(nil),               // 102: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 103: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 104: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 105: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 106: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 107: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 108: edri.v1.KeyTransaction
+	(*CreateSchedule)(nil),             // 109: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 110: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 111: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 112: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 113: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 114: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 115: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 116: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 117: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 118: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 119: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 120: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 121: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 122: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 123: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 124: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 125: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 126: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 127: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 128: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 129: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 130: edri.v1.CompleteStep
+	(*CloudEvent)(nil),                 // 131: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 132: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 133: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 134: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 135: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 136: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 137: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 138: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 139: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 140: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 141: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 142: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -8916,44 +9027,44 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	21,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
 	23,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
 	22,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	101, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	102, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	103, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	104, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	105, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	106, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	107, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	108, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	109, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	110, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	111, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	112, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	113, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	114, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	115, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	116, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	117, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	118, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	119, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	120, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	121, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	122, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	123, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	124, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	125, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	126, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	127, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	128, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	129, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	130, // 46: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	102, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	103, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	104, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	105, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	106, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	107, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	108, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	109, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	110, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	111, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	112, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	113, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	114, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	115, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	116, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	117, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	118, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	119, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	120, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	121, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	122, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	123, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	124, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	125, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	126, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	127, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	128, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	129, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	130, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	131, // 46: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
 	10,  // 47: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
 	12,  // 48: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
 	10,  // 49: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
 	12,  // 50: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
 	1,   // 51: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	130, // 52: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	131, // 52: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
 	22,  // 53: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	130, // 54: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	131, // 54: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
 	31,  // 55: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
 	37,  // 56: edri.v1.CommitResult.error:type_name -> edri.v1.Error
 	32,  // 57: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
@@ -8965,25 +9076,25 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	26,  // 63: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
 	28,  // 64: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
 	29,  // 65: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	131, // 66: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	132, // 67: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	133, // 68: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	132, // 66: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	133, // 67: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	134, // 68: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
 	37,  // 69: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	134, // 70: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	135, // 71: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	136, // 72: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	137, // 73: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	138, // 74: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	139, // 75: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	140, // 76: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	141, // 77: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	135, // 70: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	136, // 71: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	137, // 72: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	138, // 73: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	139, // 74: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	140, // 75: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	141, // 76: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	142, // 77: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
 	3,   // 78: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
 	30,  // 79: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
 	38,  // 80: edri.v1.Error.violations:type_name -> edri.v1.Violation
 	37,  // 81: edri.v1.Violation.error:type_name -> edri.v1.Error
 	0,   // 82: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
 	41,  // 83: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	130, // 84: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	131, // 84: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
 	0,   // 85: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
 	0,   // 86: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
 	45,  // 87: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
@@ -8991,122 +9102,123 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	48,  // 89: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
 	0,   // 90: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
 	53,  // 91: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	61,  // 92: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	62,  // 93: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	63,  // 94: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	69,  // 95: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	71,  // 96: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 97: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 98: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	76,  // 99: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	10,  // 100: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	77,  // 101: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	78,  // 102: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	84,  // 103: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 104: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	83,  // 105: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	41,  // 106: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	84,  // 107: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	86,  // 108: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	87,  // 109: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	86,  // 110: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	86,  // 111: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	20,  // 112: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 113: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	89,  // 114: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	90,  // 115: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	86,  // 116: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	41,  // 117: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	30,  // 118: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	37,  // 119: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	89,  // 120: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	86,  // 121: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	86,  // 122: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	86,  // 123: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	97,  // 124: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	21,  // 125: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	99,  // 126: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	100, // 127: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	37,  // 128: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 129: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	41,  // 130: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 131: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	35,  // 132: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	39,  // 133: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	39,  // 134: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	42,  // 135: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	43,  // 136: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	46,  // 137: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	9,   // 138: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	59,  // 139: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	64,  // 140: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	65,  // 141: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	66,  // 142: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	50,  // 143: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	51,  // 144: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	52,  // 145: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	55,  // 146: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	57,  // 147: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	11,  // 148: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	13,  // 149: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	14,  // 150: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	16,  // 151: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	17,  // 152: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	73,  // 153: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	74,  // 154: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	81,  // 155: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	19,  // 156: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	18,  // 157: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	79,  // 158: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	85,  // 159: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	91,  // 160: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	93,  // 161: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	21,  // 162: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	21,  // 163: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	96,  // 164: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	95,  // 165: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	70,  // 166: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	30,  // 167: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	36,  // 168: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	40,  // 169: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	40,  // 170: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	41,  // 171: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	44,  // 172: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	47,  // 173: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	49,  // 174: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	60,  // 175: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	68,  // 176: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	68,  // 177: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	67,  // 178: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	54,  // 179: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	54,  // 180: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	54,  // 181: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	56,  // 182: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	58,  // 183: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	76,  // 184: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	76,  // 185: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	15,  // 186: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	76,  // 187: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	76,  // 188: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	76,  // 189: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	75,  // 190: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	82,  // 191: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	25,  // 192: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	26,  // 193: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	80,  // 194: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	88,  // 195: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	92,  // 196: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	94,  // 197: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	28,  // 198: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	100, // 199: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	98,  // 200: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	100, // 201: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	72,  // 202: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	167, // [167:203] is the sub-list for method output_type
-	131, // [131:167] is the sub-list for method input_type
-	131, // [131:131] is the sub-list for extension type_name
-	131, // [131:131] is the sub-list for extension extendee
-	0,   // [0:131] is the sub-list for field type_name
+	55,  // 92: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	62,  // 93: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	63,  // 94: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	64,  // 95: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	70,  // 96: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	72,  // 97: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 98: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 99: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	77,  // 100: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	10,  // 101: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	78,  // 102: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	79,  // 103: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	85,  // 104: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 105: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	84,  // 106: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	41,  // 107: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	85,  // 108: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	87,  // 109: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	88,  // 110: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	87,  // 111: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	87,  // 112: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	20,  // 113: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 114: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	90,  // 115: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	91,  // 116: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	87,  // 117: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	41,  // 118: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	30,  // 119: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	37,  // 120: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	90,  // 121: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	87,  // 122: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	87,  // 123: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	87,  // 124: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	98,  // 125: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	21,  // 126: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	100, // 127: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	101, // 128: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	37,  // 129: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 130: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	41,  // 131: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 132: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	35,  // 133: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	39,  // 134: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	39,  // 135: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	42,  // 136: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	43,  // 137: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	46,  // 138: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	9,   // 139: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	60,  // 140: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	65,  // 141: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	66,  // 142: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	67,  // 143: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	50,  // 144: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	51,  // 145: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	52,  // 146: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	56,  // 147: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	58,  // 148: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	11,  // 149: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	13,  // 150: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	14,  // 151: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	16,  // 152: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	17,  // 153: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	74,  // 154: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	75,  // 155: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	82,  // 156: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	19,  // 157: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	18,  // 158: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	80,  // 159: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	86,  // 160: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	92,  // 161: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	94,  // 162: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	21,  // 163: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	21,  // 164: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	97,  // 165: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	96,  // 166: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	71,  // 167: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	30,  // 168: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	36,  // 169: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	40,  // 170: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	40,  // 171: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	41,  // 172: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	44,  // 173: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	47,  // 174: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	49,  // 175: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	61,  // 176: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	69,  // 177: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	69,  // 178: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	68,  // 179: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	54,  // 180: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	54,  // 181: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	54,  // 182: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	57,  // 183: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	59,  // 184: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	77,  // 185: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	77,  // 186: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	15,  // 187: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	77,  // 188: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	77,  // 189: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	77,  // 190: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	76,  // 191: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	83,  // 192: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	25,  // 193: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	26,  // 194: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	81,  // 195: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	89,  // 196: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	93,  // 197: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	95,  // 198: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	28,  // 199: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	101, // 200: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	99,  // 201: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	101, // 202: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	73,  // 203: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	168, // [168:204] is the sub-list for method output_type
+	132, // [132:168] is the sub-list for method input_type
+	132, // [132:132] is the sub-list for extension type_name
+	132, // [132:132] is the sub-list for extension extendee
+	0,   // [0:132] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -9206,7 +9318,7 @@ func file_edriv1_edri_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   98,
+			NumMessages:   99,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -28,7 +28,9 @@ category is a stream name up to its first slash. The numbers are estimated from 
 of 4000 events. Sizes are those of uncompressed events. The compressed history, with its
 indexes, takes less than half of that.
 
-Each retention rule is shown with the position up to which it has deleted events.`,
+Each retention rule is shown with the position up to which it has deleted events. If a
+subscription, dead letter, request or run keeps events that are old enough to go, a line
+"held" names it, with the rule that waits.`,
 		Example: `  edri retention show
   edri retention show --output json`,
 		Args: cobra.NoArgs,
@@ -52,16 +54,20 @@ func (a *app) showRetention(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	holders, err := c.RetentionHolders(ctx, client.Linearizable)
+	if err != nil {
+		return err
+	}
 	u, err := measureUsage(ctx, c, r.First, r.Last)
 	if err != nil {
 		return err
 	}
-	return a.writeRetention(r, rules, &u)
+	return a.writeRetention(r, rules, holders, &u)
 }
 
-// writeRetention writes the bounds, the rules if there are any and, unless it is nil, what
+// writeRetention writes the bounds, the rules and holders if there are any and, unless it is nil, what
 // takes the space.
-func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, u *usage) error {
+func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, holders []client.RetentionHolder, u *usage) error {
 	events := event.Position(0)
 	if r.Last > 0 {
 		events = r.Last - r.First + 1
@@ -74,8 +80,9 @@ func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, u
 			FirstPosition event.Position `json:"first_position,string"`
 			LastPosition  event.Position `json:"last_position,string"`
 			Rules         []shownRule    `json:"rules,omitempty"`
+			Holders       []shownHolder  `json:"holders,omitempty"`
 			Usage         *usage         `json:"usage,omitempty"`
-		}{event.FormatDays(r.Age), r.Bytes, r.Events, r.First, r.Last, shownRules(rules), u})
+		}{event.FormatDays(r.Age), r.Bytes, r.Events, r.First, r.Last, shownRules(rules), shownHolders(holders), u})
 	}
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "age\t%s\n", orAny(r.Age > 0, event.FormatDays(r.Age)))
@@ -88,6 +95,7 @@ func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, u
 		fmt.Fprintln(table)
 		writeRules(table, rules)
 	}
+	writeHolders(table, holders)
 	if u != nil {
 		u.write(table)
 	}

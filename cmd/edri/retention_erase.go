@@ -17,6 +17,10 @@ func (a *app) retentionEraseCommand() *cobra.Command {
 the affected files one at a time, and slow down while the disk is busy. The command
 waits for all nodes. If you interrupt it, the nodes continue.
 
+The nodes also wipe what their state still has of deleted keys and runs, and the reasons
+of failed deliveries whose events are gone. Keys, runs and dead letters have events too:
+first purge their streams kv/BUCKET, run/ID and dead/SUBSCRIPTION.
+
 The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
 the events, and so do incremental backups that build on them. Make a full backup next.
 Stream names and the times and hashes of the events are not erased.`,

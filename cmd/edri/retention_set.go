@@ -103,5 +103,5 @@ func (a *app) setRetention(ctx context.Context, flags retentionFlags) error {
 	if err != nil {
 		return err
 	}
-	return a.writeRetention(r, nil, nil)
+	return a.writeRetention(r, nil, nil, nil)
 }

@@ -34,7 +34,8 @@ const (
 	// Package timers.
 	Fire = 16
 
-	// Package router. From Advance to Forget they are the leader's own.
+	// Package router. From Advance to Forget they are the leader's own. Any node proposes
+	// EraseReasons.
 	CreateSubscription = 17
 	UpdateSubscription = 18
 	DeleteSubscription = 19
@@ -53,6 +54,7 @@ const (
 	Forget             = 32
 	Dismiss            = 33
 	Once               = 34
+	EraseReasons       = 35
 
 	// Package managers/kv.
 	CreateBucket   = 40

@@ -7,7 +7,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Leftovers: leftovers, Quotes: quotes, Ops: []core.Row{
 		core.Op(ops.CreateBucket, "create_bucket", decodeCreateBucket, checkBucket, m.createBucket).Needs(definesBucket),
 		core.Op(ops.UpdateBucket, "update_bucket", decodeUpdateBucket, checkBucket, m.updateBucket).Needs(definesBucket),
 		core.Op(ops.DeleteBucket, "delete_bucket", decodeDeleteBucket, checkDeleteBucket, m.deleteBucket).

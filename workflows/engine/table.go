@@ -10,6 +10,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{
 		Name: machineName, Ops: m.table(),
 		Reacts: m.reacts, Appended: m.appended, CheckPurge: m.checkPurge,
+		Needs: pinNeeds, Owner: pinOwner, Leftovers: leftovers,
 	}
 }
 

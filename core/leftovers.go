@@ -1,0 +1,86 @@
+package core
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/store"
+)
+
+// Deleted data is in the state too: in the results that sessions keep, in rows of state machines, and
+// in the file's free pages. An erasure removes it from there in this order.
+
+// erasesResultsLevel is the feature level from which on an erasure drops results that sessions keep.
+const erasesResultsLevel = 4
+
+// eraseResults drops the kept results that may quote deleted data. A client that repeats such a commit
+// gets outcome_unknown, as for any result that is no longer kept.
+func (c *State) eraseResults() {
+	for _, id := range slices.Sorted(maps.Keys(c.sessions.byID)) {
+		if s := c.sessions.byID[id]; s.dropIf(c.mux.quotes) {
+			c.sessions.touch(s)
+		}
+	}
+}
+
+// quotes reports whether an edri.v1.CommitResult has more than numbers: an error, whose message names
+// keys, runs and ids, or a machine's data.
+func (m *Mux) quotes(result []byte) bool {
+	for f := wire.Walk(result); f.Next(); {
+		if f.Number == fieldResultError || f.Number == fieldResults && m.opQuotes(f.Bytes) {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Mux) opQuotes(result []byte) bool {
+	if f := wire.Walk(result); f.Next() && f.Number == fieldOpError {
+		return true
+	}
+	return m != nil && slices.ContainsFunc(m.machines, func(s StateMachine) bool { return s.Quotes != nil && s.Quotes(result) })
+}
+
+// Leftover stands for rows that still have deleted data.
+type Leftover struct {
+	// Op and Body are an operation that removes the data. It does no harm if several nodes propose it.
+	// Op is 0 if the rows go by themselves.
+	Op   uint32
+	Body []byte
+}
+
+// Leftovers returns what the rows of all machines still have of data that was deleted before an
+// erasure.
+func (v *View) Leftovers(erasure event.Position) (all []Leftover, err error) {
+	if v.core.mux == nil {
+		return nil, nil
+	}
+	for _, machine := range v.core.mux.machines {
+		if machine.Leftovers == nil {
+			continue
+		}
+		some, err := machine.Leftovers(v, erasure)
+		if err != nil {
+			return nil, fmt.Errorf("look for deleted data of %s: %w", machine.Name, err)
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}
+
+// FinishErasure is the last step of an erasure: it wipes the free pages of the state's file. The
+// state on disk must have no Leftovers.
+func (c *State) FinishErasure(ctx context.Context, erasure event.Position, pace store.Pace) error {
+	if err := c.db.Wipe(ctx, pace); err != nil {
+		return fmt.Errorf("wipe state: %w", err)
+	}
+	c.erased.Store(uint64(erasure))
+	return nil
+}
+
+// Erased returns the position of the last erasure that was finished since the state was opened.
+func (c *State) Erased() event.Position { return event.Position(c.erased.Load()) }

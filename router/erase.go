@@ -1,0 +1,117 @@
+package router
+
+import (
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// A handler's error often quotes its event. So an erasure also empties the reasons of failed attempts
+// whose events are gone. The attempts and their times stay. Apply does not read the journal: a node
+// finds the rows, and proposes erase_reasons with their keys.
+
+const (
+	// eraseReasonsLevel is the feature level that knows erase_reasons.
+	eraseReasonsLevel = 4
+	// maxEraseReasons is how many rows one operation changes.
+	maxEraseReasons = 250
+	eventKeyBytes   = 17
+)
+
+// leftovers implements core.StateMachine.Leftovers.
+func leftovers(v *core.View, erasure event.Position) (list []core.Leftover, err error) {
+	if _, found, err := GarbageOf(v); found || err != nil {
+		return []core.Leftover{{}}, err // the leader sweeps it
+	}
+	if v.Feature < eraseReasonsLevel {
+		return nil, nil
+	}
+	var keys []byte
+	for _, kind := range []byte{kindDead, kindPending} {
+		if keys, err = appendErasable(keys, v, kind, erasure); err != nil {
+			return nil, err
+		}
+	}
+	for some := range slices.Chunk(keys, maxEraseReasons*eventKeyBytes) {
+		list = append(list, core.Leftover{Op: ops.EraseReasons, Body: wire.AppendBytes(nil, 1, some)})
+	}
+	return list, nil
+}
+
+// appendErasable appends the keys of a kind whose rows have reasons, and whose events stood before the
+// erasure and are gone.
+func appendErasable(keys []byte, v *core.View, kind byte, erasure event.Position) ([]byte, error) {
+	it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		bare, err := withoutReasons(kind, it.Value())
+		if err != nil {
+			return nil, err
+		}
+		if p := positionOf(it.Key()); bare != nil && p < erasure {
+			switch _, err := v.Journal().Get(p); {
+			case event.CodeOf(err) == event.CodeCompacted:
+				keys = append(keys, it.Key()...)
+			case err != nil:
+				return nil, err
+			}
+		}
+	}
+	return keys, it.Err()
+}
+
+// withoutReasons returns the row of a dead letter or pending event with empty reasons, nil if it has none.
+func withoutReasons(kind byte, row []byte) ([]byte, error) {
+	if kind == kindDead {
+		d, err := parseDead(row)
+		if err != nil || !d.failures.dropReasons() {
+			return nil, err
+		}
+		return d.append(nil), nil
+	}
+	p, err := parsePending(row)
+	if err != nil || !p.failures.dropReasons() {
+		return nil, err
+	}
+	return p.append(nil), nil
+}
+
+// decodeEraseReasons returns the keys of rows, which field 1 has one after the other.
+func decodeEraseReasons(b []byte) (keys [][]byte, err error) {
+	var packed []byte
+	f := wire.Walk(b)
+	for f.Next() {
+		if f.Number == 1 {
+			f.SetBytes(&packed)
+		} else {
+			f.Unknown()
+		}
+	}
+	for key := range slices.Chunk(packed, eventKeyBytes) {
+		if len(key) != eventKeyBytes || key[0] != kindDead && key[0] != kindPending {
+			f.Failf("a key that is not of a dead letter or a pending event")
+		}
+		keys = append(keys, key)
+	}
+	return keys, f.Err()
+}
+
+// eraseReasons executes erase_reasons. Rows that have gone meanwhile stay gone.
+func eraseReasons(tx *core.Tx, keys [][]byte) ([]byte, error) {
+	for _, key := range keys {
+		row, err := tx.Get(key)
+		if row != nil && err == nil {
+			row, err = withoutReasons(key[0], row)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if row != nil {
+			tx.Put(key, row)
+		}
+	}
+	return nil, nil
+}

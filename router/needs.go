@@ -1,0 +1,138 @@
+package router
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+// needs implements core.StateMachine.Needs. A dead letter needs its event, a request also its
+// responses, and a generation the events that it has yet to deliver.
+func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
+	switch p.Name[0] {
+	case kindDead:
+		return firstSelected(v, q, p.Position)
+	case kindRequest:
+		r, _, err := RequestOf(v, p.Position)
+		if err != nil {
+			return 0, err
+		}
+		return firstSelected(v, q, slices.Sorted(slices.Values(append(r.Responses, p.Position)))...)
+	}
+	s, ok, err := subscriptionOfPin(v, p)
+	if !ok || err != nil {
+		return 0, err
+	}
+	if pending, err := firstUnsettled(v, s.Generation, q); pending != 0 || err != nil {
+		return pending, err
+	}
+	return firstAhead(v, &s, q)
+}
+
+// firstSelected returns the first of the positions whose event is there and selected by q, else 0.
+func firstSelected(v *core.View, q log.Query, positions ...event.Position) (event.Position, error) {
+	for _, p := range positions {
+		if p < q.From || p > q.To {
+			continue
+		}
+		rec, err := v.Journal().Get(p)
+		if err == nil && q.Matches(rec) {
+			return p, nil
+		}
+		if passing(err) != nil {
+			return 0, err
+		}
+	}
+	return 0, nil
+}
+
+// firstUnsettled returns the first pending event of a generation that q selects, else 0. It does not go by
+// the filter, which may have been another when the event matched.
+func firstUnsettled(v *core.View, generation uint64, q log.Query) (event.Position, error) {
+	it := v.Scan(machineName, eventKey(kindPending, generation, q.From), eventKey(kindPending, generation, q.To+1), false)
+	defer it.Close()
+	for looked := 0; it.Next(); looked++ {
+		if looked == core.MaxNeedsLooked {
+			return positionOf(it.Key()), nil
+		}
+		if !isPending(it.Value()) {
+			continue
+		}
+		if p, err := firstSelected(v, q, positionOf(it.Key())); p != 0 || err != nil {
+			return p, err
+		}
+	}
+	return 0, it.Err()
+}
+
+// firstAhead returns the first event beyond the cursor that both the subscription and q select, else 0.
+func firstAhead(v *core.View, s *Subscription, q log.Query) (event.Position, error) {
+	both := queryOf(&s.Config)
+	if !narrowPrefix(&both.StreamPrefix, q.StreamPrefix) || !narrowPrefix(&both.TypePrefix, q.TypePrefix) {
+		return 0, nil
+	}
+	both.From, both.To = max(q.From, s.Cursor+1, v.Journal().Begin(both)), q.To
+	if both.From > both.To {
+		return 0, nil
+	}
+	r := v.Journal().Read(both)
+	defer r.Close()
+	for looked := 0; r.Next(); looked++ {
+		rec := r.Record()
+		h, err := event.ScanHeader(rec.Event)
+		if err != nil {
+			return 0, err
+		}
+		if looked == core.MaxNeedsLooked || matches(&s.Config, &h, rec.Stream) {
+			return rec.Position, nil
+		}
+	}
+	return 0, r.Err()
+}
+
+// narrowPrefix makes prefix that of the names which begin with both. It reports false if no name does.
+func narrowPrefix(prefix *string, other string) bool {
+	if strings.HasPrefix(other, *prefix) {
+		*prefix = other
+	}
+	return strings.HasPrefix(*prefix, other)
+}
+
+// owner implements core.StateMachine.Owner.
+func owner(v *core.View, p core.Pin) (core.Owner, error) {
+	kind := "subscription"
+	switch p.Name[0] {
+	case kindRequest:
+		// Its name is a position, which whoever asks for holders may know.
+		return core.Owner{Kind: "request", Name: p.Position.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}, nil
+	case kindDead:
+		kind = "dead_letter"
+	}
+	s, _, err := subscriptionOfPin(v, p)
+	return core.Owner{Kind: kind, Name: s.Config.Name, Read: core.Right{Verb: core.Read, Object: core.Subscriptions, Name: s.Config.Name}}, err
+}
+
+// subscriptionOfPin returns the subscription of a generation's or dead letter's pin, false if it is deleted.
+func subscriptionOfPin(v *core.View, p core.Pin) (Subscription, bool, error) {
+	if p.Name[0] == kindDead {
+		for s, err := range Subscriptions(v, "", "") {
+			if err != nil || s.ID == binary.BigEndian.Uint64(p.Name[1:]) {
+				return s, err == nil, err
+			}
+		}
+		return Subscription{}, false, nil
+	}
+	row, err := v.Get(machineName, p.Name)
+	if row == nil || err != nil {
+		return Subscription{}, false, err
+	}
+	g, err := parseProgress(row)
+	if err != nil {
+		return Subscription{}, false, err
+	}
+	return SubscriptionOf(v, string(g.name))
+}

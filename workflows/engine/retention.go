@@ -1,0 +1,73 @@
+package engine
+
+import (
+	"encoding/binary"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+)
+
+// pinNeeds implements core.StateMachine.Needs. A run needs its history: a rule that could end any of
+// it stops at the pin. So a rule that has passed the pin ends none.
+func pinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
+	if p.Position < q.From || !overlap(q.TypePrefix, workflows.HistoryPrefix) || !overlap(q.StreamPrefix, event.RunStreamPrefix) {
+		return 0, nil
+	}
+	r, err := viewRun(v, second(p.Name))
+	if err != nil || !strings.HasPrefix(workflows.HistoryStream(string(r.id)), q.StreamPrefix) {
+		return 0, err
+	}
+	return p.Position, nil
+}
+
+// overlap reports whether a name can begin with both prefixes.
+func overlap(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
+
+// pinOwner implements core.StateMachine.Owner.
+func pinOwner(v *core.View, p core.Pin) (core.Owner, error) {
+	r, err := viewRun(v, second(p.Name))
+	if err != nil {
+		return core.Owner{}, err
+	}
+	return core.Owner{Kind: "run", Name: string(r.id), Read: core.Right{Verb: core.Read, Object: core.Workflows, Name: string(r.typ)}}, nil
+}
+
+// leftovers implements core.StateMachine.Leftovers: void signals (carry.go), until timers have removed
+// them. They are the entries of a run that neither exists nor is to come.
+func leftovers(v *core.View, _ event.Position) ([]core.Leftover, error) {
+	heirs, err := heirsOf(v)
+	if err != nil {
+		return nil, err
+	}
+	it := v.Scan(machineName, []byte{kindEntry}, []byte{kindEntry + 1}, false)
+	defer it.Close()
+	for last := uint64(0); it.Next(); {
+		number := binary.BigEndian.Uint64(it.Key()[1:])
+		if number == last || heirs[number] {
+			continue
+		}
+		last = number
+		if row, err := v.Get(machineName, numberKey(kindRun, number)); row == nil || err != nil {
+			return []core.Leftover{{}}, err
+		}
+	}
+	return nil, it.Err()
+}
+
+// heirsOf returns the numbers of the runs to come that signals went ahead to.
+func heirsOf(v *core.View) (map[uint64]bool, error) {
+	it := v.Scan(machineName, []byte{kindCarry}, []byte{kindCarry + 1}, false)
+	defer it.Close()
+	heirs := map[uint64]bool{}
+	for it.Next() {
+		c, err := parseCarry(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		heirs[c.heir] = true
+	}
+	return heirs, it.Err()
+}
