@@ -70,6 +70,13 @@ func TestRulesOfRetentionSpareWhatRunsNeed(t *testing.T) {
 	if !left("order/1", "run/h", "kv/default")() {
 		t.Fatalf("while the run is known, %q are left", streamsOf(t, ctx, c))
 	}
+	holders, err := c.RetentionHolders(ctx, client.Linearizable)
+	want := []client.RetentionHolder{
+		{StreamPrefix: "kv/", Position: first + 2, Kind: "run", Name: "h"}, {StreamPrefix: "run/", Position: first + 2, Kind: "run", Name: "h"},
+	}
+	if err != nil || !slices.Equal(holders, want) {
+		t.Errorf("the holders are %+v, %v; want %+v", holders, err, want)
+	}
 	watch := keys.Watch(ctx, client.WatchOptions{From: first})
 	if watch.Next() {
 		t.Error("a watch goes on where changes are gone")

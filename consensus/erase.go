@@ -56,6 +56,7 @@ func (p *packing) erase(ctx context.Context) error {
 			return p.written(ctx, state, err)
 		}
 	}
+	state.SetErased(erasure)
 	return nil
 }
 
@@ -114,8 +115,8 @@ func (p *packing) awaitCopies(context.Context, *core.State, event.Position) (boo
 	return !copies, err
 }
 
-func (p *packing) wipeState(ctx context.Context, state *core.State, erasure event.Position) (bool, error) {
-	return true, state.FinishErasure(ctx, erasure, p.pace(state, func() int64 { return packRate }))
+func (p *packing) wipeState(ctx context.Context, state *core.State, _ event.Position) (bool, error) {
+	return true, state.Store().Wipe(ctx, p.pace(state, func() int64 { return packRate }))
 }
 
 const (

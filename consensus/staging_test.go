@@ -25,11 +25,11 @@ func TestStagedSegmentsWaitForTheNextTransferButNotForEver(t *testing.T) {
 		}
 	}
 	now := s.used
-	if err := s.expire(now.Add(stagedTTL - time.Second), stagedTTL); err != nil || !s.has(segment) {
+	if err := s.expire(now.Add(stagedTTL-time.Second), stagedTTL); err != nil || !s.has(segment) {
 		t.Errorf("expired early, or %v", err)
 	}
 	leave := s.use()
-	if err := s.expire(now.Add(24 * time.Hour), stagedTTL); err != nil || !s.has(segment) {
+	if err := s.expire(now.Add(24*time.Hour), stagedTTL); err != nil || !s.has(segment) {
 		t.Errorf("expired while it is used, or %v", err)
 	}
 	if err := s.clear(); err != nil || !s.has(segment) {

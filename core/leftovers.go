@@ -1,14 +1,12 @@
 package core
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/wire"
-	"github.com/edri-io/edri/store"
 )
 
 // Deleted data is in the state too: in the results that sessions keep, in rows of state machines, and
@@ -72,15 +70,8 @@ func (v *View) Leftovers(erasure event.Position) (all []Leftover, err error) {
 	return all, nil
 }
 
-// FinishErasure is the last step of an erasure: it wipes the free pages of the state's file. The
-// state on disk must have no Leftovers.
-func (c *State) FinishErasure(ctx context.Context, erasure event.Position, pace store.Pace) error {
-	if err := c.db.Wipe(ctx, pace); err != nil {
-		return fmt.Errorf("wipe state: %w", err)
-	}
-	c.erased.Store(uint64(erasure))
-	return nil
-}
+// SetErased notes that this node has finished an erasure. Any goroutine may call it.
+func (c *State) SetErased(erasure event.Position) { c.erased.Store(uint64(erasure)) }
 
 // Erased returns the position of the last erasure that was finished since the state was opened.
 func (c *State) Erased() event.Position { return event.Position(c.erased.Load()) }

@@ -43,7 +43,7 @@ func firstSelected(v *core.View, q log.Query, positions ...event.Position) (even
 		if err == nil && q.Matches(rec) {
 			return p, nil
 		}
-		if passing(err) != nil {
+		if err != nil && event.CodeOf(err) != event.CodeCompacted {
 			return 0, err
 		}
 	}

@@ -10,17 +10,22 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// pinNeeds implements core.StateMachine.Needs. A run needs its history: a rule that could end any of
-// it stops at the pin. So a rule that has passed the pin ends none.
+// pinNeeds implements core.StateMachine.Needs. An open run needs all events since it began, because its
+// code may wait for any of them (lookback.go). A run that has ended needs its history. Either stops a
+// rule at the pin, so a rule that has passed the pin ends nothing of the history.
 func pinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
-	if p.Position < q.From || !overlap(q.TypePrefix, workflows.HistoryPrefix) || !overlap(q.StreamPrefix, event.RunStreamPrefix) {
+	if p.Position < q.From {
 		return 0, nil
 	}
 	r, err := viewRun(v, second(p.Name))
-	if err != nil || !strings.HasPrefix(workflows.HistoryStream(string(r.id)), q.StreamPrefix) {
+	if err != nil {
 		return 0, err
 	}
-	return p.Position, nil
+	history := strings.HasPrefix(workflows.HistoryStream(string(r.id)), q.StreamPrefix) && overlap(q.TypePrefix, workflows.HistoryPrefix)
+	if r.status == statusRunning || history {
+		return p.Position, nil
+	}
+	return 0, nil
 }
 
 // overlap reports whether a name can begin with both prefixes.

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-func TestARunHoldsOnlyRulesThatWouldEndItsHistory(t *testing.T) {
+func TestAnEndedRunHoldsOnlyRulesThatWouldEndItsHistory(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
 	rules := []core.Rule{
@@ -46,9 +46,11 @@ func TestARunHoldsOnlyRulesThatWouldEndItsHistory(t *testing.T) {
 	p.raw(core.FeatureCommit(3, 0))
 	equal(t, "at level 3", held(), "0 0 0 0 0 [run o-1][run o-1][run o-1][run o-1][run o-1]")
 	p.raw(core.FeatureCommit(core.FeatureLevel, 0))
-	equal(t, "with both runs", held(), "0 3 0 1 3 [run o-1][run o-1][run o-2]")
+	equal(t, "with the second run open", held(), "0 1 0 1 1 [run o-1][run o-2][run o-1][run o-2][run o-2]")
+	p.mustStep("o-2", completeRecord("1"))
+	equal(t, "with both ended", held(), "0 4 0 1 4 [run o-1][run o-1][run o-2]")
 	p.must(deleteRun("o-1", first))
-	equal(t, "with the second run", held(), "1 3 1 1 3 [run o-2][run o-2][run o-2]")
+	equal(t, "with the second run", held(), "1 4 1 1 4 [run o-2][run o-2][run o-2]")
 }
 
 func TestAnErasureWaitsUntilVoidSignalsAreRemoved(t *testing.T) {
