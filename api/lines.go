@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -16,12 +17,22 @@ type textFormat struct {
 	progress func(dst []byte) []byte
 }
 
+// markEndHeader asks for the member "end" in the lines of cursors. It is no parameter, because a client
+// must be able to send it to a node that does not know it.
+const markEndHeader = "Edri-Mark-End"
+
 // writeLines writes an event a line, and with cursors a line {"cursor":"…"} after each batch. An
 // error after the first line can only be told by breaking off, so that nobody takes a part for the whole.
 func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan, cursors bool) error {
 	w.Header().Set("Content-Type", mediaNDJSON)
 	w.Header().Set("Trailer", cursorHeader)
-	begun, err := s.writeText(r.Context(), w, scan, textFormat{
+	unbuffered(w.Header())
+	markEnd, _ := strconv.ParseBool(r.Header.Get(markEndHeader)) // a header that is missing is false
+	out := w
+	if !r.ProtoAtLeast(1, 1) && !scan.tail {
+		out = &openLineWriter{ResponseWriter: w, last: scan.over}
+	}
+	begun, err := s.writeText(r.Context(), out, scan, textFormat{
 		record: func(dst []byte, r *log.Record) ([]byte, error) {
 			dst, err := appendJSON(dst, r)
 			return append(dst, '\n'), err
@@ -30,7 +41,11 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 			if !cursors {
 				return dst
 			}
-			return append(event.AppendQuoted(append(dst, `{"cursor":`...), scan.cursor()), "}\n"...)
+			dst = event.AppendQuoted(append(dst, `{"cursor":`...), scan.cursor())
+			if markEnd {
+				dst = strconv.AppendBool(append(dst, `,"end":`...), scan.over())
+			}
+			return append(dst, lineEnd...)
 		},
 	})
 	switch {
@@ -44,6 +59,36 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 	}
 	return err
 }
+
+// unbuffered asks nginx to pass a stream on at once. By default it waits until a buffer is full.
+func unbuffered(h http.Header) { h.Set("X-Accel-Buffering", "no") }
+
+// lineEnd ends each line of JSON.
+const lineEnd = "}\n"
+
+// openLineWriter holds back the end of the latest line until more follows, or the read is over. An answer
+// in HTTP/1.0, which nginx speaks by default, ends with its connection. So only a line that is not
+// JSON shows that the answer was cut. That works also if the node is killed.
+type openLineWriter struct {
+	http.ResponseWriter
+	last func() bool // reports whether no write follows the current one
+	held string
+}
+
+// Write implements io.Writer. It takes whole lines.
+func (w *openLineWriter) Write(lines []byte) (int, error) {
+	text := append([]byte(w.held), lines...)
+	if len(text) > 0 && !w.last() {
+		text, w.held = text[:len(text)-len(lineEnd)], lineEnd
+	}
+	if _, err := w.ResponseWriter.Write(text); err != nil {
+		return 0, err
+	}
+	return len(lines), nil
+}
+
+// Unwrap is for http.ResponseController.
+func (w *openLineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // writeText writes until the scan is over, the node stops or the caller's credential ends. A tail
 // without events writes its progress from time to time. begun: the header was sent.

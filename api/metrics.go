@@ -111,6 +111,7 @@ func (i *interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) co
 		open := i.service.metrics.open.WithLabelValues(procedure)
 		open.Inc()
 		defer open.Dec()
+		unbuffered(conn.ResponseHeader())
 		err := i.service.failures.rpc(ctx, conn.Peer().Protocol, next(ctx, conn))
 		i.service.metrics.requests.WithLabelValues(procedure, codeLabel(err)).Inc()
 		return err
