@@ -85,7 +85,7 @@ var needs = map[string]need{
 	edriv1connect.SubscriptionsSeekProcedure:     {why: byCommit},
 	edriv1connect.SubscriptionsRedriveProcedure:  {why: byCommit},
 	edriv1connect.SubscriptionsDismissProcedure:  {why: byCommit},
-	edriv1connect.SubscriptionsGetProcedure:      on(core.Read, core.Subscriptions, (*edriv1.GetSubscriptionRequest).GetName),
+	edriv1connect.SubscriptionsGetProcedure:      {why: inHandler}, // read or define
 	edriv1connect.SubscriptionsListProcedure:     {why: filtered},
 	edriv1connect.SubscriptionsListDeadProcedure: on(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription),
 	edriv1connect.SubscriptionsWaitProcedure:     on(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName),

@@ -29,6 +29,9 @@ func (s *service) getSubscription(ctx context.Context, f *subscribedOf) (*edriv1
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}
+	if err := mayGetSubscription(callerOf(ctx), request); err != nil {
+		return nil, err
+	}
 	if !request.Backlog {
 		return s.subscription(request.Name)
 	}
@@ -50,6 +53,16 @@ func (s *service) getSubscription(ctx context.Context, f *subscribedOf) (*edriv1
 		m.Backlog = backlogMessage(&backlog)
 	}
 	return m, err
+}
+
+// mayGetSubscription lets a caller who may define a subscription see it too, but for its backlog. That
+// caller must read the settings to keep those that it does not know, and gets the same answer to a change.
+func mayGetSubscription(c caller, request *edriv1.GetSubscriptionRequest) error {
+	read := core.Right{Verb: core.Read, Object: core.Subscriptions, Name: request.Name}
+	if request.Backlog {
+		return c.needs(read)
+	}
+	return c.needsOne(core.Right{Verb: core.Define, Object: core.Subscriptions, Name: request.Name}, read)
 }
 
 func backlogMessage(b *router.Backlog) *edriv1.SubscriptionBacklog {
