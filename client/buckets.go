@@ -56,6 +56,18 @@ func (c *Client) changeBucket(ctx context.Context, name string, config BucketCon
 	if err != nil {
 		return BucketInfo{}, err
 	}
+	if ensure || number == ops.UpdateBucket {
+		request := &edriv1.GetBucketRequest{Name: name, Consistency: Linearizable.wire()}
+		var was *edriv1.Bucket
+		err := c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
+			was, err = n.getBucket(ctx, request)
+			return err
+		})
+		if err != nil {
+			return BucketInfo{}, err
+		}
+		keepUnknown(m, was.GetConfig())
+	}
 	op := keyOp(number, &edriv1.CreateBucket{Name: name, Config: m, Ensure: ensure}) // an update has the same fields
 	result, err := c.Commit(ctx, op)
 	if err != nil {

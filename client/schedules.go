@@ -71,6 +71,16 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	if err != nil {
 		return Schedule{}, err
 	}
+	get := &edriv1.GetScheduleRequest{Name: name, Consistency: Linearizable.wire()}
+	var was *edriv1.Schedule
+	err = c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
+		was, err = n.schedules.get(ctx, get)
+		return err
+	})
+	if err != nil {
+		return Schedule{}, err
+	}
+	keepUnknown(m, was.GetSpec())
 	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
 	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
 		return n.schedules.update(ctx, request)

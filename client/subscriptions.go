@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"iter"
+	"reflect"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -66,24 +67,59 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 
 // EnsureSubscription makes a subscription that begins at start, or gives the existing one this
 // config and keeps its progress. It fails with exists if the existing one has a newer Version.
+// Settings that this client does not know stay as they are.
 func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
-	if _, err := s.Normalised(); err != nil {
-		return SubscriptionInfo{}, err
-	}
-	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: startMessage(start), Ensure: true}
-	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return n.create(ctx, request)
-	})
+	info, _, err := c.ensureSubscription(ctx, s, start)
 	return info, err
 }
 
-// Subscribe is EnsureSubscription for managers. It logs the warnings.
+// ensureSubscription also returns the subscription as it was before; nil: there was none to be seen.
+func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, *edriv1.Subscription, error) {
+	config, was, err := c.replacingConfig(ctx, s)
+	if err != nil {
+		return SubscriptionInfo{}, nil, err
+	}
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: startMessage(start), Ensure: true}
+	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
+		return n.create(ctx, request)
+	})
+	return info, was, err
+}
+
+// replacingConfig checks s, and returns the config that replaces the one of the subscription was.
+func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (config *edriv1.SubscriptionConfig, was *edriv1.Subscription, err error) {
+	if _, err := s.Normalised(); err != nil {
+		return nil, nil, err
+	}
+	request := &edriv1.GetSubscriptionRequest{Name: s.Name, Consistency: Linearizable.wire()}
+	err = c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
+		was, err = n.show(ctx, request)
+		return err
+	})
+	config = configMessage(s)
+	keepUnknown(config, was.GetConfig())
+	return config, was, err
+}
+
+// Subscribe is EnsureSubscription for managers. It logs the warnings. It also logs each setting that
+// it changes without a new Version, since an operator may have chosen the earlier value.
 func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start managers.Start) error {
-	made, err := c.EnsureSubscription(ctx, s, start)
+	made, was, err := c.ensureSubscription(ctx, s, start)
 	for _, warning := range made.Warnings {
 		c.cfg.Logger.Warn("a subscription may select nothing", "subscription", s.Name, "reason", warning)
 	}
-	return err
+	if err != nil || was == nil || was.Config.GetVersion() != s.Version {
+		return err
+	}
+	before, _ := newSubscriptionInfo(was) // only the filter can fail, and it is not among the fields
+	now := made.Fields()
+	for i, field := range before.Fields() {
+		if !reflect.DeepEqual(field.Value, now[i].Value) {
+			c.cfg.Logger.Warn("the program's definition replaced a setting of its subscription", "subscription", s.Name, "setting", field.Name,
+				"was", reflect.ValueOf(field.Value).Elem().Interface(), "now", reflect.ValueOf(now[i].Value).Elem().Interface())
+		}
+	}
+	return nil
 }
 
 // UpdateSubscription replaces the config. A new filter applies to events after the cursor. The
@@ -93,10 +129,11 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 //   - Version is lower than before, and force is false. A lower Version lets members with the
 //     earlier definition join again.
 func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, force bool) (SubscriptionInfo, error) {
-	if _, err := s.Normalised(); err != nil {
+	config, _, err := c.replacingConfig(ctx, s)
+	if err != nil {
 		return SubscriptionInfo{}, err
 	}
-	request := &edriv1.UpdateSubscription{Name: s.Name, Config: configMessage(s), Force: force}
+	request := &edriv1.UpdateSubscription{Name: s.Name, Config: config, Force: force}
 	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
 		return n.update(ctx, request)
 	})

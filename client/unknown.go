@@ -1,0 +1,43 @@
+package client
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/edri-io/edri/event"
+)
+
+// A node may be newer than its client, and have more settings. A call that replaces the settings of a
+// subscription, bucket or schedule reads them first, and sends the unknown ones back.
+
+// askBeforeReplacing reads the settings that a call is about to replace. It is no error if there are
+// none to be seen: the call itself reports a wrong name or a missing right.
+func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Context, *server) error) error {
+	err := c.ask(ctx, get)
+	switch event.CodeOf(err) {
+	case event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
+		return nil
+	}
+	return err
+}
+
+// keepUnknown copies the fields that this client does not know from the settings that were to those that
+// replace them, also in the messages that both have. was may be a nil pointer.
+func keepUnknown(next, was proto.Message) {
+	to, from := next.ProtoReflect(), was.ProtoReflect()
+	choices := from.Descriptor().Oneofs()
+	for i := range choices.Len() {
+		if c := choices.Get(i); !c.IsSynthetic() && from.WhichOneof(c) == nil {
+			return // the unknown field is a choice, such as a new kind of action, and next makes another
+		}
+	}
+	to.SetUnknown(from.GetUnknown())
+	from.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		if f.Message() != nil && f.Cardinality() != protoreflect.Repeated && to.Has(f) {
+			keepUnknown(to.Mutable(f).Message().Interface(), v.Message().Interface())
+		}
+		return true
+	})
+}
