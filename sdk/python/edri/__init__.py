@@ -6,6 +6,7 @@ Begin with Client. All durations are in seconds.
 from ._client import Client
 from ._consumer import Delivery, Handler, Reject, Retry
 from ._errors import Error, OutcomeUnknown, Problem, RunFailed
+from ._json import ExactFloat
 from ._ops import Append, Appended, Delete, Op, Put, Respond, Signal, Start
 from ._values import Entry, Event, Recorded, Run
 
@@ -18,6 +19,7 @@ __all__ = [
     "Entry",
     "Error",
     "Event",
+    "ExactFloat",
     "Handler",
     "Op",
     "OutcomeUnknown",

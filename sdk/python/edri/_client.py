@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import math
 import os
 import threading
@@ -12,10 +11,12 @@ from typing import Any, Literal
 
 from ._consumer import Consumer, Handler
 from ._errors import Error, OutcomeUnknown, Problem, RunFailed
+from ._json import from_json
 from ._ops import Append, Appended, Delete, Op, Put, Signal, Start, encode_op, encode_run
 from ._reader import read_events
 from ._servers import TLS, Server, Token, token_from_environment
 from ._sessions import Sessions
+from ._subscribe import subscribe
 from ._transport import Transport, Tries
 from ._values import (
     PROBLEM_TYPE,
@@ -29,7 +30,6 @@ from ._values import (
     encode_event,
     media_type,
     nanoseconds,
-    to_json,
 )
 
 # A long wait for a run is made of several calls, so that a silent node is noticed.
@@ -37,7 +37,7 @@ _WAIT_SECONDS = 10
 
 
 class Client:
-    """A client of one cluster. Threads may share it; a forked process needs its own.
+    """A client of one cluster. Threads may share it, and forked processes may go on using it.
 
     servers: the nodes' URLs. Default: EDRI_URL, else 127.0.0.1:7420.
     tls:     a folder that `edri certs` made, or an SSLContext. Default: EDRI_TLS.
@@ -143,10 +143,11 @@ class Client:
         max_deliver: int | None = None,
         backoff: Sequence[float] = (),
     ) -> None:
-        """Creates a subscription, or replaces all its settings. start applies only to a new one."""
-        exact = [{"exact": {"type": t}} for t in ([types] if isinstance(types, str) else types)]
-        config = {
-            "filter": to_json({"any": exact}) if exact else "",
+        """Creates a subscription, or sets these settings of it. start applies only to a new one.
+
+        An option that is left out gets its default. Settings without an option stay as they are.
+        """
+        named = {
             "streamPrefix": stream_prefix,
             "orderingKey": ordering_key,
             "ackWait": nanoseconds(ack_wait),
@@ -154,9 +155,8 @@ class Client:
             "backoff": [nanoseconds(wait) for wait in backoff],
         }
         first: Message = {start: True} if isinstance(start, str) else {"position": start}
-        self._sessions.commit(
-            [{"createSubscription": {"name": name, "config": config, "start": first, "ensure": True}}]
-        )
+        listed = [types] if isinstance(types, str) else list(types)
+        subscribe(self._transport, self._sessions, name, listed, named, first)
 
     def consume(
         self,
@@ -171,6 +171,7 @@ class Client:
 
         The effects that the handler returns are committed with the acknowledgement, exactly once.
         If it raises, the event is delivered again. Its lease is renewed for timeout seconds.
+        An async handler is refused with TypeError.
         """
         Consumer(self._transport, subscription, handler, timeout, stop or threading.Event()).run(concurrency)
 
@@ -213,9 +214,9 @@ class Client:
             wait = max(0.001, min(_WAIT_SECONDS, deadline - time.monotonic()))
             outcome = self._transport.call("Workflows/Wait", {**request, "wait": nanoseconds(wait)}, wait=wait)
             if outcome["status"] == "COMPLETED":
-                return json.loads(outcome.get("result", "null"))
+                return from_json(outcome.get("result", "null"))
             if outcome["status"] != "RUNNING":
-                e = json.loads(outcome.get("error", "{}"))
+                e = from_json(outcome.get("error", "{}"))
                 raise RunFailed(outcome["status"].lower(), e.get("type", ""), e.get("message", ""), e.get("details"))
             if time.monotonic() >= deadline:
                 raise TimeoutError(f"run {request['id']} has not ended within {timeout} s")

@@ -6,17 +6,18 @@ any other together with its effects.
 
 from __future__ import annotations
 
+import inspect
 import math
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
+from queue import SimpleQueue
 from typing import Optional, Union
 from urllib.parse import quote
 
-from ._errors import Error, Problem
+from ._errors import Error, NoToken, Problem
 from ._ops import Append, Op, Respond, encode_op
 from ._transport import Transport, Tries, logger
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, decode_recorded, encode_event, nanoseconds
@@ -26,6 +27,7 @@ _FETCH_SECONDS = 1
 # A new leader waits two seconds to hear of leases.
 _RENEW_SECONDS = 1
 _MAX_REASON_BYTES = 8 << 10
+_MAX_CAUSES = 10
 
 
 @dataclass(frozen=True)
@@ -53,6 +55,11 @@ class Retry(Exception):
         self.delay = delay
 
 
+class _AsyncHandler(TypeError):
+    def __init__(self) -> None:
+        super().__init__("the handler is async, but consume calls it on a thread: pass a plain function")
+
+
 Handler = Callable[[Delivery], Optional[Iterable[Union[Op, Respond]]]]
 
 
@@ -66,12 +73,34 @@ class Consumer:
     ended: bool = False  # by an exception; stop belongs to the caller
 
     def run(self, concurrency: int) -> None:
-        with ThreadPoolExecutor(concurrency, "edri-" + self.subscription) as threads:
+        if concurrency < 1:
+            raise ValueError(f"concurrency {concurrency}: must be at least 1")
+        for function in (self.handler, type(self.handler).__call__):
+            if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
+                raise _AsyncHandler
+        ends: SimpleQueue[BaseException | None] = SimpleQueue()
+
+        def work() -> None:
             try:
-                for loop in as_completed([threads.submit(self._loop) for _ in range(concurrency)]):
-                    loop.result()
-            finally:
-                self.ended = True
+                self._loop()
+                ends.put(None)
+            except BaseException as error:
+                ends.put(error)
+
+        # No ThreadPoolExecutor: a process that multiprocessing forks on one of its threads exits with an error.
+        threads = []
+        try:
+            for i in range(concurrency):
+                thread = threading.Thread(target=work, name=f"edri-{self.subscription}_{i}")
+                thread.start()
+                threads.append(thread)
+            for _ in threads:
+                if (error := ends.get()) is not None:
+                    raise error
+        finally:
+            self.ended = True
+            for thread in threads:
+                thread.join()
 
     def _stopping(self) -> bool:
         return self.ended or self.stop.is_set()
@@ -96,9 +125,18 @@ class Consumer:
         id = f"{message['generation']}/{event.position}"
         delivery = Delivery(event, message["attempt"], f"{self.subscription}/{id}")
         held = {"position": event.position, "token": message["token"]}
-        with self._renewing(held, int(message.get("lease", 0)) / 1e9, delivery.lost):
+        handled = threading.Event()
+        with self._renewing(held, int(message.get("lease", 0)) / 1e9, delivery, handled):
             try:
-                self._settle(held, self._handle(delivery, id))
+                try:
+                    effects = self._handle(delivery, id)
+                finally:
+                    handled.set()
+                self._settle(held, effects)
+            except _AsyncHandler:
+                with suppress(Error):  # the event is not to blame, so no attempt is counted
+                    self.transport.call("Subscriptions/Extend", {"subscription": self.subscription, "giveBack": [held]})
+                raise
             except Exception as error:
                 logger.warning("delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=True)
                 with suppress(Error):  # then the end of the lease counts the attempt
@@ -107,7 +145,12 @@ class Consumer:
     def _handle(self, delivery: Delivery, id: str) -> list[Message]:
         effects = _Effects(delivery.event, id, "/subscriptions/" + quote(self.subscription, safe=""))
         try:
-            return [effects.encode(i, effect) for i, effect in enumerate(self.handler(delivery) or ())]
+            returned = self.handler(delivery)
+            if inspect.isawaitable(returned) or inspect.isasyncgen(returned):  # by a plain function around an async one
+                if inspect.iscoroutine(returned):
+                    returned.close()
+                raise _AsyncHandler
+            return [effects.encode(i, effect) for i, effect in enumerate(returned or ())]
         except Problem as problem:
             if not effects.may_respond():
                 raise
@@ -122,17 +165,19 @@ class Consumer:
                 return
             except Error as error:
                 code = error.violations.get(0, error).code
-                if code in ("already_acked", "stale_token"):
-                    return  # an earlier attempt of this commit has won, or another member has the event
-                if code not in ("unavailable", "no_space"):
+                if code == "already_acked":
+                    return  # an earlier attempt of this commit has won, or another member
+                if code not in ("stale_token", "unavailable", "no_space") and not isinstance(error, NoToken):
                     raise
                 logger.warning("subscription %s: settle position %d: %s", self.subscription, settle["position"], error)
+                if code == "stale_token":
+                    return  # another member has the event
             if self._stopping():
                 return
             self.stop.wait(1)
 
     @contextmanager
-    def _renewing(self, held: Message, lease: float, lost: threading.Event) -> Iterator[None]:
+    def _renewing(self, held: Message, lease: float, delivery: Delivery, handled: threading.Event) -> Iterator[None]:
         done = threading.Event()
         deadline = time.monotonic() + self.timeout
         request = {"subscription": self.subscription, "held": [held]}
@@ -140,11 +185,18 @@ class Consumer:
         def extend() -> Message:
             return self.transport.call("Subscriptions/Extend", request, Tries(2 * _RENEW_SECONDS, done.is_set))
 
+        def lose(why: str) -> None:
+            if not handled.is_set():  # afterwards the settlement ends the lease, and reports its own failure
+                logger.warning("delivery %s: attempt %d: %s", delivery.effect_id, delivery.attempt, why)
+            delivery.lost.set()
+
         def renew() -> None:
-            while not lost.is_set() and not done.wait(min(lease / 3, _RENEW_SECONDS)):
+            while not delivery.lost.is_set() and not done.wait(min(lease / 3, _RENEW_SECONDS)):
                 with suppress(Error):  # the next round tries again
-                    if time.monotonic() > deadline or extend().get("lost"):
-                        lost.set()
+                    if time.monotonic() > deadline:
+                        lose(f"the handler runs longer than its timeout of {self.timeout} s; its lease is not renewed")
+                    elif extend().get("lost"):
+                        lose("the lease is lost")
 
         thread = threading.Thread(target=renew, name="edri-lease")
         thread.start()
@@ -192,9 +244,22 @@ class _Effects:
 
 
 def _failure(error: Exception) -> Message:
-    reason = f"{type(error).__name__}: {error}".encode(errors="replace")[:_MAX_REASON_BYTES]
-    return {
-        "verb": "PARK" if isinstance(error, Reject) else "NAK",
-        "reason": reason.decode(errors="ignore"),
-        "delay": nanoseconds(error.delay) if isinstance(error, Retry) else None,
-    }
+    reason = "; caused by ".join(_describe(error)).encode(errors="replace")[:_MAX_REASON_BYTES]
+    delay = None
+    if isinstance(error, Retry):
+        with suppress(TypeError, ValueError, OverflowError):  # it is no finite number: the backoff applies
+            delay = nanoseconds(max(error.delay, 0))
+    verb = "PARK" if isinstance(error, Reject) else "NAK"
+    return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": delay}
+
+
+def _describe(error: BaseException | None) -> Iterator[str]:
+    """Yields the texts of an exception and of its causes."""
+    for _ in range(_MAX_CAUSES):
+        if error is None:
+            return
+        text = type(error).__name__
+        with suppress(Exception):  # its __str__ is broken
+            text += f": {error}"
+        yield text
+        error = error.__cause__

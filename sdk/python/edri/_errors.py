@@ -21,6 +21,10 @@ class Error(Exception):
         return f"{self.code}: {self.message}{causes}"
 
 
+class NoToken(Error):
+    """The token function failed, so nothing was sent. Its issuer may be back soon."""
+
+
 class OutcomeUnknown(Exception):
     """A write may have taken effect, or may do so later.
 

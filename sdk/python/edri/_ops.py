@@ -6,7 +6,8 @@ import uuid
 from dataclasses import dataclass
 from typing import Any, Union
 
-from ._values import Event, Message, Run, encode_data, encode_event, nanoseconds, to_json
+from ._json import to_json
+from ._values import Event, Message, Run, encode_data, encode_event, nanoseconds
 
 
 @dataclass(frozen=True)

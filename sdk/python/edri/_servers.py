@@ -6,19 +6,30 @@ import ipaddress
 import os
 import re
 import ssl
-import threading
 import time
+from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
 from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
 from typing import Union
 from urllib.parse import urlsplit
+
+from ._errors import Error, NoToken
+from ._process import Pool
 
 TLS = Union[str, "os.PathLike[str]", ssl.SSLContext]
 Token = Union[str, Callable[[], str]]
 
 # Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
 _MAX_IDLE_SECONDS = 15
+
+# ssl.VERIFY_X509_PARTIAL_CHAIN, which Python 3.9 lacks: an authority in ca.crt need not be a root.
+_PARTIAL_CHAIN = 0x80000
+# Like edri, OpenSSL's level 1 takes RSA keys from 1024 bits, and refuses signatures with SHA-1.
+_CIPHERS = "ECDHE+AESGCM:ECDHE+CHACHA20:@SECLEVEL=1"
+_CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
 
 class Server:
@@ -35,60 +46,85 @@ class Server:
         self.url, self.path = url, parts.path.rstrip("/")
         self._address = parts.hostname, parts.port or (7420 if bare else 443 if self._secure else 80)
         self._tls, self._token = tls, token
-        self._lock = threading.Lock()
-        self._idle: list[tuple[HTTPConnection, float]] = []
-        if tls:
-            _context(tls)  # reports a wrong folder now
+        self._idle: Pool[tuple[HTTPConnection, float]] = Pool()
+        self._last_context = _context(tls) if tls else None  # reports a wrong folder now
+
+    def __getstate__(self) -> dict[str, object]:
+        return {**vars(self), "_last_context": None}  # pickle refuses an SSLContext
 
     def headers(self) -> dict[str, str]:
         if not self._token:
             return {}
-        token = (self._token() if callable(self._token) else self._token).strip()
-        if not re.fullmatch("[!-~]+", token):
-            raise ValueError("the token is empty or has characters that a header cannot carry")
+        try:
+            token = (self._token() if callable(self._token) else self._token).strip()
+            if not re.fullmatch("[!-~]+", token):
+                raise ValueError("the token is empty or has characters that a header cannot carry")
+        except Exception as error:
+            failure = NoToken if callable(self._token) else Error
+            raise failure("unauthenticated", f"get the token: {error}") from error
         return {"Authorization": "Bearer " + token}
 
     def connect(self, timeout: float) -> HTTPConnection:
         """Returns an open connection. Release or close it."""
-        with self._lock:
-            while self._idle:
-                connection, since = self._idle.pop()
+        with suppress(IndexError):
+            while True:
+                connection, since = self._idle.own().pop()
                 if connection.sock and time.monotonic() - since < _MAX_IDLE_SECONDS:
                     return connection
                 connection.close()
         if self._secure:
-            connection = HTTPSConnection(*self._address, timeout=timeout, context=_context(self._tls))
+            connection = HTTPSConnection(*self._address, timeout=timeout, context=self._renewed_context())
         else:
             connection = HTTPConnection(*self._address, timeout=timeout)
         connection.connect()
         return connection
 
     def release(self, connection: HTTPConnection) -> None:
-        with self._lock:
-            self._idle.append((connection, time.monotonic()))
+        self._idle.own().append((connection, time.monotonic()))
 
     def close_idle(self) -> None:
-        with self._lock:
-            while self._idle:
-                self._idle.pop()[0].close()
+        with suppress(IndexError):
+            while True:
+                self._idle.own().pop()[0].close()
+
+    def _renewed_context(self) -> ssl.SSLContext:
+        """Reads the folder for each connection, so renewed certificates need no restart."""
+        try:
+            self._last_context = _context(self._tls)
+        except OSError:  # during a renewal, the files may not match each other
+            if not self._last_context:
+                raise
+        return self._last_context
 
 
 def token_from_environment() -> Token | None:
     path = os.environ.get("EDRI_TOKEN_FILE")
-    return os.environ.get("EDRI_TOKEN") or (Path(path).read_text if path else None)
+    return os.environ.get("EDRI_TOKEN") or (partial(_read_token, Path(path)) if path else None)
+
+
+def _read_token(path: Path) -> str:
+    text = path.read_bytes()  # Windows may put a byte order mark first
+    return text.decode("utf-16" if text.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig")
 
 
 def _context(tls: TLS | None) -> ssl.SSLContext:
-    """Reads the folder for each connection, so renewed certificates need no restart."""
+    """Takes the same folders as client.TLSFolder in Go. Raises OSError for others."""
     if isinstance(tls, ssl.SSLContext):
         return tls
     if not tls:
         return ssl.create_default_context()
     folder = Path(tls)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.load_verify_locations(cadata=(folder / "ca.crt").read_text())
-    if (folder / "client.crt").exists():
-        context.load_cert_chain(folder / "client.crt", folder / "client.key")
+    context.verify_flags |= _PARTIAL_CHAIN
+    context.set_ciphers(_CIPHERS)
+    authorities = _CERTIFICATE.findall((folder / "ca.crt").read_text("latin-1"))  # comments may have any bytes
+    if not authorities:
+        raise ssl.SSLError(f"{folder / 'ca.crt'} has no certificate in PEM")
+    context.load_verify_locations(cadata="\n".join(authorities))
+    for holder in ("node", "client"):
+        if (folder / f"{holder}.crt").exists():
+            context.load_cert_chain(folder / f"{holder}.crt", folder / f"{holder}.key")
+            break
     return context
 
 

@@ -11,11 +11,11 @@ never be executed.
 
 from __future__ import annotations
 
-from collections import deque
 from contextlib import suppress
 from dataclasses import dataclass
 
 from ._errors import Error, OutcomeUnknown
+from ._process import Pool
 from ._transport import Transport, Tries
 from ._values import Message
 
@@ -47,7 +47,7 @@ class Sessions:
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
-        self._idle: deque[_Session] = deque()
+        self._idle: Pool[_Session] = Pool()
 
     def commit(self, ops: list[Message]) -> Message:
         """Returns the edri.v1.CommitResult of one or more operations."""
@@ -67,7 +67,7 @@ class Sessions:
         tries = Tries(1)
         with suppress(Error, IndexError):  # the remaining sessions expire
             while True:
-                self._send(self._idle.pop(), [{"closeSession": {}}], tries)
+                self._send(self._idle.own().pop(), [{"closeSession": {}}], tries)
 
     def _fence(self, session: _Session, error: Error, tries: Tries) -> Message:
         in_doubt = tries.in_doubt  # a lost answer to the fence adds no doubt about the commit
@@ -87,7 +87,7 @@ class Sessions:
 
     def _take(self, tries: Tries) -> _Session:
         with suppress(IndexError):
-            return self._idle.pop()
+            return self._idle.own().pop()
         opening = Tries(tries.left())  # an unused session does no harm, so its doubt does not count
         # The epoch comes first: a session must never be paired with a later epoch than its own.
         while not (epoch := self._transport.call("Cluster/Status", {}, opening).get("epoch")):
@@ -102,4 +102,4 @@ class Sessions:
 
     def _release(self, session: _Session) -> None:
         session.done += 1
-        self._idle.append(session)
+        self._idle.own().append(session)

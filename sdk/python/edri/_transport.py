@@ -10,9 +10,11 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from http.client import HTTPException, HTTPResponse
 
-from ._errors import Error
+from ._errors import Error, NoToken
+from ._json import to_json
+from ._process import this_process
 from ._servers import Server
-from ._values import Message, to_json
+from ._values import Message
 
 logger = logging.getLogger("edri")
 
@@ -21,11 +23,13 @@ _PATIENCE_SECONDS = 5.0
 # No node reads a larger request, and its refusal could be lost while the client still writes.
 _MAX_REQUEST_BYTES = (8 << 20) + (64 << 10)
 
+_JSON = {"Content-Type": "application/json"}
+
 _RETRYABLE = {"unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"}
 _DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}
 
 # For answers without edri's code, which come from a proxy or from a node that lacks the call.
-_CODE_OF_STATUS = {400: "internal", 401: "unauthenticated", 403: "denied", 404: "internal", 413: "internal"}
+_CODE_OF_STATUS = {400: "internal", 401: "unauthenticated", 403: "denied", 404: "internal", 413: "too_large"}
 
 
 class Tries:
@@ -45,15 +49,19 @@ class Tries:
 
     def back_off(self, error: Error) -> None:
         """Waits before the next attempt, or raises if there is none."""
-        if error.code not in _RETRYABLE:
+        if error.code not in _RETRYABLE and not isinstance(error, NoToken):
             raise error
         self._failures += 1
         pause = 0.015 * 2 ** min(self._failures, 6) * random.uniform(0.5, 1)
         if pause >= self.left() or self._stopping():
+            if isinstance(error, NoToken):
+                raise error
             reasons = dict.fromkeys([*self.reasons.values(), error.message])
             raise Error("unavailable", "no node could answer in time: " + "; ".join(reasons)) from error
         if self._failures % 10 == 0:
             logger.warning("still retrying after %d attempts: %s", self._failures, error)
+        elif self._failures == 1 and isinstance(error, NoToken):
+            logger.warning("retrying: %s", error)
         time.sleep(pause)
 
 
@@ -73,18 +81,20 @@ class Transport:
             raise Error("too_large", f"the request has {len(body)} bytes, and the limit is {_MAX_REQUEST_BYTES}")
         while True:
             try:
-                with self.attempt("/edri.v1." + procedure, body, tries, wait) as response:
+                with self.attempt("/edri.v1." + procedure, body, _JSON, tries, wait) as response:
                     answer: Message = json.loads(response.read())
                     return answer
             except Error as error:
                 tries.back_off(error)
 
     @contextmanager
-    def attempt(self, path: str, body: bytes | None, tries: Tries, wait: float) -> Iterator[HTTPResponse]:
+    def attempt(
+        self, path: str, body: bytes | None, headers: dict[str, str], tries: Tries, wait: float
+    ) -> Iterator[HTTPResponse]:
         """Sends one request. Every failure becomes an Error, also while the response is read."""
         index = self._current
         try:
-            with _exchange(self._servers[index], path, body, tries, wait) as response:
+            with _exchange(self._servers[index], path, body, headers, tries, wait) as response:
                 yield response
         except Error as error:
             tries.reasons[self._servers[index]] = error.message
@@ -101,13 +111,13 @@ class Transport:
 
 
 @contextmanager
-def _exchange(server: Server, path: str, body: bytes | None, tries: Tries, wait: float) -> Iterator[HTTPResponse]:
+def _exchange(
+    server: Server, path: str, body: bytes | None, headers: dict[str, str], tries: Tries, wait: float
+) -> Iterator[HTTPResponse]:
     # A silent node must leave time for another.
     patience = max(0.1, min(_PATIENCE_SECONDS, tries.left() / 2))
-    try:
-        headers = {"Content-Type": "application/json", **server.headers()}
-    except Exception as error:
-        raise Error("unauthenticated", f"get the token: {error}") from error
+    headers = {**headers, **server.headers()}
+    process = this_process()  # a reader may be forked before its response ends
     try:
         connection = server.connect(patience)
     except OSError as error:
@@ -127,7 +137,7 @@ def _exchange(server: Server, path: str, body: bytes | None, tries: Tries, wait:
         server.close_idle()
         raise Error("unavailable", f"{server.url}: {error!r}") from error
     finally:
-        if response and response.isclosed():
+        if response and response.isclosed() and process == this_process():
             server.release(connection)
         else:
             connection.close()

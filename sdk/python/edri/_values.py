@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import base64
-import json
 import uuid
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any, Union
+
+from ._json import from_json, to_json
 
 Message = dict[str, Any]
 Attribute = Union[str, int, bool]
@@ -64,12 +65,9 @@ class Run:
     number: int = 0
 
 
-def to_json(value: Any) -> str:
-    return json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
-
-
 def nanoseconds(seconds: float | None) -> str | None:
-    return None if seconds is None else str(round(seconds * 1e9))
+    # A tiny time must not become 0, which means "never" or "the default".
+    return None if seconds is None else str(round(seconds * 1e9) or int(seconds > 0))
 
 
 def media_type(content_type: Attribute) -> str:
@@ -89,7 +87,7 @@ def decode_data(data: bytes, content_type: Attribute) -> Any:
     """Data that does not fit its content type stays bytes: one bad event must not stop a reader."""
     with suppress(ValueError, RecursionError):
         if _is_json(content_type):
-            return json.loads(data)
+            return from_json(data)
         if media_type(content_type).startswith("text/") or media_type(content_type).endswith(("/xml", "+xml")):
             return data.decode()
     return data

@@ -1,10 +1,11 @@
-import { readFileSync } from "node:fs";
 import { env } from "node:process";
 import { Consumer } from "./consumer.js";
 import { hasCode, OutcomeUnknown, Problem, RunFailed } from "./errors.js";
+import { fromJSON } from "./json.js";
 import { readEvents } from "./reader.js";
-import { rereading, Server } from "./server.js";
+import { readToken, rereading, Server } from "./server.js";
 import { Sessions } from "./sessions.js";
+import { subscribe } from "./subscribe.js";
 import { Transport, Tries } from "./transport.js";
 import type {
   Appended,
@@ -38,7 +39,7 @@ export class Client {
     const servers = options.servers?.length ? options.servers : env.EDRI_URL || "127.0.0.1:7420";
     const tls = options.tls || env.EDRI_TLS || undefined;
     const file = env.EDRI_TOKEN_FILE;
-    const token = options.token || env.EDRI_TOKEN || (file && rereading(() => readFileSync(file, "utf8")));
+    const token = options.token || env.EDRI_TOKEN || (file && rereading(() => readToken(file)));
     const urls = typeof servers === "string" ? servers.split(",") : servers;
     const nodes = urls.map((url) => new Server(url.trim(), tls, token));
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, options.warn ?? console.warn);
@@ -101,18 +102,12 @@ export class Client {
     return "revision" in (await this.#execute({ ...options, op: "delete", key })).keyChanged;
   }
 
-  /** Creates a subscription, or replaces all its settings. */
-  async subscribe(name: string, { types = [], start = "first", ...options }: SubscribeOptions = {}): Promise<void> {
-    const config = {
-      filter: types.length ? JSON.stringify({ any: types.map((type) => ({ exact: { type } })) }) : "",
-      streamPrefix: options.streamPrefix,
-      orderingKey: options.orderingKey,
-      ackWait: wire.nanoseconds(options.ackWaitMs),
-      maxDeliver: options.maxDeliver,
-      backoff: options.backoffMs?.map(wire.nanoseconds),
-    };
-    const first = typeof start === "string" ? { [start]: true } : { position: start };
-    await this.#sessions.commit([{ createSubscription: { name, config, start: first, ensure: true } }]);
+  /**
+   * Creates a subscription, or sets these settings of it. An option that is left out gets its default.
+   * Settings without an option stay as they are.
+   */
+  subscribe(name: string, options: SubscribeOptions = {}): Promise<void> {
+    return subscribe(this.#transport, this.#sessions, name, options);
   }
 
   /**
@@ -163,9 +158,9 @@ export class Client {
     const request: wire.Message = { ...wire.encodeRun(run), wait: wire.nanoseconds(waitMs) };
     for (;;) {
       const outcome = await this.#transport.call("Workflows/Wait", request, { waitMs, signal });
-      if (outcome.status === "COMPLETED") return JSON.parse(outcome.result ?? "null");
+      if (outcome.status === "COMPLETED") return fromJSON(outcome.result ?? "null") as T;
       if (outcome.status !== "RUNNING") {
-        const { type = "", message = "", details } = JSON.parse(outcome.error ?? "{}");
+        const { type = "", message = "", details } = fromJSON(outcome.error ?? "{}") as wire.Message;
         throw new RunFailed(outcome.status.toLowerCase(), type, message, details);
       }
       request.number = outcome.number; // a later run may reuse the id

@@ -4,7 +4,7 @@
 // any other together with its effects.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { EdriError, hasCode, Problem, Reject, Retry } from "./errors.js";
+import { describe, EdriError, hasCode, NoToken, Problem, Reject, Retry } from "./errors.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded } from "./types.js";
 import { decodeRecorded, encodeEvent, encodeOp, type Message, nanoseconds, problemType } from "./wire.js";
@@ -56,8 +56,15 @@ export class Consumer<T> {
     const delivery = { event, attempt, effectId: `${this.subscription}/${id}`, signal: lost.signal };
     const held = { position: event.position, token };
     const renewing = this.#renew(held, Number(lease) / 1e6, lost, done.signal);
+    // After the handler, the settlement ends the lease, and reports its own failure.
+    const report = () => {
+      const why: Error = lost.signal.reason;
+      this.transport.warn(`edri: delivery ${delivery.effectId}: attempt ${attempt}: ${why.message}`, why);
+    };
+    lost.signal.addEventListener("abort", report);
     try {
-      await this.#settle(held, await this.#handle(delivery, id));
+      const effects = await this.#handle(delivery, id).finally(() => lost.signal.removeEventListener("abort", report));
+      await this.#settle(held, effects);
     } catch (error) {
       this.transport.warn(`edri: delivery ${delivery.effectId}: attempt ${attempt} failed`, error);
       // If this fails too, the end of the lease counts the attempt.
@@ -88,10 +95,10 @@ export class Consumer<T> {
         return;
       } catch (error) {
         const own = (error instanceof EdriError && error.violations.get(0)) || error;
-        // An earlier attempt of this commit has won, or another member has the event.
-        if (hasCode(own, "already_acked", "stale_token")) return;
-        if (!hasCode(own, "unavailable", "no_space")) throw error;
+        if (hasCode(own, "already_acked")) return; // an earlier attempt of this commit has won, or another member
+        if (!hasCode(own, "stale_token", "unavailable", "no_space") && !(error instanceof NoToken)) throw error;
         this.transport.warn(`edri: subscription ${this.subscription}: settle position ${settle.position}`, error);
+        if (hasCode(own, "stale_token")) return; // another member has the event
       }
       if (this.#stop.signal.aborted) return;
       await sleep(1000);
@@ -104,7 +111,9 @@ export class Consumer<T> {
     while (!done.aborted) {
       try {
         await sleep(Math.min(leaseMs / 3, renewMs), undefined, { signal: done });
-        if (performance.now() > deadline) return lost.abort(new Error("the handler's time is over"));
+        if (performance.now() > deadline) {
+          return lost.abort(new Error(`the handler's time is over: its timeout is ${this.timeoutMs} ms`));
+        }
         const answer = await this.transport.call("Subscriptions/Extend", request, {
           tries: new Tries(2 * renewMs, done),
         });
@@ -150,11 +159,12 @@ class Effects {
 }
 
 function failure(error: unknown): Message {
+  const delayMs = error instanceof Retry ? error.delayMs : NaN;
   return {
     verb: error instanceof Reject ? "PARK" : "NAK",
-    reason: String(error)
+    reason: describe(error)
       .slice(0, maxReasonLength)
       .replace(/\p{Surrogate}/gu, "\uFFFD"),
-    delay: error instanceof Retry && Number.isFinite(error.delayMs) ? nanoseconds(error.delayMs) : undefined,
+    delay: Number.isFinite(delayMs * 1e6) ? nanoseconds(Math.max(0, delayMs)) : undefined,
   };
 }

@@ -1,3 +1,8 @@
+import { inspect } from "node:util";
+
+// Errors may be each other's causes.
+const maxCauses = 10;
+
 /** A call failed. If it was a commit, it had no effect and never will. */
 export class EdriError extends Error {
   override name = "EdriError";
@@ -12,6 +17,9 @@ export class EdriError extends Error {
     super(`${code}: ${detail}` + [...violations].map(([i, e]) => `; operation ${i}: ${e.message}`).join(""));
   }
 }
+
+/** The token function failed, so nothing was sent. Its issuer may be back soon. */
+export class NoToken extends EdriError {}
 
 /** A write may have taken effect, or may do so later. This is not an EdriError, because it is not a failure. */
 export class OutcomeUnknown extends Error {
@@ -65,4 +73,21 @@ export class Retry extends Error {
 
 export function hasCode(error: unknown, ...codes: string[]): boolean {
   return error instanceof EdriError && codes.includes(error.code);
+}
+
+/** Returns the text of anything that was thrown, with its causes. */
+export function describe(thrown: unknown): string {
+  const texts: string[] = [];
+  for (const errors = [thrown]; errors.length && texts.length < maxCauses;) {
+    const error = errors.shift();
+    try {
+      if (error instanceof AggregateError) errors.push(...error.errors.slice(0, maxCauses));
+      if (error instanceof Error && error.cause !== undefined) errors.push(error.cause);
+      const plain = error instanceof Error || typeof error === "string";
+      texts.push(plain ? String(error) : inspect(error, { breakLength: Infinity, depth: 3 }));
+    } catch {
+      texts.push("an error without a text"); // a getter or toString of it has thrown
+    }
+  }
+  return texts.join("; caused by ");
 }

@@ -2,4 +2,5 @@
 
 export { Client } from "./client.js";
 export { EdriError, OutcomeUnknown, Problem, Reject, Retry, RunFailed } from "./errors.js";
+export { ExactNumber } from "./json.js";
 export type * from "./types.js";

@@ -36,6 +36,15 @@ declare module "node:buffer" {
 declare module "node:fs" {
   export function existsSync(path: string): boolean;
   export function readFileSync(path: string, encoding: "utf8"): string;
+  export function readFileSync(path: string): Uint8Array;
+}
+
+declare module "node:tls" {
+  export function createSecureContext(options: object): unknown;
+}
+
+declare module "node:util" {
+  export function inspect(value: unknown, options: { breakLength: number; depth: number }): string;
 }
 
 declare module "node:process" {

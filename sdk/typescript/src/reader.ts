@@ -1,6 +1,12 @@
 // Reads of the history that resume at another node, without gaps or repeats.
+//
+// Behind a proxy, an answer that was cut may end like a whole one. So a read ends only when a cursor
+// says "end". Some nodes do not mark the end. There the client asks for the read's last event, and goes
+// on until it has that event.
 
 import { EdriError } from "./errors.js";
+import { fromJSON } from "./json.js";
+import { join } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
 import type { ReadQuery, Recorded } from "./types.js";
 import { fromBase64, type Message } from "./wire.js";
@@ -19,43 +25,66 @@ export async function* readEvents<T>(
   for (const [name, value] of Object.entries(others)) if (value) parameters.set(name, String(value));
   if (!follow) parameters.set("consistency", "linearizable");
 
+  /** Returns a number that grows in the direction of the read. */
+  const place = (event: Message) => (reverse ? -1 : 1) * Number(event.edriposition);
   const timeoutMs = follow ? Infinity : transport.timeoutMs;
   let tries = new Tries(timeoutMs);
-  for (let left = query.limit ?? Infinity; left !== 0;) {
+  let [left, reached, goal] = [query.limit ?? Infinity, -Infinity, Infinity];
+  const unfinished = () => left !== 0 && reached < goal;
+  while (unfinished()) {
     if (left !== Infinity) parameters.set("limit", String(left));
     try {
-      const text = transport.attempt(`/v1/events?${parameters}`, undefined, { tries, waitMs: progressMs, signal });
-      for await (const [events, cursor] of batches(text)) {
+      const options = { tries, waitMs: progressMs, signal, headers: { "Edri-Mark-End": "true" } };
+      let first = true;
+      for await (const [events, mark] of batches(transport.attempt(`/v1/events?${parameters}`, undefined, options))) {
+        if (first && !("end" in mark) && !follow) {
+          const last = await lastEvent(transport, parameters, tries, signal);
+          goal = Math.min(goal, last ? place(last) : -Infinity);
+        }
+        first = false;
         for (const event of events) {
           signal?.throwIfAborted();
+          reached = place(event);
+          if (reached > goal) return; // it was appended after the read began
           yield decode<T>(event);
         }
-        parameters.set("cursor", cursor);
+        parameters.set("cursor", mark.cursor);
+        if (mark.end) goal = reached;
         left -= events.length;
         tries = new Tries(timeoutMs);
       }
-      if (follow) throw new EdriError("unavailable", "the stream of events ended"); // a proxy may end it cleanly
-      return;
+      if (unfinished()) throw new EdriError("unavailable", "the answer was cut");
     } catch (error) {
-      await transport.backOff(tries, error);
+      if (unfinished()) await transport.backOff(tries, error);
     }
   }
 }
 
-/** Holds events back until their cursor has come: a retry would bring them again. */
-async function* batches(text: AsyncIterable<string>): AsyncGenerator<[Message[], string]> {
+/** Asks for the last event of a read. The answer is one JSON array, so a cut is noticed. */
+async function lastEvent(transport: Transport, read: URLSearchParams, tries: Tries, signal?: AbortSignal) {
+  const parameters = new URLSearchParams(read);
+  parameters.set("reverse", String(!read.has("reverse")));
+  parameters.set("limit", "1");
+  for (const name of ["cursor", "cursors"]) parameters.delete(name);
+  const headers = { Accept: "application/cloudevents-batch+json" };
+  const options = { tries, waitMs: transport.timeoutMs, signal, headers };
+  const events: Message[] = JSON.parse(await join(transport.attempt(`/v1/events?${parameters}`, undefined, options)));
+  return events.at(0);
+}
+
+/** Holds events back until the line of their cursor has come: a retry would bring them again. */
+async function* batches(text: AsyncIterable<string>): AsyncGenerator<[Message[], Message]> {
   const events: Message[] = [];
   let rest = "";
   for await (const piece of text) {
     const lines = (rest + piece).split("\n");
     rest = lines.pop() ?? "";
     for (const line of lines) {
-      const message = JSON.parse(line);
+      const message = fromJSON(line) as Message;
       if (message.specversion) events.push(message);
-      else yield [events.splice(0), message.cursor];
+      else yield [events.splice(0), message];
     }
   }
-  if (events.length || rest) throw new EdriError("unavailable", "the answer ended before its cursor");
 }
 
 function decode<T>(event: Message): Recorded<T> {

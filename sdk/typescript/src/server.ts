@@ -3,7 +3,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
-import { EdriError } from "./errors.js";
+import { createSecureContext } from "node:tls";
+import { describe, EdriError, NoToken } from "./errors.js";
 import type { Certificates, ClientOptions } from "./types.js";
 import type { Message } from "./wire.js";
 
@@ -11,6 +12,9 @@ import type { Message } from "./wire.js";
 const maxIdleMs = 15_000;
 // Node fires a timer at once if it is longer than this.
 const maxTimerMs = 2 ** 31 - 1;
+
+// An authority in ca.crt need not be a root. Node knows this option from 20.18 and 22.9 on.
+const trust = { allowPartialTrustChain: true };
 
 const doubtful = ["outcome_unknown", "deadline_exceeded", "internal"];
 
@@ -20,13 +24,14 @@ const codeOfStatus: Record<number, string> = {
   401: "unauthenticated",
   403: "denied",
   404: "internal",
-  413: "internal",
+  413: "too_large",
 };
 
 export interface Exchange {
   path: string;
   /** Without a body, the request is a GET. */
   body?: string;
+  headers: Record<string, string>;
   /** How long the node may be silent. */
   silenceMs: number;
   signal?: AbortSignal;
@@ -57,8 +62,8 @@ export class Server {
   }
 
   /** Yields the response's text in pieces. Every failure is an EdriError, unless the signal aborts. */
-  async *exchange({ path, body, silenceMs, signal, onDoubt }: Exchange): AsyncGenerator<string> {
-    const headers = { "Content-Type": "application/json", ...(await this.#authorization()) };
+  async *exchange({ path, body, headers, silenceMs, signal, onDoubt }: Exchange): AsyncGenerator<string> {
+    headers = { ...headers, ...(await this.#authorization()) };
     let request: http.ClientRequest | undefined;
     let connected = false;
     const watch = () =>
@@ -68,7 +73,7 @@ export class Server {
       const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
         const options = { method: body ? "POST" : "GET", headers, agent: this.#agent, signal, ...this.#certificates() };
         request = this.#protocol
-          .request(this.#url + path, options)
+          .request(this.#url + path, { ...options, ...trust })
           .on("response", resolve)
           .on("error", reject);
         request.on("socket", (socket) => {
@@ -88,7 +93,7 @@ export class Server {
       if (error instanceof EdriError) throw error;
       if (connected) onDoubt();
       signal?.throwIfAborted();
-      throw new EdriError("unavailable", `${this.#url}: ${error}`);
+      throw new EdriError("unavailable", `${this.#url}: ${describe(error)}`);
     } finally {
       clearTimeout(timer);
     }
@@ -105,7 +110,8 @@ export class Server {
       if (!/^[!-~]+$/.test(token)) throw new Error("the token is empty or has characters that a header cannot carry");
       return { Authorization: "Bearer " + token };
     } catch (error) {
-      throw new EdriError("unauthenticated", `get the token: ${error}`);
+      const Failure = typeof this.#token === "string" ? EdriError : NoToken;
+      throw new Failure("unauthenticated", `get the token: ${describe(error)}`);
     }
   }
 }
@@ -120,15 +126,28 @@ export async function join(pieces: AsyncIterable<string>): Promise<string> {
 export function rereading<T>(read: () => T): () => T {
   let [value, since] = [read(), performance.now()];
   return () => {
-    if (performance.now() - since > 1000) [value, since] = [read(), performance.now()];
+    try {
+      if (performance.now() - since > 1000) [value, since] = [read(), performance.now()];
+    } catch {
+      // During a renewal, files may be missing or not match each other. The last ones stay in use.
+    }
     return value;
   };
 }
 
+export function readToken(file: string): string {
+  const bytes = readFileSync(file); // Windows may put a byte order mark first
+  return new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8").decode(bytes);
+}
+
+/** Takes the same folders as client.TLSFolder in Go. */
 function readFolder(folder: string): Certificates {
   const read = (name: string) => readFileSync(`${folder}/${name}`, "utf8");
   const ca = read("ca.crt");
-  return existsSync(`${folder}/client.crt`) ? { ca, cert: read("client.crt"), key: read("client.key") } : { ca };
+  const holder = ["node", "client"].find((name) => existsSync(`${folder}/${name}.crt`));
+  const certificates = holder ? { ca, cert: read(`${holder}.crt`), key: read(`${holder}.key`) } : { ca };
+  createSecureContext(certificates); // throws if the key is not the certificate's
+  return certificates;
 }
 
 async function refusal(response: http.IncomingMessage, onDoubt: () => void): Promise<EdriError> {

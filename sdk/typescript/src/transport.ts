@@ -1,7 +1,8 @@
 // Calls with retries and failover. Any node takes any call.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { EdriError, hasCode } from "./errors.js";
+import { EdriError, hasCode, NoToken } from "./errors.js";
+import { toJSON } from "./json.js";
 import { join, type Server } from "./server.js";
 import type { Message } from "./wire.js";
 
@@ -55,7 +56,7 @@ export class Transport {
   /** Calls a procedure that is safe to repeat. */
   async call(procedure: string, request: Message, options: CallOptions = {}): Promise<Message> {
     const tries = options.tries ?? new Tries(this.timeoutMs + (options.waitMs ?? 0));
-    const body = JSON.stringify(request);
+    const body = toJSON(request);
     if (body.length > maxRequestBytes) {
       throw new EdriError(
         "too_large",
@@ -64,12 +65,10 @@ export class Transport {
     }
     for (;;) {
       try {
-        return JSON.parse(await join(this.attempt("/edri.v1." + procedure, body, { ...options, tries })));
+        const headers = { "Content-Type": "application/json" };
+        return JSON.parse(await join(this.attempt("/edri.v1." + procedure, body, { ...options, tries, headers })));
       } catch (error) {
-        if (error instanceof SyntaxError) {
-          tries.inDoubt = true;
-          throw new EdriError("internal", `the answer is not JSON: ${error.message}`);
-        }
+        if (error instanceof SyntaxError) tries.inDoubt = true;
         await this.backOff(tries, error);
       }
     }
@@ -79,14 +78,15 @@ export class Transport {
   async *attempt(
     path: string,
     body: string | undefined,
-    options: CallOptions & { tries: Tries },
+    options: CallOptions & { tries: Tries; headers: Record<string, string> },
   ): AsyncGenerator<string> {
-    const { tries, waitMs = 0, signal } = options;
+    const { tries, headers, waitMs = 0, signal } = options;
     // A silent node must leave time for another.
     const silenceMs = Math.max(100, Math.min(patienceMs, tries.leftMs / 2)) + Math.min(waitMs, tries.leftMs);
     const index = this.#current;
     try {
-      yield* this.servers[index].exchange({ path, body, silenceMs, signal, onDoubt: () => (tries.inDoubt = true) });
+      const onDoubt = () => (tries.inDoubt = true);
+      yield* this.servers[index].exchange({ path, body, headers, silenceMs, signal, onDoubt });
     } catch (error) {
       if (error instanceof EdriError) tries.reasons.set(this.servers[index], error.detail);
       if (hasCode(error, ...retryable) && index === this.#current) this.failOver();
@@ -96,13 +96,20 @@ export class Transport {
 
   /** Waits before the next attempt, or throws if there is none. */
   async backOff(tries: Tries, error: unknown): Promise<void> {
-    if (!(error instanceof EdriError && retryable.includes(error.code))) throw error;
+    if (error instanceof SyntaxError) {
+      // Behind a proxy, an answer that was cut may end like a whole one.
+      this.failOver();
+      return this.backOff(tries, new EdriError("unavailable", `the answer is not JSON: ${error.message}`));
+    }
+    if (!(error instanceof NoToken || (error instanceof EdriError && retryable.includes(error.code)))) throw error;
     const pauseMs = 15 * 2 ** Math.min(++tries.failures, 6) * (1 - Math.random() / 2);
     if (pauseMs >= tries.leftMs || tries.stop?.aborted) {
+      if (error instanceof NoToken) throw error;
       const reasons = new Set([...tries.reasons.values(), error.detail]);
       throw new EdriError("unavailable", `no node could answer in time: ${[...reasons].join("; ")}`);
     }
     if (tries.failures % 10 === 0) this.warn(`edri: still retrying after ${tries.failures} attempts`, error);
+    else if (tries.failures === 1 && error instanceof NoToken) this.warn(`edri: retrying: ${error.message}`, error);
     await sleep(pauseMs);
   }
 

@@ -9,7 +9,7 @@ export interface ClientOptions {
   source?: string;
   /** How long a call is retried. Default: 30,000. */
   timeoutMs?: number;
-  /** Reports failed handlers and long retries. Default: console.warn. */
+  /** Reports failed and late handlers, long retries and the node's warnings. Default: console.warn. */
   warn?: (message: string, error: unknown) => void;
 }
 

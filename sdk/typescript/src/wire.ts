@@ -1,6 +1,8 @@
 // The JSON forms of events, keys and operations.
 
 import { Buffer } from "node:buffer";
+import { describe } from "./errors.js";
+import { fromJSON, toJSON } from "./json.js";
 import type { Attributes, Entry, NewEvent, Op, Recorded, Run } from "./types.js";
 
 /** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
@@ -12,7 +14,9 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export function nanoseconds(ms: number | undefined): string | undefined {
-  return ms === undefined ? undefined : BigInt(Math.round(ms * 1e6)).toString();
+  if (ms === undefined) return undefined;
+  // A tiny time must not become 0, which means "never" or "the default".
+  return String(BigInt(Math.round(ms * 1e6)) || Number(ms > 0));
 }
 
 export function mediaType(contentType: unknown): string {
@@ -38,11 +42,11 @@ export function encodeOp(op: Op, source: string): Message {
     case "delete":
       return { deleteKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
     case "start":
-      return { startRun: { type: op.workflow, id: op.id || crypto.randomUUID(), input: JSON.stringify(op.input) } };
+      return { startRun: { type: op.workflow, id: op.id || crypto.randomUUID(), input: encodeInput(op.input) } };
     case "signal":
-      return { signalRun: { ...encodeRun(op.run), signal: { name: op.name, input: JSON.stringify(op.input) } } };
+      return { signalRun: { ...encodeRun(op.run), signal: { name: op.name, input: encodeInput(op.input) } } };
     default:
-      throw new TypeError(`${JSON.stringify(op)} is not an operation: op is append, put, delete, start or signal`);
+      throw new TypeError(`${describe(op)} is not an operation: op is append, put, delete, start or signal`);
   }
 }
 
@@ -98,18 +102,23 @@ function revision(op: { expected?: number }): string | undefined {
   return op.expected?.toString();
 }
 
+function encodeInput(input: unknown): string | undefined {
+  return input === undefined ? undefined : toJSON(input);
+}
+
 /** Returns the data in base64, and its content type. */
 function encodeData(data: unknown, contentType: string): [string, string] {
   if (data instanceof Uint8Array)
     return [Buffer.from(data).toString("base64"), contentType || "application/octet-stream"];
   contentType ||= "application/json";
-  const text = typeof data === "string" && !isJSON(contentType) ? data : JSON.stringify(data ?? null);
+  const text = typeof data === "string" && !isJSON(contentType) ? data : toJSON(data);
+  if (/\p{Surrogate}/u.test(text)) throw new TypeError("the text has a lone surrogate, which UTF-8 cannot hold");
   return encodeData(encoder.encode(text), contentType);
 }
 
 function decodeData(bytes: Uint8Array, contentType: unknown): unknown {
   try {
-    if (isJSON(contentType)) return JSON.parse(decoder.decode(bytes));
+    if (isJSON(contentType)) return fromJSON(decoder.decode(bytes));
     if (/^text\/|[/+]xml$/.test(mediaType(contentType))) return decoder.decode(bytes);
   } catch {
     // Data that does not fit its content type stays bytes: one bad event must not stop a reader.

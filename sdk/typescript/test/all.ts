@@ -2,4 +2,5 @@
 // They share its proxy, so they run in one process, one after the other.
 import "./calls.js";
 import "./consume.js";
+import "./values.js";
 import "./faults.js";

@@ -1,0 +1,91 @@
+"""JSON that never changes a value. The module json rounds numbers, and makes strings of other keys."""
+
+from __future__ import annotations
+
+import json
+import math
+from contextlib import suppress
+from decimal import Decimal
+from typing import Any
+
+_quote = json.JSONEncoder(ensure_ascii=False).encode
+
+# Python refuses to parse or print a longer int by default, since the time for that is quadratic.
+_MAX_INT_DIGITS = 4300
+
+
+class ExactFloat(float):
+    """A number that was read, and that a float would round. It calculates as a float.
+
+    str() returns all its digits, and the client writes them back.
+    """
+
+    digits: str
+
+    def __repr__(self) -> str:
+        return self.digits
+
+
+def from_json(text: str | bytes) -> Any:
+    return json.loads(text, parse_int=_parse_int, parse_float=_parse_float)
+
+
+def to_json(value: Any) -> str:
+    """Raises TypeError or ValueError for a value that JSON cannot hold."""
+    try:
+        return _encode(value)
+    except RecursionError:
+        raise ValueError("the value contains itself, or is nested too deeply") from None
+
+
+def _parse_int(text: str) -> int | Decimal:
+    if len(text.lstrip("-")) <= _MAX_INT_DIGITS:
+        with suppress(ValueError):  # the program has lowered the limit
+            return int(text)
+    return Decimal(text)
+
+
+def _parse_float(text: str) -> float:
+    number = float(text)
+    with suppress(ArithmeticError):  # the exponent is too large even for a Decimal
+        if repr(number) == text or Decimal(repr(number)) == Decimal(text):
+            return number
+    exact = ExactFloat(number)
+    exact.digits = text
+    return exact
+
+
+def _encode(value: Any) -> str:
+    # Loops, since a comprehension would halve the depth that fits on the stack.
+    parts = []
+    if isinstance(value, dict):
+        for key, item in value.items():
+            if not isinstance(key, str):
+                raise TypeError(f"the key {key!r} is not a str: JSON has no other keys")
+            parts.append(f"{_quote(key)}:{_encode(item)}")
+        return "{" + ",".join(parts) + "}"
+    if isinstance(value, (list, tuple)):
+        for item in value:
+            parts.append(_encode(item))
+        return "[" + ",".join(parts) + "]"
+    return _encode_scalar(value)
+
+
+def _encode_scalar(value: Any) -> str:
+    if isinstance(value, str):
+        return _quote(value)
+    if value is None:
+        return "null"
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, int):
+        return int.__repr__(value)  # not the name of an IntEnum
+    if isinstance(value, ExactFloat):
+        return value.digits
+    if isinstance(value, float) and math.isfinite(value):
+        return float.__repr__(value)
+    if isinstance(value, Decimal) and value.is_finite():
+        return str(value)
+    if isinstance(value, (float, Decimal)):
+        raise ValueError(f"JSON has no number {value}")
+    raise TypeError(f"JSON has no form for a value of type {type(value).__name__}: convert it first")

@@ -1,0 +1,96 @@
+"""Defines a subscription, and keeps the settings that the client cannot name.
+
+The cluster replaces a config as a whole. So the client reads it, and sends the other settings back.
+It writes only if a named setting differs: a restart cannot undo a change made at the same moment.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import suppress
+
+from ._errors import Error
+from ._json import to_json
+from ._sessions import Sessions
+from ._transport import Transport, Tries, logger
+from ._values import Message, nanoseconds
+
+# The cluster shows these in the place of missing settings. If they were wrong, each call would write.
+_DEFAULTS = {"ackWait": nanoseconds(30), "maxDeliver": 10, "backoff": [nanoseconds(s) for s in (1, 5, 30, 60, 300)]}
+
+
+def subscribe(
+    transport: Transport, sessions: Sessions, name: str, types: list[str], named: Message, start: Message
+) -> None:
+    def get() -> Message:
+        return transport.call("Subscriptions/Get", {"name": name, "consistency": "CONSISTENCY_LINEARIZABLE"})
+
+    tries = Tries(transport.timeout)
+    while True:
+        found: Message = {}
+        hidden = False
+        try:
+            found = get()
+        except Error as error:
+            hidden = error.code == "denied"
+            if not hidden and error.code != "not_found":
+                raise
+        was = found.get("config", {})
+        config = {**was, **named, "filter": _with_types(was.get("filter", ""), types)}
+        if found and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter")):
+            break
+        create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
+        try:
+            sessions.commit([{"createSubscription": create}])
+        except Error as error:
+            if error.code != "exists":
+                raise
+            if hidden:
+                logger.warning("subscription %s keeps its settings: the caller needs the right to read them", name)
+                return
+            tries.back_off(Error("unavailable", f"subscription {name} was changed at the same time"))
+            continue
+        found = {}
+        with suppress(Error):  # the write has taken effect
+            found = get()
+        break
+    for warning in found.get("warnings", []):
+        logger.warning("subscription %s may select nothing: %s", name, warning)
+
+
+def _with_types(filter: str, types: list[str]) -> str:
+    """Returns a filter that selects these types, and keeps its other conditions."""
+    kept, replaced = [], []
+    for condition in _conditions(json.loads(filter or "{}")):
+        listed = _listed_types(condition)
+        by_pattern = "type" in condition.get("prefix", condition.get("suffix", {}))
+        if listed or (types and by_pattern):
+            replaced.append(listed)
+        else:
+            kept.append(condition)
+    if replaced == ([set(types)] if types else []):
+        return filter
+    if types:
+        kept.append({"any": [{"exact": {"type": t}} for t in types]})
+    return to_json({"all": kept} if len(kept) > 1 else kept[0]) if kept else ""
+
+
+def _conditions(filter: Message) -> Iterator[Message]:
+    """Splits a filter into conditions that must all hold."""
+    for dialect, operand in filter.items():
+        if dialect == "all":
+            for part in operand:
+                yield from _conditions(part)
+        elif dialect in ("exact", "prefix", "suffix"):
+            yield from ({dialect: {attribute: value}} for attribute, value in operand.items())
+        else:
+            yield {dialect: operand}
+
+
+def _listed_types(condition: Message) -> set[str]:
+    """Returns the types of a condition that is only a list of types. Otherwise the set is empty."""
+    choices = condition.get("any", [condition])
+    if all(list(c) == ["exact"] and list(c["exact"]) == ["type"] for c in choices):
+        return {c["exact"]["type"] for c in choices}
+    return set()

@@ -1,0 +1,76 @@
+import copy
+import multiprocessing
+import os
+import threading
+
+from harness import Case
+
+import edri
+
+fork = multiprocessing.get_context("fork")
+
+
+class Fork(Case):
+    def in_children(self, n, work):
+        children = [fork.Process(target=work, args=(i,), daemon=True) for i in range(n)]
+        for child in children:
+            child.start()
+        for child in children:
+            child.join(60)
+        self.assertEqual([child.exitcode for child in children], [0] * n)
+
+    def test_children_and_parent_write_and_read_their_own_keys(self):
+        def work(i):
+            for n in range(5):
+                key = f"{self.name}/{i}/{n}"
+                self.client.put(key, key)
+                assert self.client.get(key).value == key
+            self.client.close()
+
+        work("before")
+        self.client.put(self.name, "leaves a session and a connection")
+        self.in_children(4, work)
+        work("after")
+        self.assertEqual(len(list(self.client.entries(self.name + "/"))), 30)
+
+    def test_a_fork_while_other_threads_call(self):
+        stop = threading.Event()
+
+        def call():
+            while not stop.is_set():
+                self.client.put(self.name, 1)
+
+        thread = threading.Thread(target=call)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(stop.set)
+        self.in_children(4, lambda i: self.client.append(self.name, self.event(i)))
+        self.assertEqual(sorted(e.data for e in self.client.read(self.name)), [0, 1, 2, 3])
+
+    def test_a_copy_has_its_own_sessions(self):
+        self.client.put(self.name, 0)
+        with copy.deepcopy(self.client) as other:
+            self.assertLess(self.client.put(self.name, 1), other.put(self.name, 2))
+
+    def test_a_read_goes_on_in_both_processes(self):
+        self.client.commit(*(edri.Append(self.name, self.event("x" * 100_000)) for _ in range(10)))
+        events = self.client.read(self.name)
+        next(events)
+
+        def finish(_):
+            assert [e.revision for e in events] == list(range(2, 11))
+
+        self.in_children(1, finish)
+        finish(None)
+
+    def test_a_handler_may_fork(self):
+        def handle(d):
+            self.in_children(1, lambda _: self.client.put(self.name, os.getpid()))
+            return [edri.Append(self.name + "/out", edri.Event("done", d.attempt))]
+
+        self.client.subscribe(self.name, types=self.name, max_deliver=1)
+        self.client.append(self.name, self.event())
+        stop = threading.Event()
+        self.client.consume(self.name, lambda d: stop.set() or handle(d), stop=stop)
+        self.assertEqual([e.data for e in self.client.read(self.name + "/out")], [1])
+        self.assertNotEqual(self.client.get(self.name).value, os.getpid())

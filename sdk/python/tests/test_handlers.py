@@ -1,0 +1,65 @@
+import itertools
+import os
+import threading
+from functools import partial
+from pathlib import Path
+
+from harness import Case
+
+import edri
+
+
+class Handlers(Case):
+    def handle_one(self, handler, client=None, **options):
+        stop = threading.Event()
+        (client or self.client).consume(self.name, lambda d: stop.set() or handler(d), stop=stop, **options)
+
+    def setUp(self):
+        super().setUp()
+        self.client.subscribe(self.name, types=self.name, max_deliver=1, ack_wait=1)
+        self.client.append(self.name, self.event())
+
+    def test_an_async_handler_is_refused_and_costs_no_attempt(self):
+        async def coroutine(d):
+            return []
+
+        async def generator(d):
+            yield
+
+        class Callable:
+            async def __call__(self, d):
+                return []
+
+        for handler in (coroutine, generator, Callable(), partial(coroutine), lambda d: coroutine(d)):
+            with self.assertRaisesRegex(TypeError, "async"):
+                self.client.consume(self.name, handler)
+        self.assertEqual(list(self.client.read("dead/" + self.name)), [])
+        self.handle_one(lambda d: [edri.Put(self.name, d.attempt)])
+        self.assertEqual(self.client.get(self.name).value, 1)
+
+    def test_a_timeout_is_logged(self):
+        with self.assertLogs("edri") as logs:
+            self.handle_one(lambda d: d.lost.wait(60) and [], timeout=0.01)
+        self.assertIn("timeout of 0.01 s", logs.output[0])
+
+    def test_a_token_function_may_fail(self):
+        calls = itertools.count()
+
+        def token():
+            if next(calls) % 2 == 0:  # before the fetch, and before the settlement
+                raise ConnectionError("the issuer is away")
+            return Path(os.environ["EDRI_TOKEN_FILE"]).read_text()
+
+        with self.assertLogs("edri") as logs:
+            self.handle_one(lambda d: [edri.Put(self.name, d.attempt)], self.connect(token=token))
+        self.assertEqual(self.client.get(self.name).value, 1)
+        self.assertIn("the issuer is away", logs.output[0])
+        with self.fails("unauthenticated"):
+            self.connect(token=lambda: 1 / 0, timeout=0.1).put(self.name, 2)
+
+    def test_a_reason_has_the_causes(self):
+        def handle(d):
+            raise edri.Retry("no invoice", float("nan")) from OSError("printer offline")
+
+        self.handle_one(handle)
+        self.assertIn("no invoice; caused by OSError: printer offline", str(self.first(1, "dead/" + self.name)[0].data))

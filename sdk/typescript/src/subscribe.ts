@@ -1,0 +1,104 @@
+// Defines a subscription, and keeps the settings that the client cannot name.
+//
+// The cluster replaces a config as a whole. So the client reads it, and sends the other settings back.
+// It writes only if a named setting differs: a restart cannot undo a change made at the same moment.
+
+import { EdriError, hasCode } from "./errors.js";
+import { toJSON } from "./json.js";
+import type { Sessions } from "./sessions.js";
+import { type Transport, Tries } from "./transport.js";
+import type { SubscribeOptions } from "./types.js";
+import { nanoseconds } from "./wire.js";
+
+type Config = Record<string, unknown> & { filter?: string };
+
+interface Subscription {
+  config?: Config;
+  warnings?: string[];
+}
+
+interface Filter {
+  exact?: Record<string, string>;
+  prefix?: Record<string, string>;
+  suffix?: Record<string, string>;
+  all?: Filter[];
+  any?: Filter[];
+}
+
+// The cluster shows these in the place of missing settings. If they were wrong, each call would write.
+const defaults: Config = {
+  ackWait: nanoseconds(30_000),
+  maxDeliver: 10,
+  backoff: [1000, 5000, 30_000, 60_000, 300_000].map(nanoseconds),
+};
+
+export async function subscribe(
+  transport: Transport,
+  sessions: Sessions,
+  name: string,
+  { types = [], start = "first", ...options }: SubscribeOptions,
+): Promise<void> {
+  const get = (): Promise<Subscription> =>
+    transport.call("Subscriptions/Get", { name, consistency: "CONSISTENCY_LINEARIZABLE" });
+  const warn = (text: string) => transport.warn(`edri: subscription ${name} ${text}`, new Error(text));
+  const first = typeof start === "string" ? { [start]: true } : { position: start };
+  const tries = new Tries(transport.timeoutMs);
+  let found: Subscription;
+  for (;;) {
+    let hidden = false;
+    found = await get().catch((error: unknown) => {
+      hidden = hasCode(error, "denied");
+      if (hidden || hasCode(error, "not_found")) return {};
+      throw error;
+    });
+    const was = found.config;
+    const named: Config = {
+      filter: withTypes(was?.filter ?? "", types),
+      streamPrefix: options.streamPrefix,
+      orderingKey: options.orderingKey,
+      ackWait: nanoseconds(options.ackWaitMs),
+      maxDeliver: options.maxDeliver,
+      backoff: options.backoffMs?.map(nanoseconds),
+    };
+    if (was && Object.keys(named).every((k) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was[k] ?? ""))) break;
+    const createSubscription = { name, config: { ...was, ...named }, start: first, ensure: was !== undefined };
+    try {
+      await sessions.commit([{ createSubscription }]);
+      found = await get().catch(() => ({})); // the write has taken effect
+      break;
+    } catch (error) {
+      if (!hasCode(error, "exists")) throw error;
+      if (hidden) return warn("keeps its settings: the caller needs the right to read them");
+      await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));
+    }
+  }
+  for (const warning of found.warnings ?? []) warn(`may select nothing: ${warning}`);
+}
+
+/** Returns a filter that selects these types, and keeps its other conditions. */
+function withTypes(filter: string, types: readonly string[]): string {
+  const all = conditions(JSON.parse(filter || "{}") as Filter);
+  const byPattern = (c: Filter) => types.length > 0 && "type" in (c.prefix ?? c.suffix ?? {});
+  const replaced = all.filter((c) => listedTypes(c).length > 0 || byPattern(c));
+  const kept = all.filter((c) => !replaced.includes(c));
+  const wanted = types.length ? [{ any: types.map((type) => ({ exact: { type } })) }] : [];
+  if (toJSON(replaced.map(listedTypes)) === toJSON(wanted.map(listedTypes))) return filter;
+  kept.push(...wanted);
+  return kept.length ? toJSON(kept.length > 1 ? { all: kept } : kept[0]) : "";
+}
+
+/** Splits a filter into conditions that must all hold. */
+function conditions({ all = [], exact = {}, prefix = {}, suffix = {}, ...others }: Filter): Filter[] {
+  const comparisons = Object.entries({ exact, prefix, suffix }).flatMap(([dialect, pairs]) =>
+    Object.entries(pairs).map(([attribute, value]) => ({ [dialect]: { [attribute]: value } })),
+  );
+  const rest = Object.entries(others).map(([dialect, operand]) => ({ [dialect]: operand }));
+  return [...all.flatMap(conditions), ...comparisons, ...rest];
+}
+
+/** Returns the sorted types of a condition that is only a list of types. Otherwise it returns none. */
+function listedTypes(condition: Filter): string[] {
+  const choices = condition.any ?? [condition];
+  const types = choices.map((c) => c.exact?.type ?? "");
+  return choices.every((c, i) => toJSON(c) === toJSON({ exact: { type: types[i] } })) ? types.sort() : [];
+}
