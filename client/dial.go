@@ -212,7 +212,7 @@ func (c *plainConn) judge(said []byte, err error) error {
 		c.dialer.refusals.note("http", c.address, false)
 		if c.http2.Load() && said[0] != 0 { // the first frame of HTTP/2 is short, and begins with its length
 			return &unsentError{fmt.Errorf("%s does not speak HTTP/2 without TLS: check the node's URL; "+
-				"if this is the proxy in HTTP_PROXY, add the nodes to NO_PROXY", c.address)}
+				"if this is the proxy in HTTP_PROXY, add the nodes to NO_PROXY; %s", c.address, reverseProxyAdvice)}
 		}
 	case err != nil && !errors.Is(err, net.ErrClosed) && c.dialer.speaksTLS(c.address):
 		return &tlsError{c.address, errExpectsTLS}

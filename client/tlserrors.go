@@ -51,11 +51,16 @@ func (e *tlsError) Error() string {
 	case errors.As(e.err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Sprintf("%s has a certificate that is valid only from %s to %s: renew it with 'edri certs renew', or set the clock of this machine",
 			e.address, invalid.Cert.NotBefore.Format(time.DateTime), invalid.Cert.NotAfter.Format(time.DateTime))
+	case isAlert(e.err) && strings.Contains(e.err.Error(), "no application protocol"):
+		return fmt.Sprintf("%s does not speak HTTP/2: check the node's URL; %s", e.address, reverseProxyAdvice)
 	case isAlert(e.err), errors.Is(e.err, errNotServed):
 		return e.address + " " + wantsCertificate + e.err.Error()
 	}
 	return fmt.Sprintf("%s did not complete the TLS handshake; check that it uses TLS: %v", e.address, e.err)
 }
+
+// reverseProxyAdvice follows the error of a server without HTTP/2.
+const reverseProxyAdvice = "a reverse proxy must pass HTTP/2 on, as nginx does with http2 and grpc_pass"
 
 // errNotServed is why a connection by TLS ends that the server closes after the handshake.
 var errNotServed = errors.New("the connection was closed")
