@@ -82,10 +82,8 @@ def _encode_scalar(value: Any) -> str:
         return int.__repr__(value)  # not the name of an IntEnum
     if isinstance(value, ExactFloat):
         return value.digits
-    if isinstance(value, float) and math.isfinite(value):
-        return float.__repr__(value)
-    if isinstance(value, Decimal) and value.is_finite():
-        return str(value)
     if isinstance(value, (float, Decimal)):
-        raise ValueError(f"JSON has no number {value}")
+        if not (math.isfinite(value) if isinstance(value, float) else value.is_finite()):
+            raise ValueError(f"JSON has no number {value}")
+        return float.__repr__(value) if isinstance(value, float) else str(value)
     raise TypeError(f"JSON has no form for a value of type {type(value).__name__}: convert it first")

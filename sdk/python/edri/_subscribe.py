@@ -64,7 +64,7 @@ def _with_types(filter: str, types: list[str]) -> str:
     kept, replaced = [], []
     for condition in _conditions(json.loads(filter or "{}")):
         listed = _listed_types(condition)
-        by_pattern = "type" in condition.get("prefix", condition.get("suffix", {}))
+        by_pattern = "type" in {**condition.get("prefix", {}), **condition.get("suffix", {})}
         if listed or (types and by_pattern):
             replaced.append(listed)
         else:

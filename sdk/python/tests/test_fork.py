@@ -3,9 +3,8 @@ import multiprocessing
 import os
 import threading
 
-from harness import Case
-
 import edri
+from harness import Case
 
 fork = multiprocessing.get_context("fork")
 

@@ -4,9 +4,8 @@ import threading
 from functools import partial
 from pathlib import Path
 
-from harness import Case
-
 import edri
+from harness import Case
 
 
 class Handlers(Case):

@@ -3,9 +3,8 @@ import pickle
 from datetime import datetime, timezone
 from decimal import Decimal
 
-from harness import Case
-
 import edri
+from harness import Case
 
 
 class Values(Case):

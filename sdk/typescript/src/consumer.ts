@@ -7,7 +7,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { describe, EdriError, hasCode, NoToken, Problem, Reject, Retry } from "./errors.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded } from "./types.js";
-import { decodeRecorded, encodeEvent, encodeOp, type Message, nanoseconds, problemType } from "./wire.js";
+import {
+  copyAttributes,
+  decodeRecorded,
+  encodeEvent,
+  encodeOp,
+  type Message,
+  nanoseconds,
+  problemType,
+} from "./wire.js";
 
 // A fetch is never aborted, because its delivery would wait for the lease. So this bounds the time to stop.
 const fetchMs = 1000;
@@ -154,7 +162,8 @@ class Effects {
     for (const name of ["correlationid", ...(event.attributes?.traceparent ? [] : ["traceparent", "tracestate"])]) {
       if (name in this.cause.attributes) inherited[name] = this.cause.attributes[name];
     }
-    return { ...event, id: event.id || `${this.id}/${index}`, attributes: { ...inherited, ...event.attributes } };
+    const attributes = { ...inherited, ...copyAttributes(event) };
+    return { ...event, id: event.id || `${this.id}/${index}`, attributes };
   }
 }
 

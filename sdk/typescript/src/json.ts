@@ -25,7 +25,8 @@ export function fromJSON(text: string): unknown {
   if (!mayRound.test(text)) return rounded;
   // Node 20 does not show a reviver the digits of a number. So they travel in a string with a unique mark.
   const mark = crypto.randomUUID();
-  const marked = text.replace(stringOrNumber, (token) => (token[0] === '"' || fits(token) ? token : `"${mark}${token}"`));
+  const protect = (token: string) => (token[0] === '"' || fits(token) ? token : `"${mark}${token}"`);
+  const marked = text.replace(stringOrNumber, protect);
   if (marked.length === text.length) return rounded;
   return JSON.parse(marked, (_, value: unknown) => {
     if (typeof value !== "string" || !value.startsWith(mark)) return value;
@@ -73,7 +74,7 @@ function encode(given: unknown, key: string, parents: Set<unknown>): string {
   }
   const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
   if (kind === "Number" || kind === "String" || kind === "Boolean") return encode(value?.valueOf(), key, parents);
-  if (kind !== "Object" && kind !== "Array") throw refuse(value === undefined ? "undefined" : `a value of type ${kind}`);
+  if (kind !== "Object" && kind !== "Array") throw refuse(`a value of type ${kind}`);
   if (parents.has(value)) throw refuse("a value that contains itself");
 
   parents.add(value);

@@ -55,7 +55,7 @@ export function encodeRun(run: Run | string): Message {
 }
 
 export function encodeEvent(event: NewEvent, source: string): Message {
-  const attributes = { ...event.attributes };
+  const attributes = copyAttributes(event);
   let binaryData;
   if (event.data !== undefined) {
     [binaryData, attributes.datacontenttype] = encodeData(event.data, String(attributes.datacontenttype ?? ""));
@@ -69,6 +69,11 @@ export function encodeEvent(event: NewEvent, source: string): Message {
     attributes: Object.fromEntries(typed),
     binaryData,
   };
+}
+
+export function copyAttributes({ attributes }: NewEvent): Attributes {
+  toJSON(attributes ?? {}); // refuses a Map, whose copy would be empty
+  return { ...attributes };
 }
 
 /** Decodes an edri.v1.RecordedEvent. */

@@ -15,6 +15,7 @@ test("what JSON cannot hold is refused", async ({ client, name }) => {
     await rejects(client.start("divide", value), TypeError);
   }
   for (const value of [undefined, "\ud800"]) await rejects(client.put(name, value), TypeError);
+  await rejects(client.append(name, { type: name, attributes: new Map() as never }), TypeError);
   await rejects(client.subscribe(name, { maxDeliver: NaN }), TypeError);
   await rejects(client.signal({ id: name, number: NaN }, "by", 1), TypeError);
   deepEqual([await client.get(name), await take(client.read({ stream: name }))], [undefined, []]);
