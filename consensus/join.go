@@ -22,10 +22,14 @@ const joinAgain = time.Second
 // It asks the leader, through any members that answer: the followers' and this node's
 // own knowledge of the members may be old.
 func (ms *members) requestJoin() (why string, err error) {
-	why, known := "no member of the cluster answers", false
+	const noAnswer = "no member of the cluster answers"
+	why, known := noAnswer, false
 	asked := map[string]bool{"": true}
 	for _, address := range ms.seeds() {
 		in, err := ms.introduceAt(address)
+		if err != nil && why == noAnswer {
+			why = fmt.Sprintf("%s, such as %s: %v", noAnswer, address, err)
+		}
 		if err != nil || in.ServerID == string(ms.serverID) {
 			continue
 		}

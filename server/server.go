@@ -183,7 +183,7 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 	}
 	var seeds func(context.Context) []string
 	if len(c.Join) > 0 {
-		seeds = func(ctx context.Context) []string { return raftAddresses(ctx, c.Join, s.certs, s.logger) }
+		seeds = seedsOf(c.Join, s.certs, s.logger)
 	}
 	return consensus.Config{
 		Name: c.NodeID, Dir: c.DataDir, Peers: peers, Seeds: seeds, Replace: c.Replace,
