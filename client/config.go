@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -138,6 +139,9 @@ func (cfg Config) normaliseServer(s string) (string, error) {
 		return socketScheme + path, nil
 	}
 	short := !strings.Contains(raw, "://")
+	if address, err := netip.ParseAddr(raw); err == nil && address.Is6() {
+		raw = "[" + raw + "]"
+	}
 	if short {
 		raw = "http://" + raw
 	}
