@@ -26,6 +26,9 @@ func textOf(r io.Reader) (text *bufio.Reader, plain bool, err error) {
 		return nil, false, err
 	}
 	begin := beginning(text, 2)
+	if isTar(beginning(text, text.Buffered())) {
+		return nil, false, errTar
+	}
 	order := unicode.LittleEndian
 	switch {
 	case len(begin) < 2:
@@ -54,19 +57,12 @@ func beginning(r *bufio.Reader, n int) []byte {
 var errCSV = errors.New(`the input is CSV, and import takes CloudEvents in JSON. Make an event of each row first, with an id, a source and a type, for example: ` +
 	`python3 -c 'import csv,json,sys; [print(json.dumps({"specversion":"1.0","id":r["id"],"source":"/table","type":"row","data":r})) for r in csv.DictReader(sys.stdin)]' <table.csv >events.ndjson`)
 
-// tarMagicAt is where the header of a tar archive says so.
-const tarMagicAt = 257
-
-var errTar = errors.New("the input is a tar archive: import its files, for example with: tar -xOf FILE | edri events import - --producer NAME")
-
 // unitsOf cuts text into lines or into JSON values, by how it begins.
 func unitsOf(text *bufio.Reader) (u units, lines bool, err error) {
 	_ = beginning(text, 1) // waits for some input; more of it may be long in coming
 	begin := beginning(text, text.Buffered())
 	first := bytes.TrimSpace(begin)
 	switch {
-	case len(begin) > tarMagicAt && (bytes.HasPrefix(begin[tarMagicAt:], []byte("ustar\x00")) || bytes.HasPrefix(begin[tarMagicAt:], []byte("ustar  \x00"))):
-		return nil, false, errTar
 	case bytes.HasPrefix(first, []byte("[")):
 		return newValueReader(text, true), false, nil
 	case goesOverLines(first):

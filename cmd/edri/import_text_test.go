@@ -127,7 +127,7 @@ func TestInputsThatAreNoEventsSayWhatTheyAre(t *testing.T) {
 		"spreadsheet":      {"PK\x03\x04....", "zip"},
 		"xz":               {"\xfd7zXZ\x00..", "xz"},
 		"lz4":              {"\x04\x22\x4d\x18...", "lz4"},
-		"tar":              {gzipped(t, "events.json"+strings.Repeat("\x00", 246)+"ustar\x0000"), "tar -xOf"},
+		"tar":              {gzipped(t, "x"+strings.Repeat("\x00", 256)+"ustar\x0000"), "tar -xOf"},
 		"data behind gzip": {gzipped(t, "{}\n") + "{}\n", "other data follows"},
 		"damaged gzip":     {"\x1f\x8b......", "unpack input"},
 		"cut gzip":         {gzipped(t, "{}\n")[:14], "unexpected EOF"},

@@ -58,6 +58,15 @@ func unpack(raw *bufio.Reader) (*bufio.Reader, error) {
 	return bufio.NewReaderSize(&content, inputBuffer), nil
 }
 
+var errTar = errors.New("the input is a tar archive: import its files, for example with: tar -xOf FILE | edri events import - --producer NAME")
+
+// isTar reports whether b begins with the header of a tar archive, as POSIX or GNU write it.
+func isTar(b []byte) bool {
+	const magicAt = 257
+	magic := b[min(magicAt, len(b)):]
+	return bytes.HasPrefix(magic, []byte("ustar\x00")) || bytes.HasPrefix(magic, []byte("ustar  \x00"))
+}
+
 // unpacked explains the error of a decompressor, and repeats it at every later read.
 type unpacked struct {
 	format string
