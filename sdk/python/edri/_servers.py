@@ -22,6 +22,9 @@ from ._process import Pool
 TLS = Union[str, "os.PathLike[str]", ssl.SSLContext]
 Token = Union[str, Callable[[], str]]
 
+# A token of edri or of an OpenID issuer. The error of a missing file would repeat it.
+_TOKEN_FORM = r"\s*(edri_[\w-]{43}|eyJ[\w-]+\.[\w-]+\.[\w-]*)\s*"
+
 # Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
 _MAX_IDLE_SECONDS = 15
 
@@ -99,6 +102,8 @@ class Server:
 
 def token_from_environment() -> Token | None:
     path = os.environ.get("EDRI_TOKEN_FILE")
+    if path and not os.environ.get("EDRI_TOKEN") and re.fullmatch(_TOKEN_FORM, path) and not os.path.exists(path):
+        raise ValueError("EDRI_TOKEN_FILE has a token, and not the name of a file; put the token in EDRI_TOKEN")
     return os.environ.get("EDRI_TOKEN") or (partial(_read_token, Path(path)) if path else None)
 
 

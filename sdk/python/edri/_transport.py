@@ -40,6 +40,8 @@ class Tries:
         """An attempt may have been executed, although no result came."""
         self.reasons: dict[Server, str] = {}
         """Why each node failed last. One may refuse connections, while another says that there is no leader."""
+        self.renewed = False
+        """An attempt was repeated because its token was replaced meanwhile."""
         self._deadline = time.monotonic() + timeout
         self._stopping = stopping
         self._failures = 0
@@ -116,7 +118,8 @@ def _exchange(
 ) -> Iterator[HTTPResponse]:
     # A silent node must leave time for another.
     patience = max(0.1, min(_PATIENCE_SECONDS, tries.left() / 2))
-    headers = {**headers, **server.headers()}
+    credentials = server.headers()
+    headers = {**headers, **credentials}
     process = this_process()  # a reader may be forked before its response ends
     try:
         connection = server.connect(patience)
@@ -129,7 +132,11 @@ def _exchange(
             connection.request("GET" if body is None else "POST", server.path + path, body, headers)
         response = connection.getresponse()
         if response.status != 200:
-            raise _refusal(response, tries)
+            refusal = _refusal(response, tries)
+            if refusal.code == "unauthenticated" and not tries.renewed and server.headers() != credentials:
+                tries.renewed = True  # a call may wait for longer than its token lasts
+                raise Error("unavailable", refusal.message)
+            raise refusal
         yield response
     except (OSError, HTTPException, ValueError) as error:
         tries.in_doubt = True

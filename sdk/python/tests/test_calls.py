@@ -1,4 +1,5 @@
 import os
+from pathlib import Path
 from unittest.mock import patch
 
 from harness import Case
@@ -89,6 +90,18 @@ class Credentials(Case):
     def test_nodes_of_another_authority_are_not_trusted(self):
         with self.fails("unavailable"):
             self.connect(tls=os.environ["EDRI_TEST_FOREIGN"], timeout=0.3).put(self.name, 1)
+
+    def test_a_call_goes_on_with_a_newer_token(self):
+        tokens = ["ended"]
+        client = self.connect(token=lambda: tokens.pop() if tokens else Path(os.environ["EDRI_TOKEN_FILE"]).read_text())
+        self.assertEqual(list(client.read(stream=self.name)), [])
+        with self.fails("unauthenticated"):
+            list(self.connect(token=lambda: os.urandom(8).hex()).read(stream=self.name))
+
+    def test_a_token_in_the_place_of_its_file_is_not_repeated(self):
+        with patch.dict(os.environ, EDRI_TOKEN_FILE="edri_" + "Z" * 43), self.assertRaises(ValueError) as raised:
+            self.connect()
+        self.assertNotIn("ZZZ", str(raised.exception))
 
     def test_a_token_needs_tls(self):
         with self.assertRaisesRegex(ValueError, "plain text"):

@@ -37,6 +37,8 @@ export interface Exchange {
   signal?: AbortSignal;
   /** Called before a failure if the node may have executed the request. */
   onDoubt(): void;
+  /** Reports whether an attempt whose token has ended may be repeated with a newer one. */
+  mayRenew: () => boolean;
 }
 
 export class Server {
@@ -62,8 +64,9 @@ export class Server {
   }
 
   /** Yields the response's text in pieces. Every failure is an EdriError, unless the signal aborts. */
-  async *exchange({ path, body, headers, silenceMs, signal, onDoubt }: Exchange): AsyncGenerator<string> {
-    headers = { ...headers, ...(await this.#authorization()) };
+  async *exchange({ path, body, headers, silenceMs, signal, onDoubt, mayRenew }: Exchange): AsyncGenerator<string> {
+    const credentials = await this.#authorization();
+    headers = { ...headers, ...credentials };
     let request: http.ClientRequest | undefined;
     let connected = false;
     const watch = () =>
@@ -83,7 +86,13 @@ export class Server {
         request.end(body);
       });
       response.setEncoding("utf8");
-      if (response.statusCode !== 200) throw await refusal(response, onDoubt);
+      if (response.statusCode !== 200) {
+        const refused = await refusal(response, onDoubt);
+        // A call may wait for longer than its token lasts.
+        const ended = refused.code === "unauthenticated" && mayRenew();
+        const replaced = ended && (await this.#authorization()).Authorization !== credentials.Authorization;
+        throw replaced ? new EdriError("unavailable", refused.detail) : refused;
+      }
       for await (const text of response) {
         clearTimeout(timer); // a slow reader is not a silent node
         yield text;
@@ -136,6 +145,10 @@ export function rereading<T>(read: () => T): () => T {
 }
 
 export function readToken(file: string): string {
+  // The error of a missing file would repeat a token of edri or of an OpenID issuer.
+  if (/^\s*(edri_[\w-]{43}|eyJ[\w-]+\.[\w-]+\.[\w-]*)\s*$/.test(file) && !existsSync(file)) {
+    throw new TypeError("EDRI_TOKEN_FILE has a token, and not the name of a file; put the token in EDRI_TOKEN");
+  }
   const bytes = readFileSync(file); // Windows may put a byte order mark first
   return new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8").decode(bytes);
 }

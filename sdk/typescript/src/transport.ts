@@ -18,6 +18,8 @@ export class Tries {
   /** An attempt may have been executed, although no result came. */
   inDoubt = false;
   failures = 0;
+  /** Attempts whose token was refused. */
+  refusals = 0;
   /** Why each node failed last. One may refuse connections, while another says that there is no leader. */
   readonly reasons = new Map<Server, string>();
   readonly #deadline: number;
@@ -86,7 +88,8 @@ export class Transport {
     const index = this.#current;
     try {
       const onDoubt = () => (tries.inDoubt = true);
-      yield* this.servers[index].exchange({ path, body, headers, silenceMs, signal, onDoubt });
+      const mayRenew = () => tries.refusals++ === 0;
+      yield* this.servers[index].exchange({ path, body, headers, silenceMs, signal, onDoubt, mayRenew });
     } catch (error) {
       if (error instanceof EdriError) tries.reasons.set(this.servers[index], error.detail);
       if (hasCode(error, ...retryable) && index === this.#current) this.failOver();

@@ -1,4 +1,5 @@
 import { deepEqual, rejects, throws } from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { env } from "node:process";
 import { Client, type Op } from "edri";
 import { range, take, test } from "./harness.js";
@@ -100,6 +101,19 @@ test("a wrong token is refused", async (t) => {
 
 test("nodes of another authority are not trusted", async (t) => {
   await rejects(t.connect({ tls: env.EDRI_TEST_FOREIGN, timeoutMs: 300 }).put(t.name, 1), { code: "unavailable" });
+});
+
+test("a call goes on with a newer token", async (t) => {
+  const tokens = ["ended"];
+  await t.connect({ token: () => tokens.pop() ?? readFileSync(env.EDRI_TOKEN_FILE ?? "", "utf8") }).put(t.name, 1);
+  await rejects(t.connect({ token: () => String(Math.random()) }).put(t.name, 1), { code: "unauthenticated" });
+});
+
+test("a token in the place of its file is not repeated", async (t) => {
+  const file = env.EDRI_TOKEN_FILE;
+  t.cleanups.push(() => (env.EDRI_TOKEN_FILE = file));
+  env.EDRI_TOKEN_FILE = "edri_" + "Z".repeat(43);
+  throws(() => t.connect({}), { message: /^EDRI_TOKEN_FILE has a token[^Z]*$/ });
 });
 
 test("a token needs TLS", async () => {
