@@ -2,8 +2,8 @@
 // core.
 //
 // Node checks and seals the commits that enter at it, and has the leader propose them
-// (submit.go, forwarder.go, proposer.go). Raft orders them. Each node applies the committed
-// entries to its core.State (fsm.go) and wakes those who wait for a result (waiters.go).
+// (writes_submit.go, writes_forward.go, writes_proposer.go). Raft orders them. Each node applies the committed
+// entries to its core.State (files_fsm.go) and wakes those who wait for a result (writes_waiters.go).
 // Reads ask the leader how far they must wait (reads.go).
 //
 // # Parts
@@ -28,31 +28,31 @@
 //
 // Node embeds the parts, so that their exported methods are its own. Calls that need several
 // parts are methods of Node itself, such as Status and PurgeStream, and so is the one loop for
-// periodic work (house.go). One duty is not where its name suggests: files decides at the start
+// periodic work (node_periodic.go). One duty is not where its name suggests: files decides at the start
 // whether the state is damaged, and serves a stand-in until repair has fetched another one,
 // since only who opens a generation meets its damage.
 //
 // # Pulses
 //
-// Every second each node asks each other member for its pulse (pulse.go): its
+// Every second each node asks each other member for its pulse (health_pulse.go): its
 // clock, and how it is. The following is computed then, once a second, and only
 // loaded where it is needed:
 //
 //   - The cluster's time, with which the leader stamps entries, is the median of
-//     the voters' clocks (clocks.go).
+//     the voters' clocks (health_clocks.go).
 //   - While fewer than a majority of the voters, the leader among them, keep
 //     their disk's reserve, the leader refuses commits that store with
-//     no_space, before they are proposed (space.go). All else goes on. A
+//     no_space, before they are proposed (health_space.go). All else goes on. A
 //     leader that alone has too little hands over.
 //   - The cluster's feature level rises when every member's binary applies more
-//     (feature.go).
+//     (health_feature.go).
 //   - The hashes of the state at every 10,000th entry (core/statehash.go) are compared:
-//     a node that differs from a majority stops (agreement.go).
+//     a node that differs from a majority stops (health_agreement.go).
 //   - A member that answers the leader's heartbeats and whose log stands still for
 //     10 s nevertheless is an alarm: Raft replicates beside its heartbeats and says
-//     nothing when it is stuck (replication.go).
+//     nothing when it is stuck (health_replication.go).
 //
-// A fault that needs a person is an alarm (alarms.go): logged once, and in the
+// A fault that needs a person is an alarm (shared_alarms.go): logged once, and in the
 // status as long as it holds.
 //
 // # Backup, restore, inspect
@@ -60,6 +60,6 @@
 // Node.Backup writes state and journal at one position as a file of package backup,
 // on any node and beside everything else: files that can change are copied to the
 // staging directory first, all others are linked there. Restore makes a data directory
-// from it, a cluster of one in an epoch of its own (restore.go has the steps, core/lineage.go
+// from it, a cluster of one in an epoch of its own (node_restore.go has the steps, core/lineage.go
 // the parts that survive). Inspect reads a data directory that no node has open.
 package consensus

@@ -27,7 +27,7 @@ const (
 
 // packing is the part of a node that writes sealed segments of the journal anew: compressed, each
 // soon after it was sealed, and in between those from before this was done; and without the events
-// that an erasure ends (erase.go). It also writes their summaries.
+// that an erasure ends (packing_erase.go). It also writes their summaries.
 type packing struct {
 	shared
 	room   func(self raft.ServerID) diskSpace

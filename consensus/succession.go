@@ -8,7 +8,7 @@ import (
 )
 
 // succession is the part of a node that changes who leads. A leader offers its office to other
-// voters (transfer.go). A follower stands for election if the leader's process has ended
+// voters (succession_transfer.go). A follower stands for election if the leader's process has ended
 // (succession_early.go). Elections that fail get more time (succession_timeout.go).
 type succession struct {
 	shared

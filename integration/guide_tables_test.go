@@ -140,7 +140,7 @@ func TestGuideHasEveryExitCode(t *testing.T) {
 	chapter, err := guide.Find(chapters, "Exit codes")
 	must(t, err)
 	sources := [][]string{
-		{"../cmd/edri-server/*.go", "../server/*.go", "../consensus/config.go"},
+		{"../cmd/edri-server/*.go", "../server/*.go", "../consensus/node_config.go"},
 		{"../cmd/edri/exit.go"},
 	}
 	if len(chapter.Tables) != len(sources) {

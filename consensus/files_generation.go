@@ -21,9 +21,9 @@ import (
 //	DIR/CURRENT              "data-000002\n"
 //	DIR/data-000002/         state.db, journal/, origin.json if it was installed
 //	DIR/staging/export-*/    files being sent, also backup-*/; removed at each start
-//	DIR/staging/segments/    sealed segments that were fetched, see staging.go
-//	DIR/RESTORING            the directory is half restored, see restore.go
-//	DIR/quarantine/          damaged files, see quarantine.go
+//	DIR/staging/segments/    sealed segments that were fetched, see files_staging.go
+//	DIR/RESTORING            the directory is half restored, see node_restore.go
+//	DIR/quarantine/          damaged files, see files_quarantine.go
 //
 // A snapshot is installed by staging the next generation completely and then
 // renaming one file over CURRENT, so that a crash leaves either the old state or
