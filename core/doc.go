@@ -5,7 +5,7 @@
 // the deduplication window. Two states that were fed the same entries hold the same rows,
 // however the entries were batched and however often the states were closed, killed and
 // opened again in between. The proposer stamps the values that vary between nodes or runs
-// (time, epoch, feature level) into the entry's header. pure_test.go in the module's root
+// (time, epoch, feature level) into the entry's header. internal/project/pure_test.go
 // keeps clocks, random numbers, goroutines and the network out of this package.
 //
 // The goroutine that feeds the state calls, per batch of the Raft log:

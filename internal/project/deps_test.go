@@ -1,7 +1,4 @@
-// Package edri_test holds the rules that no single package can hold: who may
-// import whom (the table of ARCHITECTURE.md, "Packages") and which files
-// every package folder must have.
-package edri_test
+package project_test
 
 import (
 	"bytes"

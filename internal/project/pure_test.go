@@ -1,4 +1,4 @@
-package edri_test
+package project_test
 
 import (
 	"fmt"
