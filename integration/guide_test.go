@@ -19,6 +19,7 @@ import (
 const (
 	operationsGuide = "../docs/operations.md"
 	referencePage   = "../docs/reference.md"
+	upgradesPage    = "../docs/upgrades.md"
 )
 
 // Each chapter of the operator's guide runs as a person would type it, after the
@@ -29,9 +30,11 @@ func TestCommandsOfTheOperationsGuideRun(t *testing.T) {
 	must(t, err)
 	deploy, err := guide.Find(chapters, "Deploy")
 	must(t, err)
-	reference, err := guide.Read(referencePage)
-	must(t, err)
-	chapters = append(chapters, reference...)
+	for _, page := range []string{referencePage, upgradesPage} {
+		more, err := guide.Read(page)
+		must(t, err)
+		chapters = append(chapters, more...)
+	}
 	// A few at a time: each has three nodes.
 	turns := make(chan struct{}, 3)
 	for _, chapter := range chapters {

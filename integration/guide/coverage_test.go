@@ -48,6 +48,7 @@ var runBy = map[blocks]string{
 	{"typescript.md", "sh"}:         "TestSDK",
 	{"typescript.md", "text"}:       "TestSDK",
 	{"typescript.md", "ts"}:         "TestSDK",
+	{"upgrades.md", "sh"}:           "TestCommandsOfTheOperationsGuideRun",
 	{"worker-protocol.md", "plain"}: "TestConversationOfTheGuideIsTrue",
 	{"workflows.md", "curl"}:        "TestHTTPIsAsTheGuidesSay",
 	{"workflows.md", "edri"}:        "TestCommandsThatRepairARunWork",
