@@ -22,6 +22,7 @@ var runBy = map[blocks]string{
 	{"gateway.md", "nginx"}:         "TestASiteWorksBehindNginx",
 	{"gateway.md", "sh"}:            "TestCommandsOfTheUsersPagesRun",
 	{"gateway.md", "yaml"}:          "TestFragmentsOfTheGuideWork",
+	{"http.md", "nginx"}:            "TestCommandLineAndGoClientBehindNginx",
 	{"http.md", "sh"}:               "TestCommandsOfTheHTTPPageGetTheAnswersShown",
 	{"import.md", "plain"}:          "TestCommandsOfTheUsersPagesRun",
 	{"import.md", "sh"}:             "TestCommandsOfTheUsersPagesRun",
