@@ -2,11 +2,8 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
@@ -16,23 +13,23 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-func (s *service) mountAccess(mux *http.ServeMux, options connect.HandlerOption) {
-	changing(s, mux, edriv1connect.AccessSetRoleProcedure, options, func(ctx context.Context, m *edriv1.Role) error {
+func init() {
+	changeAccess(edriv1connect.AccessSetRoleProcedure, func(ctx context.Context, s *service, m *edriv1.Role) error {
 		return access.SetRole(ctx, s.cfg.Node, roleOf(m))
 	})
-	changing(s, mux, edriv1connect.AccessDeleteRoleProcedure, options, func(ctx context.Context, m *edriv1.DeleteRoleRequest) error {
+	changeAccess(edriv1connect.AccessDeleteRoleProcedure, func(ctx context.Context, s *service, m *edriv1.DeleteRoleRequest) error {
 		return access.DeleteRole(ctx, s.cfg.Node, m.Name)
 	})
-	changing(s, mux, edriv1connect.AccessBindRoleProcedure, options, func(ctx context.Context, m *edriv1.BindRoleRequest) error {
+	changeAccess(edriv1connect.AccessBindRoleProcedure, func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
 		if err := s.checkRole(ctx, m.Role); err != nil {
 			return err
 		}
 		return access.Bind(ctx, s.cfg.Node, m.Principal, m.Role)
 	})
-	changing(s, mux, edriv1connect.AccessUnbindRoleProcedure, options, func(ctx context.Context, m *edriv1.BindRoleRequest) error {
+	changeAccess(edriv1connect.AccessUnbindRoleProcedure, func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
 		return access.Unbind(ctx, s.cfg.Node, m.Principal, m.Role)
 	})
-	changing(s, mux, edriv1connect.AccessAddTokenProcedure, options, func(ctx context.Context, m *edriv1.AccessToken) error {
+	changeAccess(edriv1connect.AccessAddTokenProcedure, func(ctx context.Context, s *service, m *edriv1.AccessToken) error {
 		return withHash(m.Hash, func(hash access.Key) error {
 			t := access.Token{Hash: hash, Name: m.Name}
 			if m.Ends != 0 {
@@ -41,32 +38,32 @@ func (s *service) mountAccess(mux *http.ServeMux, options connect.HandlerOption)
 			return access.AddToken(ctx, s.cfg.Node, t)
 		})
 	})
-	changing(s, mux, edriv1connect.AccessDeleteTokenProcedure, options, func(ctx context.Context, m *edriv1.DeleteTokenRequest) error {
+	changeAccess(edriv1connect.AccessDeleteTokenProcedure, func(ctx context.Context, s *service, m *edriv1.DeleteTokenRequest) error {
 		return withHash(m.Hash, func(hash access.Key) error { return access.DeleteToken(ctx, s.cfg.Node, hash) })
 	})
-	changing(s, mux, edriv1connect.AccessRevokeKeyProcedure, options, func(ctx context.Context, m *edriv1.RevokedKey) error {
+	changeAccess(edriv1connect.AccessRevokeKeyProcedure, func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Revoke(ctx, s.cfg.Node, key, m.Name) })
 	})
-	changing(s, mux, edriv1connect.AccessRestoreKeyProcedure, options, func(ctx context.Context, m *edriv1.RevokedKey) error {
+	changeAccess(edriv1connect.AccessRestoreKeyProcedure, func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Restore(ctx, s.cfg.Node, key) })
 	})
-	unary(mux, edriv1connect.AccessListProcedure, s.listAccess, options)
+	unary(edriv1connect.AccessListProcedure, (*service).listAccess, part(core.Read, core.PartAccess))
 }
 
-// changing serves a procedure that changes rights and answers nothing.
-func changing[Req any](s *service, mux *http.ServeMux, procedure string, options connect.HandlerOption, change func(context.Context, *Req) error) {
-	unary(mux, procedure, func(ctx context.Context, f *wire.Frame[Req]) (*edriv1.AccessChanged, error) {
+// changeAccess adds the row of a procedure that changes roles, tokens or revoked keys.
+func changeAccess[Req any](name string, change func(context.Context, *service, *Req) error) {
+	unary(name, func(s *service, ctx context.Context, f *wire.Frame[Req]) (*edriv1.AccessChanged, error) {
 		request, err := f.Message()
 		if err != nil {
 			return nil, invalid(err)
 		}
 		ctx, cancel := s.untilStop(ctx)
 		defer cancel()
-		if err := change(ctx, request); err != nil {
+		if err := change(ctx, s, request); err != nil {
 			return nil, err
 		}
 		return &edriv1.AccessChanged{}, nil
-	}, options)
+	}, part(core.Control, core.PartAccess))
 }
 
 // checkRole returns not_found if there is no such role, also if it was made at another node just now.

@@ -6,15 +6,22 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/backup"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
 // backupPiece is how many bytes of a backup go into one message.
 const backupPiece = 256 << 10
 
-func (s *service) backup(ctx context.Context, r *connect.Request[backupFrame], stream *connect.ServerStream[edriv1.BackupResponse]) error {
+func init() {
+	serverStream(edriv1connect.AdminBackupProcedure, (*service).backup, part(core.Read, core.PartBackup))
+}
+
+func (s *service) backup(ctx context.Context, r *connect.Request[wire.Frame[edriv1.BackupRequest]], stream *connect.ServerStream[edriv1.BackupResponse]) error {
 	message, err := r.Msg.Message()
 	if err != nil {
 		return invalid(err)

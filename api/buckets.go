@@ -4,21 +4,25 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/managers/kv"
 )
 
-type (
-	createBucketFrame = wire.Frame[edriv1.CreateBucket]
-	updateBucketFrame = wire.Frame[edriv1.UpdateBucket]
-	deleteBucketFrame = wire.Frame[edriv1.DeleteBucket]
-	getBucketFrame    = wire.Frame[edriv1.GetBucketRequest]
-	listBucketsFrame  = wire.Frame[edriv1.ListBucketsRequest]
-)
+func init() {
+	unary(edriv1connect.KeysCreateBucketProcedure, (*service).createBucket, byCommit)
+	unary(edriv1connect.KeysUpdateBucketProcedure, (*service).updateBucket, byCommit)
+	unary(edriv1connect.KeysDeleteBucketProcedure, (*service).deleteBucket, byCommit)
+	unary(edriv1connect.KeysGetBucketProcedure, (*service).getBucket,
+		on(core.Read, core.Keys, func(r *edriv1.GetBucketRequest) string {
+			return r.Name + "/*"
+		}))
+	unary(edriv1connect.KeysListBucketsProcedure, (*service).listBuckets, filtered)
+}
 
-func (s *service) createBucket(ctx context.Context, f *createBucketFrame) (*edriv1.Bucket, error) {
+func (s *service) createBucket(ctx context.Context, f *wire.Frame[edriv1.CreateBucket]) (*edriv1.Bucket, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -26,7 +30,7 @@ func (s *service) createBucket(ctx context.Context, f *createBucketFrame) (*edri
 	return s.changeBucket(ctx, ops.CreateBucket, f.Bytes, request.Name)
 }
 
-func (s *service) updateBucket(ctx context.Context, f *updateBucketFrame) (*edriv1.Bucket, error) {
+func (s *service) updateBucket(ctx context.Context, f *wire.Frame[edriv1.UpdateBucket]) (*edriv1.Bucket, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -34,7 +38,7 @@ func (s *service) updateBucket(ctx context.Context, f *updateBucketFrame) (*edri
 	return s.changeBucket(ctx, ops.UpdateBucket, f.Bytes, request.Name)
 }
 
-func (s *service) deleteBucket(ctx context.Context, f *deleteBucketFrame) (*edriv1.DeleteBucketResponse, error) {
+func (s *service) deleteBucket(ctx context.Context, f *wire.Frame[edriv1.DeleteBucket]) (*edriv1.DeleteBucketResponse, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -62,7 +66,7 @@ func (s *service) bucket(name string) (*edriv1.Bucket, error) {
 	return bucketMessage(&b), nil
 }
 
-func (s *service) getBucket(ctx context.Context, f *getBucketFrame) (*edriv1.Bucket, error) {
+func (s *service) getBucket(ctx context.Context, f *wire.Frame[edriv1.GetBucketRequest]) (*edriv1.Bucket, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -76,7 +80,7 @@ func (s *service) getBucket(ctx context.Context, f *getBucketFrame) (*edriv1.Buc
 	return s.bucket(request.Name)
 }
 
-func (s *service) listBuckets(ctx context.Context, f *listBucketsFrame) (*edriv1.ListBucketsResponse, error) {
+func (s *service) listBuckets(ctx context.Context, f *wire.Frame[edriv1.ListBucketsRequest]) (*edriv1.ListBucketsResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 )
@@ -38,6 +39,10 @@ type callStream struct {
 	mu     sync.Mutex
 	out    []byte // the CallResultFrame to send next
 	cancel map[uint64]context.CancelFunc
+}
+
+func init() {
+	twoWayStream(edriv1connect.RequestsCallStreamProcedure, (*service).callStream, byCommit)
 }
 
 func (s *service) callStream(ctx context.Context, stream *connect.BidiStream[callFrame, callResultFrame]) error {

@@ -17,27 +17,27 @@ import (
 // recheckInterval is how long a call that waits may outlive the rights of its caller.
 const recheckInterval = 500 * time.Millisecond
 
-// guard is the interceptor that checks the rights of callers by the table.
-type guard struct{}
+// guard is the interceptor that checks the callers of one procedure.
+type guard struct{ need need }
 
 var _ connect.Interceptor = guard{}
 
 // WrapUnary implements connect.Interceptor. Any call may wait, if only for its own body. So the rights
 // are checked before the handler, while it runs, and again before the answer of a read.
-func (guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+func (g guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, r connect.AnyRequest) (connect.AnyResponse, error) {
-		c, procedure := callerOf(ctx), r.Spec().Procedure
+		c := callerOf(ctx)
 		if c.unchecked() {
 			return next(ctx, r)
 		}
-		rights, err := check(ctx, c, procedure, r.Any())
+		rights, err := g.need.check(ctx, c, r.Any())
 		if err != nil {
 			return nil, err
 		}
 		ctx, stop := whileAllowed(ctx, rights...)
 		defer stop()
 		response, err := next(ctx, r)
-		if n := needs[procedure]; n.changes || n.why == byCommit {
+		if g.need.changes {
 			if errors.As(err, new(cut)) || errors.Is(err, context.Canceled) {
 				err = cmp.Or(withheld(ctx, nil), err)
 			}
@@ -60,7 +60,7 @@ func (guard) WrapStreamingClient(next connect.StreamingClientFunc) connect.Strea
 
 // WrapStreamingHandler implements connect.Interceptor: the first message names
 // the object of the stream. The rights are checked again as long as it is open.
-func (guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+func (g guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
 		c := callerOf(ctx)
 		if c.rights == nil {
@@ -71,7 +71,7 @@ func (guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.Str
 		if f := flowOf(ctx); f != nil {
 			conn = &heldConn{StreamingHandlerConn: conn, ctx: ctx, flow: f}
 		}
-		checked := &checkedConn{StreamingHandlerConn: conn, ctx: ctx, caller: c, end: end}
+		checked := &checkedConn{StreamingHandlerConn: conn, ctx: ctx, caller: c, need: g.need, end: end}
 		defer checked.stop()
 		err := next(ctx, checked)
 		if denied := event.AsError(context.Cause(ctx)); denied != nil && err != nil {
@@ -81,12 +81,9 @@ func (guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.Str
 	}
 }
 
-// check refuses a request for which the caller lacks a right. It returns the rights that the table names.
-func check(ctx context.Context, c caller, procedure string, message any) (rights []core.Right, err error) {
-	switch n, known := needs[procedure]; {
-	case !known && c.grants() != nil:
-		return nil, event.Errorf(event.CodeDenied, "%s may not call %s", c.principal, procedure)
-	case n.rights != nil:
+// check refuses a request for which the caller lacks a right. It returns the rights that it checked.
+func (n need) check(ctx context.Context, c caller, message any) (rights []core.Right, err error) {
+	if n.rights != nil {
 		request, err := generated(message)
 		if err == nil {
 			rights = n.rights(request)
@@ -162,6 +159,7 @@ type checkedConn struct {
 	connect.StreamingHandlerConn
 	ctx    context.Context // of the stream
 	caller caller
+	need   need
 	end    context.CancelCauseFunc
 
 	mu     sync.Mutex
@@ -189,7 +187,7 @@ func (c *checkedConn) beginLocked(message any) (err error) {
 	if c.caller.lost() {
 		return errReopen()
 	}
-	if c.rights, err = check(c.ctx, c.caller, c.Spec().Procedure, message); err == nil {
+	if c.rights, err = c.need.check(c.ctx, c.caller, message); err == nil {
 		c.timer = time.AfterFunc(recheckInterval, c.again)
 	}
 	return err

@@ -4,14 +4,20 @@ import (
 	"context"
 	"time"
 
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
+func init() {
+	unary(edriv1connect.EventsCommitProcedure, (*service).commit, byCommit)
+}
+
 // commit executes one commit and answers with its result, or with the error
 // that it ended with.
-func (s *service) commit(ctx context.Context, f *commitFrame) (*commitResultFrame, error) {
+func (s *service) commit(ctx context.Context, f *wire.Frame[edriv1.Commit]) (*commitResultFrame, error) {
 	if f.Err != nil {
 		return nil, invalid(f.Err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
@@ -43,6 +44,10 @@ type commitStream struct {
 	// Without a result that was sent: commits, and their bytes. The bytes are
 	// given back with the result, the commits when it is sent.
 	commits, bytes int
+}
+
+func init() {
+	twoWayStream(edriv1connect.EventsCommitStreamProcedure, (*service).commitStream, byCommit)
 }
 
 func (s *service) commitStream(ctx context.Context, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -20,7 +21,14 @@ const (
 	maxDead     = 1000
 )
 
-func (s *service) redrive(ctx context.Context, f *redriveFrame) (*edriv1.Redriven, error) {
+func init() {
+	unary(edriv1connect.SubscriptionsListDeadProcedure, (*service).listDead,
+		on(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription))
+	unary(edriv1connect.SubscriptionsRedriveProcedure, (*service).redrive, byCommit)
+	unary(edriv1connect.SubscriptionsDismissProcedure, (*service).dismiss, byCommit)
+}
+
+func (s *service) redrive(ctx context.Context, f *wire.Frame[edriv1.Redrive]) (*edriv1.Redriven, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -31,7 +39,7 @@ func (s *service) redrive(ctx context.Context, f *redriveFrame) (*edriv1.Redrive
 	return r.GetRedriven(), nil
 }
 
-func (s *service) dismiss(ctx context.Context, f *dismissFrame) (*edriv1.Dismissed, error) {
+func (s *service) dismiss(ctx context.Context, f *wire.Frame[edriv1.Dismiss]) (*edriv1.Dismissed, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -42,7 +50,7 @@ func (s *service) dismiss(ctx context.Context, f *dismissFrame) (*edriv1.Dismiss
 	return r.GetDismissed(), nil
 }
 
-func (s *service) listDead(ctx context.Context, f *deadFrame) (*edriv1.ListDeadResponse, error) {
+func (s *service) listDead(ctx context.Context, f *wire.Frame[edriv1.ListDeadRequest]) (*edriv1.ListDeadResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

@@ -10,8 +10,10 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/router"
@@ -41,6 +43,11 @@ type deliverStream struct {
 	results []byte // fields of the DeliverResponse to send next
 	ready   int    // results in it
 	open    int    // settlements without a result that was sent
+}
+
+func init() {
+	twoWayStreamAtLeader(edriv1connect.SubscriptionsDeliverProcedure, (*service).deliver,
+		on(core.Consume, core.Subscriptions, (*edriv1.DeliverRequest).GetSubscription))
 }
 
 func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[deliverFrame, deliveredFrame]) error {

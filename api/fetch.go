@@ -5,16 +5,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router"
 )
 
-type (
-	fetchFrame   = wire.Frame[edriv1.FetchRequest]
-	fetchedFrame = wire.Frame[edriv1.FetchResponse]
-	extendFrame  = wire.Frame[edriv1.ExtendRequest]
-)
+type fetchedFrame = wire.Frame[edriv1.FetchResponse]
 
 const (
 	// maxFetched is how many deliveries one call fetches or extends.
@@ -23,8 +21,15 @@ const (
 	maxFetchWait = 5 * time.Minute
 )
 
+func init() {
+	unaryAtLeader(edriv1connect.SubscriptionsFetchProcedure, (*service).fetch,
+		on(core.Consume, core.Subscriptions, (*edriv1.FetchRequest).GetSubscription))
+	unaryAtLeader(edriv1connect.SubscriptionsExtendProcedure, (*service).extend,
+		on(core.Consume, core.Subscriptions, (*edriv1.ExtendRequest).GetSubscription))
+}
+
 // fetch answers with the next deliveries. This node leads.
-func (s *service) fetch(ctx context.Context, f *fetchFrame) (*fetchedFrame, error) {
+func (s *service) fetch(ctx context.Context, f *wire.Frame[edriv1.FetchRequest]) (*fetchedFrame, error) {
 	r, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -55,7 +60,7 @@ func (s *service) fetch(ctx context.Context, f *fetchFrame) (*fetchedFrame, erro
 	return &fetchedFrame{Bytes: deliveries}, nil
 }
 
-func (s *service) extend(_ context.Context, f *extendFrame) (*edriv1.ExtendResponse, error) {
+func (s *service) extend(_ context.Context, f *wire.Frame[edriv1.ExtendRequest]) (*edriv1.ExtendResponse, error) {
 	r, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

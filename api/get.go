@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -16,7 +17,12 @@ const (
 	maxListed      = 10_000
 )
 
-func (s *service) get(ctx context.Context, f *getFrame) (*recordedFrame, error) {
+func init() {
+	unary(edriv1connect.EventsGetProcedure, (*service).get, filtered)
+	unary(edriv1connect.EventsListStreamsProcedure, (*service).listStreams, filtered)
+}
+
+func (s *service) get(ctx context.Context, f *wire.Frame[edriv1.GetRequest]) (*recordedFrame, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

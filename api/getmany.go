@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -24,6 +25,11 @@ const (
 	maxManyKeys  = 1000
 	maxManyBytes = 1 << 20 // of the answer; the key with which it is reached still comes
 )
+
+func init() {
+	unary(edriv1connect.KeysGetManyProcedure, (*service).getManyKeys, inHandler) // for each key
+	twoWayStream(edriv1connect.KeysGetStreamProcedure, (*service).getKeyStream, inHandler)
+}
 
 func (s *service) getManyKeys(ctx context.Context, f *getManyFrame) (*foundFrame, error) {
 	if f.Err != nil {

@@ -11,33 +11,20 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
-// Frames of the procedures.
+// Frames that several files use.
 type (
-	commitFrame       = wire.Frame[edriv1.Commit]
 	commitResultFrame = wire.Frame[edriv1.CommitResult]
 	commitsFrame      = wire.Frame[edriv1.CommitFrame]
 	resultsFrame      = wire.Frame[edriv1.CommitResultFrame]
 	readFrame         = wire.Frame[edriv1.ReadRequest]
 	responseFrame     = wire.Frame[edriv1.ReadResponse]
-	getFrame          = wire.Frame[edriv1.GetRequest]
 	recordedFrame     = wire.Frame[edriv1.RecordedEvent]
 	listFrame         = wire.Frame[edriv1.ListStreamsRequest]
-	statusFrame       = wire.Frame[edriv1.StatusRequest]
-	removeFrame       = wire.Frame[edriv1.RemoveMemberRequest]
-	replaceFrame      = wire.Frame[edriv1.ReplaceMemberRequest]
-	resumeFrame       = wire.Frame[edriv1.ResumeRequest]
-	backupFrame       = wire.Frame[edriv1.BackupRequest]
-	getRetentionFrame = wire.Frame[edriv1.GetRetentionRequest]
-	setRetentionFrame = wire.Frame[edriv1.SetRetentionRequest]
-	setRuleFrame      = wire.Frame[edriv1.SetRetentionRuleRequest]
-	purgeStreamFrame  = wire.Frame[edriv1.PurgeStreamRequest]
-	eraseFrame        = wire.Frame[edriv1.EraseRequest]
 )
 
 // service is the handlers' common state; it has none of its own.
@@ -83,107 +70,6 @@ func (s *service) handler() http.Handler {
 		mux.Handle("GET /metrics", ForReadersOf(core.PartMetrics, s.cfg.Metrics))
 	}
 	return s.held(s.bounded(mux))
-}
-
-func (s *service) mountProcedures(mux *http.ServeMux) {
-	options := connect.WithHandlerOptions(
-		connect.WithCodec(wire.Binary{}),
-		connect.WithCodec(wire.JSON{}),
-		connect.WithCodec(wire.JSON{Charset: true}),
-		connect.WithReadMaxBytes(s.maxMessage()),
-		connect.WithCompressMinBytes(1024),
-		connect.WithInterceptors(&interceptor{s}, guard{}),
-	)
-	unary(mux, edriv1connect.EventsCommitProcedure, s.commit, options)
-	unary(mux, edriv1connect.EventsGetProcedure, s.get, options)
-	unary(mux, edriv1connect.EventsListStreamsProcedure, s.listStreams, options)
-	unary(mux, edriv1connect.EventsListProducersProcedure, s.listProducers, options)
-	unary(mux, edriv1connect.EventsDeleteProducerProcedure, s.deleteProducer, options)
-	unary(mux, edriv1connect.ClusterStatusProcedure, s.status, options)
-	unary(mux, edriv1connect.ClusterRemoveMemberProcedure, s.removeMember, options)
-	unary(mux, edriv1connect.ClusterReplaceMemberProcedure, s.replaceMember, options)
-	unary(mux, edriv1connect.ClusterResumeProcedure, s.resume, options)
-	unary(mux, edriv1connect.ClusterGetRetentionProcedure, s.getRetention, options)
-	unary(mux, edriv1connect.ClusterSetRetentionProcedure, s.setRetention, options)
-	unary(mux, edriv1connect.ClusterSetRetentionRuleProcedure, s.setRetentionRule, options)
-	unary(mux, edriv1connect.ClusterPurgeStreamProcedure, s.purgeStream, options)
-	unary(mux, edriv1connect.ClusterEraseProcedure, s.erase, options)
-	mux.Handle(edriv1connect.EventsCommitStreamProcedure,
-		connect.NewBidiStreamHandler(edriv1connect.EventsCommitStreamProcedure, s.commitStream, options))
-	mux.Handle(edriv1connect.EventsReadProcedure,
-		connect.NewServerStreamHandler(edriv1connect.EventsReadProcedure, s.read, options))
-	mux.Handle(edriv1connect.EventsTailProcedure,
-		connect.NewServerStreamHandler(edriv1connect.EventsTailProcedure, s.tail, options))
-	if s.cfg.Router != nil {
-		s.mountRouter(mux, options)
-	}
-	if s.cfg.Keys {
-		s.mountKeys(mux, options)
-	}
-	if s.cfg.Schedules != nil {
-		s.mountSchedules(mux, options)
-	}
-	if s.cfg.Workflows != nil {
-		s.mountWorkflows(mux, options)
-	}
-	s.mountTypes(mux, options)
-	if s.cfg.Access != nil {
-		s.mountAccess(mux, options)
-	}
-	mux.Handle(edriv1connect.AdminBackupProcedure,
-		connect.NewServerStreamHandler(edriv1connect.AdminBackupProcedure, s.backup, options))
-}
-
-func (s *service) mountRouter(mux *http.ServeMux, options connect.HandlerOption) {
-	unary(mux, edriv1connect.SubscriptionsCreateProcedure, s.createSubscription, options)
-	unary(mux, edriv1connect.SubscriptionsUpdateProcedure, s.updateSubscription, options)
-	unary(mux, edriv1connect.SubscriptionsDeleteProcedure, s.deleteSubscription, options)
-	unary(mux, edriv1connect.SubscriptionsPauseProcedure, s.pauseSubscription, options)
-	unary(mux, edriv1connect.SubscriptionsSeekProcedure, s.seekSubscription, options)
-	// Only the leader knows the members and their deliveries.
-	unary(mux, edriv1connect.SubscriptionsGetProcedure, atLeader(s, edriv1connect.SubscriptionsGetProcedure, s.getSubscription), options)
-	unary(mux, edriv1connect.SubscriptionsListProcedure, atLeader(s, edriv1connect.SubscriptionsListProcedure, s.listSubscriptions), options)
-	unary(mux, edriv1connect.SubscriptionsListDeadProcedure, s.listDead, options)
-	unary(mux, edriv1connect.SubscriptionsRedriveProcedure, s.redrive, options)
-	unary(mux, edriv1connect.SubscriptionsDismissProcedure, s.dismiss, options)
-	unary(mux, edriv1connect.SubscriptionsWaitProcedure, atLeader(s, edriv1connect.SubscriptionsWaitProcedure, s.waitSubscription), options)
-	mux.Handle(edriv1connect.SubscriptionsDeliverProcedure, connect.NewBidiStreamHandler(edriv1connect.SubscriptionsDeliverProcedure,
-		streamAtLeader(s, edriv1connect.SubscriptionsDeliverProcedure, s.deliver), options))
-	unary(mux, edriv1connect.SubscriptionsFetchProcedure, atLeader(s, edriv1connect.SubscriptionsFetchProcedure, s.fetch), options)
-	unary(mux, edriv1connect.SubscriptionsExtendProcedure, atLeader(s, edriv1connect.SubscriptionsExtendProcedure, s.extend), options)
-	unary(mux, edriv1connect.RequestsSendProcedure, s.sendRequest, options)
-	unary(mux, edriv1connect.RequestsCallProcedure, s.call, options)
-	unary(mux, edriv1connect.RequestsAttachProcedure, s.attach, options)
-	mux.Handle(edriv1connect.RequestsCallStreamProcedure,
-		connect.NewBidiStreamHandler(edriv1connect.RequestsCallStreamProcedure, s.callStream, options))
-}
-
-func (s *service) mountSchedules(mux *http.ServeMux, options connect.HandlerOption) {
-	unary(mux, edriv1connect.SchedulesCreateProcedure, s.createSchedule, options)
-	unary(mux, edriv1connect.SchedulesUpdateProcedure, s.updateSchedule, options)
-	unary(mux, edriv1connect.SchedulesDeleteProcedure, s.deleteSchedule, options)
-	unary(mux, edriv1connect.SchedulesPauseProcedure, s.pauseSchedule, options)
-	unary(mux, edriv1connect.SchedulesTriggerProcedure, s.triggerSchedule, options)
-	unary(mux, edriv1connect.SchedulesBackfillProcedure, s.backfillSchedule, options)
-	unary(mux, edriv1connect.SchedulesStopBackfillProcedure, s.stopBackfill, options)
-	unary(mux, edriv1connect.SchedulesGetProcedure, s.getSchedule, options)
-	unary(mux, edriv1connect.SchedulesListProcedure, s.listSchedules, options)
-	unary(mux, edriv1connect.SchedulesPreviewProcedure, s.previewSchedule, options)
-	unary(mux, edriv1connect.SchedulesAppendLaterProcedure, s.appendLater, options)
-	unary(mux, edriv1connect.SchedulesCancelLaterProcedure, s.cancelLater, options)
-}
-
-// unary mounts a procedure of one request and one response.
-func unary[Req, Res any](mux *http.ServeMux, procedure string,
-	handle func(context.Context, *Req) (*Res, error), options connect.HandlerOption) {
-	mux.Handle(procedure, endLine(connect.NewUnaryHandler(procedure,
-		func(ctx context.Context, r *connect.Request[Req]) (*connect.Response[Res], error) {
-			response, err := handle(ctx, r.Msg)
-			if err != nil {
-				return nil, err
-			}
-			return connect.NewResponse(response), nil
-		}, options)))
 }
 
 // endLine ends answers in JSON with a newline, so that a shell's prompt does not follow them on

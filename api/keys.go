@@ -2,27 +2,17 @@ package api
 
 import (
 	"context"
-	"net/http"
-
-	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/managers/kv"
 )
 
-type (
-	putFrame         = wire.Frame[edriv1.PutKey]
-	deleteKeyFrame   = wire.Frame[edriv1.DeleteKey]
-	transactionFrame = wire.Frame[edriv1.KeyTransaction]
-	getKeyFrame      = wire.Frame[edriv1.GetKeyRequest]
-	listKeysFrame    = wire.Frame[edriv1.ListKeysRequest]
-	keyHistoryFrame  = wire.Frame[edriv1.KeyHistoryRequest]
-	watchFrame       = wire.Frame[edriv1.WatchKeysRequest]
-)
+type watchFrame = wire.Frame[edriv1.WatchKeysRequest]
 
 // Bounds of one List and History.
 const (
@@ -30,26 +20,25 @@ const (
 	maxHistory  = kv.MaxHistory
 )
 
-func (s *service) mountKeys(mux *http.ServeMux, options connect.HandlerOption) {
-	unary(mux, edriv1connect.KeysCreateBucketProcedure, s.createBucket, options)
-	unary(mux, edriv1connect.KeysUpdateBucketProcedure, s.updateBucket, options)
-	unary(mux, edriv1connect.KeysDeleteBucketProcedure, s.deleteBucket, options)
-	unary(mux, edriv1connect.KeysGetBucketProcedure, s.getBucket, options)
-	unary(mux, edriv1connect.KeysListBucketsProcedure, s.listBuckets, options)
-	unary(mux, edriv1connect.KeysPutProcedure, s.putKey, options)
-	unary(mux, edriv1connect.KeysDeleteProcedure, s.deleteKey, options)
-	unary(mux, edriv1connect.KeysTransactProcedure, s.transactKeys, options)
-	unary(mux, edriv1connect.KeysGetProcedure, s.getKey, options)
-	unary(mux, edriv1connect.KeysGetManyProcedure, s.getManyKeys, options)
-	unary(mux, edriv1connect.KeysListProcedure, s.listKeys, options)
-	unary(mux, edriv1connect.KeysHistoryProcedure, s.keyHistory, options)
-	mux.Handle(edriv1connect.KeysGetStreamProcedure,
-		connect.NewBidiStreamHandler(edriv1connect.KeysGetStreamProcedure, s.getKeyStream, options))
-	mux.Handle(edriv1connect.KeysWatchProcedure,
-		connect.NewServerStreamHandler(edriv1connect.KeysWatchProcedure, s.watchKeys, options))
+func init() {
+	unary(edriv1connect.KeysPutProcedure, (*service).putKey, byCommit)
+	unary(edriv1connect.KeysDeleteProcedure, (*service).deleteKey, byCommit)
+	unary(edriv1connect.KeysTransactProcedure, (*service).transactKeys, byCommit)
+	unary(edriv1connect.KeysGetProcedure, (*service).getKey,
+		on(core.Read, core.Keys, func(r *edriv1.GetKeyRequest) string {
+			return r.Bucket + "/" + r.Key
+		}))
+	unary(edriv1connect.KeysListProcedure, (*service).listKeys,
+		on(core.Read, core.Keys, func(r *edriv1.ListKeysRequest) string {
+			return r.Bucket + "/" + r.Prefix + "*"
+		}))
+	unary(edriv1connect.KeysHistoryProcedure, (*service).keyHistory,
+		on(core.Read, core.Keys, func(r *edriv1.KeyHistoryRequest) string {
+			return r.Bucket + "/" + r.Key
+		}))
 }
 
-func (s *service) putKey(ctx context.Context, f *putFrame) (*edriv1.KeyChanged, error) {
+func (s *service) putKey(ctx context.Context, f *wire.Frame[edriv1.PutKey]) (*edriv1.KeyChanged, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -60,7 +49,7 @@ func (s *service) putKey(ctx context.Context, f *putFrame) (*edriv1.KeyChanged, 
 	return r.GetKeyChanged(), nil
 }
 
-func (s *service) deleteKey(ctx context.Context, f *deleteKeyFrame) (*edriv1.KeyChanged, error) {
+func (s *service) deleteKey(ctx context.Context, f *wire.Frame[edriv1.DeleteKey]) (*edriv1.KeyChanged, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -71,7 +60,7 @@ func (s *service) deleteKey(ctx context.Context, f *deleteKeyFrame) (*edriv1.Key
 	return r.GetKeyChanged(), nil
 }
 
-func (s *service) transactKeys(ctx context.Context, f *transactionFrame) (*edriv1.KeyTransactionDone, error) {
+func (s *service) transactKeys(ctx context.Context, f *wire.Frame[edriv1.KeyTransaction]) (*edriv1.KeyTransactionDone, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -98,7 +87,7 @@ func checkKeyOf(bucket, key string) error {
 	return kv.CheckKey(key)
 }
 
-func (s *service) getKey(ctx context.Context, f *getKeyFrame) (*edriv1.KeyEntry, error) {
+func (s *service) getKey(ctx context.Context, f *wire.Frame[edriv1.GetKeyRequest]) (*edriv1.KeyEntry, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -126,7 +115,7 @@ func (s *service) getKey(ctx context.Context, f *getKeyFrame) (*edriv1.KeyEntry,
 	return entryMessage(&e), nil
 }
 
-func (s *service) listKeys(ctx context.Context, f *listKeysFrame) (*edriv1.ListKeysResponse, error) {
+func (s *service) listKeys(ctx context.Context, f *wire.Frame[edriv1.ListKeysRequest]) (*edriv1.ListKeysResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -154,7 +143,7 @@ func (s *service) listKeys(ctx context.Context, f *listKeysFrame) (*edriv1.ListK
 	return &edriv1.ListKeysResponse{Keys: entryMessages(list), More: more, Position: uint64(v.Journal().Last())}, nil
 }
 
-func (s *service) keyHistory(ctx context.Context, f *keyHistoryFrame) (*edriv1.KeyHistoryResponse, error) {
+func (s *service) keyHistory(ctx context.Context, f *wire.Frame[edriv1.KeyHistoryRequest]) (*edriv1.KeyHistoryResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

@@ -7,11 +7,19 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 )
 
-func (s *service) removeMember(ctx context.Context, f *removeFrame) (*edriv1.MemberResponse, error) {
+func init() {
+	unary(edriv1connect.ClusterRemoveMemberProcedure, (*service).removeMember, part(core.Control, core.PartMembers))
+	unary(edriv1connect.ClusterReplaceMemberProcedure, (*service).replaceMember, part(core.Control, core.PartMembers))
+	unary(edriv1connect.ClusterResumeProcedure, (*service).resume, part(core.Control, core.PartStatus))
+}
+
+func (s *service) removeMember(ctx context.Context, f *wire.Frame[edriv1.RemoveMemberRequest]) (*edriv1.MemberResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -23,7 +31,7 @@ func (s *service) removeMember(ctx context.Context, f *removeFrame) (*edriv1.Mem
 	return &edriv1.MemberResponse{ServerId: id}, nil
 }
 
-func (s *service) replaceMember(ctx context.Context, f *replaceFrame) (*edriv1.MemberResponse, error) {
+func (s *service) replaceMember(ctx context.Context, f *wire.Frame[edriv1.ReplaceMemberRequest]) (*edriv1.MemberResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -39,7 +47,7 @@ func (s *service) replaceMember(ctx context.Context, f *replaceFrame) (*edriv1.M
 	return &edriv1.MemberResponse{ServerId: id}, nil
 }
 
-func (s *service) resume(ctx context.Context, _ *resumeFrame) (*edriv1.ResumeResponse, error) {
+func (s *service) resume(ctx context.Context, _ *wire.Frame[edriv1.ResumeRequest]) (*edriv1.ResumeResponse, error) {
 	return &edriv1.ResumeResponse{}, s.cfg.Node.Resume(ctx)
 }
 

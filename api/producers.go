@@ -4,17 +4,20 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/ops"
 )
 
-type (
-	listProducersFrame  = wire.Frame[edriv1.ListProducersRequest]
-	deleteProducerFrame = wire.Frame[edriv1.DeleteProducer]
-)
+type listProducersFrame = wire.Frame[edriv1.ListProducersRequest]
 
 // ops.DeleteProducer is the operation's number in edri.v1.Op.
+
+func init() {
+	unary(edriv1connect.EventsListProducersProcedure, (*service).listProducers, filtered)
+	unary(edriv1connect.EventsDeleteProducerProcedure, (*service).deleteProducer, byCommit)
+}
 
 func (s *service) listProducers(ctx context.Context, f *listProducersFrame) (*edriv1.ListProducersResponse, error) {
 	request, err := f.Message()
@@ -49,7 +52,7 @@ func (s *service) listProducers(ctx context.Context, f *listProducersFrame) (*ed
 	return response, nil
 }
 
-func (s *service) deleteProducer(ctx context.Context, f *deleteProducerFrame) (*edriv1.DeleteProducerResponse, error) {
+func (s *service) deleteProducer(ctx context.Context, f *wire.Frame[edriv1.DeleteProducer]) (*edriv1.DeleteProducerResponse, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}

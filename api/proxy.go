@@ -115,10 +115,8 @@ func (s *service) passedOn(ctx context.Context, header http.Header) {
 // atLeader has a call answered here if this node leads, else by the leader, so that a
 // caller may come to any node. This node calls the leader as any client does: so the
 // caller gets a whole answer or an error, in its own protocol, also if the leader dies.
-func atLeader[M, Res any](s *service, procedure string,
-	here func(context.Context, *wire.Frame[M]) (*Res, error),
-) func(context.Context, *wire.Frame[M]) (*Res, error) {
-	return func(ctx context.Context, f *wire.Frame[M]) (*Res, error) {
+func atLeader[M, Res any](procedure string, here unaryHandler[wire.Frame[M], Res]) unaryHandler[wire.Frame[M], Res] {
+	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
 		var header http.Header
 		if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
 			header = info.RequestHeader()
@@ -128,7 +126,7 @@ func atLeader[M, Res any](s *service, procedure string,
 			return nil, err
 		}
 		if url == "" || f.Err != nil {
-			response, err := here(ctx, f)
+			response, err := here(s, ctx, f)
 			return response, s.leaderless(err)
 		}
 		ctx, cancel := s.untilStop(ctx)
@@ -144,16 +142,14 @@ func atLeader[M, Res any](s *service, procedure string,
 }
 
 // streamAtLeader is atLeader for a stream: frames go both ways until a side ends it.
-func streamAtLeader[M, R any](s *service, procedure string,
-	here func(context.Context, *connect.BidiStream[wire.Frame[M], wire.Frame[R]]) error,
-) func(context.Context, *connect.BidiStream[wire.Frame[M], wire.Frame[R]]) error {
-	return func(ctx context.Context, in *connect.BidiStream[wire.Frame[M], wire.Frame[R]]) error {
+func streamAtLeader[M, R any](procedure string, here twoWayHandler[wire.Frame[M], wire.Frame[R]]) twoWayHandler[wire.Frame[M], wire.Frame[R]] {
+	return func(s *service, ctx context.Context, in *connect.BidiStream[wire.Frame[M], wire.Frame[R]]) error {
 		url, err := s.leaderElsewhere(in.RequestHeader())
 		if err != nil {
 			return err
 		}
 		if url == "" {
-			return s.leaderless(here(ctx, in))
+			return s.leaderless(here(s, ctx, in))
 		}
 		ctx, release := s.untilStop(ctx)
 		defer release()

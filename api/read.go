@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -19,6 +20,11 @@ import (
 // progressInterval is how often a tail without matches says how far it looked,
 // and looks whether its node still belongs to a working cluster.
 const progressInterval = 5 * time.Second
+
+func init() {
+	serverStream(edriv1connect.EventsReadProcedure, (*service).read, filtered)
+	serverStream(edriv1connect.EventsTailProcedure, (*service).tail, filtered)
+}
 
 func (s *service) read(ctx context.Context, r *connect.Request[readFrame], stream *connect.ServerStream[responseFrame]) error {
 	scan, err := s.begin(ctx, r.Msg, false)

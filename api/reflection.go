@@ -2,7 +2,6 @@ package api
 
 import (
 	"net/http"
-	"path"
 	"slices"
 
 	"connectrpc.com/connect"
@@ -19,8 +18,8 @@ const (
 // mountReflection serves the schema to tools such as grpcurl. It is public, so any role will do.
 func (s *service) mountReflection(mux *http.ServeMux) {
 	var services []string
-	for procedure := range needs {
-		services = append(services, path.Base(path.Dir(procedure)))
+	for _, p := range procedures {
+		services = append(services, p.service())
 	}
 	slices.Sort(services)
 	reflector := grpcreflect.NewStaticReflector(slices.Compact(services)...)

@@ -17,8 +17,13 @@ import (
 type (
 	sendFrame    = wire.Frame[edriv1.SendRequest]
 	outcomeFrame = wire.Frame[edriv1.RequestOutcome]
-	attachFrame  = wire.Frame[edriv1.AttachRequest]
 )
+
+func init() {
+	unary(edriv1connect.RequestsSendProcedure, (*service).sendRequest, byCommit)
+	unary(edriv1connect.RequestsCallProcedure, (*service).call, byCommit)
+	unary(edriv1connect.RequestsAttachProcedure, (*service).attach, inHandler)
+}
 
 func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.RequestSent, error) {
 	if _, _, err := decodeRequest(f); err != nil {
@@ -56,7 +61,7 @@ func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, e
 		if err := mayAsk(); err != nil {
 			return nil, err
 		}
-		outcome, err := atLeader(s, edriv1connect.RequestsCallProcedure, s.ask)(ctx, f)
+		outcome, err := atLeader(edriv1connect.RequestsCallProcedure, (*service).ask)(s, ctx, f)
 		return outcome, cmp.Or(withheld(ctx, mayAsk()), err)
 	}
 	body := f.Bytes
@@ -107,7 +112,7 @@ func addKind(f *sendFrame) error {
 // callField is SendRequest.call = true.
 var callField = []byte{4 << 3, 1}
 
-func (s *service) attach(ctx context.Context, f *attachFrame) (*outcomeFrame, error) {
+func (s *service) attach(ctx context.Context, f *wire.Frame[edriv1.AttachRequest]) (*outcomeFrame, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

@@ -5,12 +5,22 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
-func (s *service) getRetention(ctx context.Context, f *getRetentionFrame) (*edriv1.RetentionResponse, error) {
+func init() {
+	unary(edriv1connect.ClusterGetRetentionProcedure, (*service).getRetention, part(core.Read, core.PartRetention))
+	unary(edriv1connect.ClusterSetRetentionProcedure, (*service).setRetention, part(core.Control, core.PartRetention))
+	unary(edriv1connect.ClusterSetRetentionRuleProcedure, (*service).setRetentionRule, part(core.Control, core.PartRetention))
+	unary(edriv1connect.ClusterPurgeStreamProcedure, (*service).purgeStream, part(core.Control, core.PartRetention))
+	unary(edriv1connect.ClusterEraseProcedure, (*service).erase, part(core.Control, core.PartRetention))
+}
+
+func (s *service) getRetention(ctx context.Context, f *wire.Frame[edriv1.GetRetentionRequest]) (*edriv1.RetentionResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -44,7 +54,7 @@ func (s *service) retentionHolders(c caller) (list []*edriv1.RetentionHolder, er
 	return list, err
 }
 
-func (s *service) setRetention(ctx context.Context, f *setRetentionFrame) (*edriv1.RetentionResponse, error) {
+func (s *service) setRetention(ctx context.Context, f *wire.Frame[edriv1.SetRetentionRequest]) (*edriv1.RetentionResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -68,7 +78,7 @@ func (s *service) setRetention(ctx context.Context, f *setRetentionFrame) (*edri
 	return s.retention() // this node has applied it
 }
 
-func (s *service) setRetentionRule(ctx context.Context, f *setRuleFrame) (*edriv1.RetentionResponse, error) {
+func (s *service) setRetentionRule(ctx context.Context, f *wire.Frame[edriv1.SetRetentionRuleRequest]) (*edriv1.RetentionResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -115,7 +125,7 @@ func (s *service) retention() (*edriv1.RetentionResponse, error) {
 	return response, nil
 }
 
-func (s *service) erase(ctx context.Context, f *eraseFrame) (*edriv1.EraseResponse, error) {
+func (s *service) erase(ctx context.Context, f *wire.Frame[edriv1.EraseRequest]) (*edriv1.EraseResponse, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -128,7 +138,7 @@ func (s *service) erase(ctx context.Context, f *eraseFrame) (*edriv1.EraseRespon
 	return &edriv1.EraseResponse{Position: uint64(position)}, nil
 }
 
-func (s *service) purgeStream(ctx context.Context, f *purgeStreamFrame) (*edriv1.PurgeStreamResponse, error) {
+func (s *service) purgeStream(ctx context.Context, f *wire.Frame[edriv1.PurgeStreamRequest]) (*edriv1.PurgeStreamResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

@@ -99,9 +99,13 @@ func (f *fixture) as(token string) *client.Client {
 	return c
 }
 
-// A procedure without a row would be refused to all but administrators, and nobody would know why.
+// A procedure without a row would not be served.
 func TestEveryProcedureSaysWhatItsCallersNeed(t *testing.T) {
 	t.Parallel()
+	needs := map[string]need{}
+	for _, p := range procedures {
+		needs[p.name] = p.need
+	}
 	found := 0
 	protoregistry.GlobalFiles.RangeFilesByPackage("edri.v1", func(file protoreflect.FileDescriptor) bool {
 		for i := range file.Services().Len() {
@@ -109,15 +113,15 @@ func TestEveryProcedureSaysWhatItsCallersNeed(t *testing.T) {
 			for j := range service.Methods().Len() {
 				procedure := "/" + string(service.FullName()) + "/" + string(service.Methods().Get(j).Name())
 				found++
-				if n, ok := needs[procedure]; !ok || (n.rights == nil) == (n.why == 0) {
-					t.Errorf("%s: the table says %+v", procedure, n)
+				if n, ok := needs[procedure]; !ok || (n.rights == nil) == (n.why == "") {
+					t.Errorf("%s: has a row: %v, with %+v", procedure, ok, n)
 				}
 			}
 		}
 		return true
 	})
-	if found != len(needs) || found < 70 {
-		t.Errorf("%d procedures, %d rows", found, len(needs))
+	if found != len(procedures) || found < 70 {
+		t.Errorf("%d procedures, %d rows", found, len(procedures))
 	}
 }
 

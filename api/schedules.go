@@ -7,26 +7,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
-)
-
-type (
-	createScheduleFrame = wire.Frame[edriv1.CreateSchedule]
-	updateScheduleFrame = wire.Frame[edriv1.UpdateSchedule]
-	deleteScheduleFrame = wire.Frame[edriv1.DeleteSchedule]
-	pauseScheduleFrame  = wire.Frame[edriv1.PauseSchedule]
-	triggerFrame        = wire.Frame[edriv1.TriggerSchedule]
-	backfillFrame       = wire.Frame[edriv1.BackfillSchedule]
-	stopBackfillFrame   = wire.Frame[edriv1.StopBackfill]
-	scheduledOf         = wire.Frame[edriv1.GetScheduleRequest]
-	scheduledList       = wire.Frame[edriv1.ListSchedulesRequest]
-	previewFrame        = wire.Frame[edriv1.PreviewScheduleRequest]
-	laterFrame          = wire.Frame[edriv1.AppendLater]
-	cancelLaterFrame    = wire.Frame[edriv1.CancelLater]
 )
 
 // Bounds of one Preview.
@@ -35,7 +21,29 @@ const (
 	maxPreview     = 1000
 )
 
-func (s *service) createSchedule(ctx context.Context, f *createScheduleFrame) (*edriv1.Schedule, error) {
+func init() {
+	unary(edriv1connect.SchedulesCreateProcedure, (*service).createSchedule, byCommit)
+	unary(edriv1connect.SchedulesUpdateProcedure, (*service).updateSchedule, byCommit)
+	unary(edriv1connect.SchedulesDeleteProcedure, (*service).deleteSchedule, byCommit)
+	unary(edriv1connect.SchedulesPauseProcedure, (*service).pauseSchedule, byCommit)
+	unary(edriv1connect.SchedulesTriggerProcedure, (*service).triggerSchedule, byCommit)
+	unary(edriv1connect.SchedulesBackfillProcedure, (*service).backfillSchedule, byCommit)
+	unary(edriv1connect.SchedulesStopBackfillProcedure, (*service).stopBackfill, byCommit)
+	unary(edriv1connect.SchedulesGetProcedure, (*service).getSchedule,
+		on(core.Read, core.Schedules, (*edriv1.GetScheduleRequest).GetName))
+	unary(edriv1connect.SchedulesListProcedure, (*service).listSchedules, filtered)
+	unary(edriv1connect.SchedulesPreviewProcedure, (*service).previewSchedule,
+		need{rights: func(request proto.Message) []core.Right {
+			if name := request.(*edriv1.PreviewScheduleRequest).Name; name != "" {
+				return []core.Right{{Verb: core.Read, Object: core.Schedules, Name: name}}
+			}
+			return nil // a preview of a spec reads no state
+		}})
+	unary(edriv1connect.SchedulesAppendLaterProcedure, (*service).appendLater, byCommit)
+	unary(edriv1connect.SchedulesCancelLaterProcedure, (*service).cancelLater, byCommit)
+}
+
+func (s *service) createSchedule(ctx context.Context, f *wire.Frame[edriv1.CreateSchedule]) (*edriv1.Schedule, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -43,7 +51,7 @@ func (s *service) createSchedule(ctx context.Context, f *createScheduleFrame) (*
 	return s.changeSchedule(ctx, ops.CreateSchedule, f.Bytes, request.Name)
 }
 
-func (s *service) updateSchedule(ctx context.Context, f *updateScheduleFrame) (*edriv1.Schedule, error) {
+func (s *service) updateSchedule(ctx context.Context, f *wire.Frame[edriv1.UpdateSchedule]) (*edriv1.Schedule, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -51,7 +59,7 @@ func (s *service) updateSchedule(ctx context.Context, f *updateScheduleFrame) (*
 	return s.changeSchedule(ctx, ops.UpdateSchedule, f.Bytes, request.Name)
 }
 
-func (s *service) pauseSchedule(ctx context.Context, f *pauseScheduleFrame) (*edriv1.Schedule, error) {
+func (s *service) pauseSchedule(ctx context.Context, f *wire.Frame[edriv1.PauseSchedule]) (*edriv1.Schedule, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -71,7 +79,7 @@ func (s *service) changeSchedule(ctx context.Context, op int32, body []byte, nam
 	return m, err
 }
 
-func (s *service) deleteSchedule(ctx context.Context, f *deleteScheduleFrame) (*edriv1.DeleteScheduleResponse, error) {
+func (s *service) deleteSchedule(ctx context.Context, f *wire.Frame[edriv1.DeleteSchedule]) (*edriv1.DeleteScheduleResponse, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -81,7 +89,7 @@ func (s *service) deleteSchedule(ctx context.Context, f *deleteScheduleFrame) (*
 	return &edriv1.DeleteScheduleResponse{}, nil
 }
 
-func (s *service) triggerSchedule(ctx context.Context, f *triggerFrame) (*edriv1.ScheduleFired, error) {
+func (s *service) triggerSchedule(ctx context.Context, f *wire.Frame[edriv1.TriggerSchedule]) (*edriv1.ScheduleFired, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -92,7 +100,7 @@ func (s *service) triggerSchedule(ctx context.Context, f *triggerFrame) (*edriv1
 	return r.GetScheduleFired(), nil
 }
 
-func (s *service) backfillSchedule(ctx context.Context, f *backfillFrame) (*edriv1.BackfillBegun, error) {
+func (s *service) backfillSchedule(ctx context.Context, f *wire.Frame[edriv1.BackfillSchedule]) (*edriv1.BackfillBegun, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -103,7 +111,7 @@ func (s *service) backfillSchedule(ctx context.Context, f *backfillFrame) (*edri
 	return r.GetBackfillBegun(), nil
 }
 
-func (s *service) stopBackfill(ctx context.Context, f *stopBackfillFrame) (*edriv1.Schedule, error) {
+func (s *service) stopBackfill(ctx context.Context, f *wire.Frame[edriv1.StopBackfill]) (*edriv1.Schedule, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -111,7 +119,7 @@ func (s *service) stopBackfill(ctx context.Context, f *stopBackfillFrame) (*edri
 	return s.changeSchedule(ctx, ops.StopBackfill, f.Bytes, request.Name)
 }
 
-func (s *service) appendLater(ctx context.Context, f *laterFrame) (*edriv1.AppendsLater, error) {
+func (s *service) appendLater(ctx context.Context, f *wire.Frame[edriv1.AppendLater]) (*edriv1.AppendsLater, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -122,7 +130,7 @@ func (s *service) appendLater(ctx context.Context, f *laterFrame) (*edriv1.Appen
 	return r.GetAppendsLater(), nil
 }
 
-func (s *service) cancelLater(ctx context.Context, f *cancelLaterFrame) (*edriv1.CancelLaterResponse, error) {
+func (s *service) cancelLater(ctx context.Context, f *wire.Frame[edriv1.CancelLater]) (*edriv1.CancelLaterResponse, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}
@@ -132,7 +140,7 @@ func (s *service) cancelLater(ctx context.Context, f *cancelLaterFrame) (*edriv1
 	return &edriv1.CancelLaterResponse{}, nil
 }
 
-func (s *service) getSchedule(ctx context.Context, f *scheduledOf) (*edriv1.Schedule, error) {
+func (s *service) getSchedule(ctx context.Context, f *wire.Frame[edriv1.GetScheduleRequest]) (*edriv1.Schedule, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -153,7 +161,7 @@ func (s *service) schedule(name string) (*edriv1.Schedule, error) {
 	return scheduleMessage(&schedule)
 }
 
-func (s *service) listSchedules(ctx context.Context, f *scheduledList) (*edriv1.ListSchedulesResponse, error) {
+func (s *service) listSchedules(ctx context.Context, f *wire.Frame[edriv1.ListSchedulesRequest]) (*edriv1.ListSchedulesResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -188,7 +196,7 @@ func (s *service) listSchedules(ctx context.Context, f *scheduledList) (*edriv1.
 	return response, nil
 }
 
-func (s *service) previewSchedule(ctx context.Context, f *previewFrame) (*edriv1.PreviewScheduleResponse, error) {
+func (s *service) previewSchedule(ctx context.Context, f *wire.Frame[edriv1.PreviewScheduleRequest]) (*edriv1.PreviewScheduleResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

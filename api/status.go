@@ -6,11 +6,17 @@ import (
 	"net/http"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 )
 
-func (s *service) status(ctx context.Context, f *statusFrame) (*edriv1.StatusResponse, error) {
+func init() {
+	unary(edriv1connect.ClusterStatusProcedure, (*service).status, filtered)
+}
+
+func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest]) (*edriv1.StatusResponse, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}

@@ -6,26 +6,21 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 )
 
-type (
-	createFrame    = wire.Frame[edriv1.CreateSubscription]
-	updateFrame    = wire.Frame[edriv1.UpdateSubscription]
-	deleteFrame    = wire.Frame[edriv1.DeleteSubscription]
-	pauseFrame     = wire.Frame[edriv1.PauseSubscription]
-	seekFrame      = wire.Frame[edriv1.SeekSubscription]
-	redriveFrame   = wire.Frame[edriv1.Redrive]
-	dismissFrame   = wire.Frame[edriv1.Dismiss]
-	subscribedOf   = wire.Frame[edriv1.GetSubscriptionRequest]
-	subscribedList = wire.Frame[edriv1.ListSubscriptionsRequest]
-	deadFrame      = wire.Frame[edriv1.ListDeadRequest]
-	handledFrame   = wire.Frame[edriv1.WaitSubscriptionRequest]
-)
+func init() {
+	unary(edriv1connect.SubscriptionsCreateProcedure, (*service).createSubscription, byCommit)
+	unary(edriv1connect.SubscriptionsUpdateProcedure, (*service).updateSubscription, byCommit)
+	unary(edriv1connect.SubscriptionsDeleteProcedure, (*service).deleteSubscription, byCommit)
+	unary(edriv1connect.SubscriptionsPauseProcedure, (*service).pauseSubscription, byCommit)
+	unary(edriv1connect.SubscriptionsSeekProcedure, (*service).seekSubscription, byCommit)
+}
 
-func (s *service) createSubscription(ctx context.Context, f *createFrame) (*edriv1.Subscription, error) {
+func (s *service) createSubscription(ctx context.Context, f *wire.Frame[edriv1.CreateSubscription]) (*edriv1.Subscription, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -37,7 +32,7 @@ func (s *service) createSubscription(ctx context.Context, f *createFrame) (*edri
 	return s.changeSubscription(ctx, ops.CreateSubscription, body, request.Name)
 }
 
-func (s *service) updateSubscription(ctx context.Context, f *updateFrame) (*edriv1.Subscription, error) {
+func (s *service) updateSubscription(ctx context.Context, f *wire.Frame[edriv1.UpdateSubscription]) (*edriv1.Subscription, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -45,7 +40,7 @@ func (s *service) updateSubscription(ctx context.Context, f *updateFrame) (*edri
 	return s.changeSubscription(ctx, ops.UpdateSubscription, f.Bytes, request.Name)
 }
 
-func (s *service) pauseSubscription(ctx context.Context, f *pauseFrame) (*edriv1.Subscription, error) {
+func (s *service) pauseSubscription(ctx context.Context, f *wire.Frame[edriv1.PauseSubscription]) (*edriv1.Subscription, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -53,7 +48,7 @@ func (s *service) pauseSubscription(ctx context.Context, f *pauseFrame) (*edriv1
 	return s.changeSubscription(ctx, ops.PauseSubscription, f.Bytes, request.Name)
 }
 
-func (s *service) seekSubscription(ctx context.Context, f *seekFrame) (*edriv1.Subscription, error) {
+func (s *service) seekSubscription(ctx context.Context, f *wire.Frame[edriv1.SeekSubscription]) (*edriv1.Subscription, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -65,7 +60,7 @@ func (s *service) seekSubscription(ctx context.Context, f *seekFrame) (*edriv1.S
 	return s.changeSubscription(ctx, ops.SeekSubscription, body, request.Name)
 }
 
-func (s *service) deleteSubscription(ctx context.Context, f *deleteFrame) (*edriv1.DeleteSubscriptionResponse, error) {
+func (s *service) deleteSubscription(ctx context.Context, f *wire.Frame[edriv1.DeleteSubscription]) (*edriv1.DeleteSubscriptionResponse, error) {
 	if _, err := f.Message(); err != nil {
 		return nil, invalid(err)
 	}

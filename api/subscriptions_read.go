@@ -6,10 +6,17 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router"
 )
+
+func init() {
+	unaryAtLeader(edriv1connect.SubscriptionsGetProcedure, (*service).getSubscription, inHandler) // read or define
+	unaryAtLeader(edriv1connect.SubscriptionsListProcedure, (*service).listSubscriptions, filtered)
+}
 
 func (s *service) subscription(name string) (*edriv1.Subscription, error) {
 	v := s.cfg.Node.View()
@@ -21,7 +28,7 @@ func (s *service) subscription(name string) (*edriv1.Subscription, error) {
 	return subscriptionMessage(v, &info)
 }
 
-func (s *service) getSubscription(ctx context.Context, f *subscribedOf) (*edriv1.Subscription, error) {
+func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetSubscriptionRequest]) (*edriv1.Subscription, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)
@@ -79,7 +86,7 @@ func backlogMessage(b *router.Backlog) *edriv1.SubscriptionBacklog {
 	return m
 }
 
-func (s *service) listSubscriptions(ctx context.Context, f *subscribedList) (*edriv1.ListSubscriptionsResponse, error) {
+func (s *service) listSubscriptions(ctx context.Context, f *wire.Frame[edriv1.ListSubscriptionsRequest]) (*edriv1.ListSubscriptionsResponse, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

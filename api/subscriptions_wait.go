@@ -6,12 +6,20 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
+func init() {
+	unaryAtLeader(edriv1connect.SubscriptionsWaitProcedure, (*service).waitSubscription,
+		on(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName))
+}
+
 // waitSubscription answers once a subscription has handled all events up to a position, or
 // when the wait is over.
-func (s *service) waitSubscription(ctx context.Context, f *handledFrame) (*edriv1.SubscriptionHandled, error) {
+func (s *service) waitSubscription(ctx context.Context, f *wire.Frame[edriv1.WaitSubscriptionRequest]) (*edriv1.SubscriptionHandled, error) {
 	request, err := f.Message()
 	if err != nil {
 		return nil, invalid(err)

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-
-	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
@@ -15,14 +12,14 @@ import (
 	schema "github.com/edri-io/edri/schema/check"
 )
 
-func (s *service) mountTypes(mux *http.ServeMux, options connect.HandlerOption) {
-	unary(mux, edriv1connect.TypesApplyProcedure, s.applyTypes, options)
-	unary(mux, edriv1connect.TypesListProcedure, s.listTypes, options)
-	unary(mux, edriv1connect.TypesGetProcedure, s.getType, options)
-}
-
 // maxPlans is how often a file is compared with types that others change meanwhile.
 const maxPlans = 10
+
+func init() {
+	unary(edriv1connect.TypesApplyProcedure, (*service).applyTypes, changesInHandler) // for each difference
+	unary(edriv1connect.TypesListProcedure, (*service).listTypes, filtered)
+	unary(edriv1connect.TypesGetProcedure, (*service).getType, on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName))
+}
 
 func (s *service) applyTypes(ctx context.Context, f *wire.Frame[edriv1.ApplyTypesRequest]) (*edriv1.ApplyTypesResponse, error) {
 	request, err := f.Message()

@@ -7,10 +7,22 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/managers/kv"
 )
+
+func init() {
+	serverStream(edriv1connect.KeysWatchProcedure, (*service).watchKeys,
+		on(core.Read, core.Keys, func(r *edriv1.WatchKeysRequest) string {
+			if r.Key != "" {
+				return r.Bucket + "/" + r.Key
+			}
+			return r.Bucket + "/" + r.Prefix + "*"
+		}))
+}
 
 // watchKeys follows the stream of a bucket. A view ends with a whole commit. So the
 // changes of its last commit are complete once the view is read to its end.

@@ -12,8 +12,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	intwire "github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/workflows"
@@ -41,6 +43,21 @@ type workStream struct {
 
 	mu   sync.Mutex
 	open int // advances without a result
+}
+
+func init() {
+	// A worker does not know this node's limit for commits. The higher limit for messages lets the
+	// node refuse one large commit without ending the session.
+	twoWayStreamAtLeader(edriv1connect.WorkflowsWorkProcedure, (*service).work, need{rights: rightsToWork},
+		connect.WithReadMaxBytes(2*event.DefaultLimits().Commit+64<<10))
+}
+
+// rightsToWork returns the right to work for each workflow that the first message names.
+func rightsToWork(request proto.Message) (rights []core.Right) {
+	for _, w := range request.(*edriv1.WorkRequest).Workflows {
+		rights = append(rights, core.Right{Verb: core.Work, Object: core.Workflows, Name: w.Type})
+	}
+	return rights
 }
 
 func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame, workedFrame]) error {

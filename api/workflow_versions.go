@@ -4,10 +4,18 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/ops"
 )
+
+func init() {
+	unary(edriv1connect.WorkflowsSetVersionProcedure, (*service).setVersion, byCommit)
+	unaryAtLeader(edriv1connect.WorkflowsListVersionsProcedure, (*service).listVersions, filtered)
+	unaryAtLeader(edriv1connect.WorkflowsMoveRunsProcedure, (*service).moveRuns,
+		on(core.Control, core.Workflows, (*edriv1.MoveRunsRequest).GetWorkflow))
+}
 
 func (s *service) listVersions(ctx context.Context, f *wire.Frame[edriv1.ListVersionsRequest]) (*edriv1.ListVersionsResponse, error) {
 	m, err := f.Message()

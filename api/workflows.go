@@ -4,50 +4,31 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net/http"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-func (s *service) mountWorkflows(mux *http.ServeMux, options connect.HandlerOption) {
-	unary(mux, edriv1connect.WorkflowsDefineProcedure, s.defineWorkflow, options)
-	unary(mux, edriv1connect.WorkflowsListDefinitionsProcedure, s.listDefinitions, options)
-	unary(mux, edriv1connect.WorkflowsSetVersionProcedure, s.setVersion, options)
-	unary(mux, edriv1connect.WorkflowsStartProcedure, s.startRun, options)
-	unary(mux, edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](s, ops.SignalRun), options)
-	unary(mux, edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](s, ops.CancelRun), options)
-	unary(mux, edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](s, ops.TerminateRun), options)
-	unary(mux, edriv1connect.WorkflowsPauseProcedure, changeRun[edriv1.PauseRun](s, ops.PauseRun), options)
-	unary(mux, edriv1connect.WorkflowsRetryProcedure, s.retryRun, options)
-	unary(mux, edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](s, ops.DeleteRun), options)
-	unary(mux, edriv1connect.WorkflowsResetProcedure, s.resetRun, options)
-	unary(mux, edriv1connect.WorkflowsListProcedure, s.listRuns, options)
-	unary(mux, edriv1connect.WorkflowsUpdateProcedure, s.updateRun, options)
-	unary(mux, edriv1connect.WorkflowsWaitProcedure, s.waitRun, options)
-	mux.Handle(edriv1connect.WorkflowsWaitManyProcedure,
-		connect.NewBidiStreamHandler(edriv1connect.WorkflowsWaitManyProcedure, s.waitMany, options))
-	// Only the leader knows the workers and their runs.
-	unary(mux, edriv1connect.WorkflowsGetProcedure, atLeader(s, edriv1connect.WorkflowsGetProcedure, s.getRun), options)
-	unary(mux, edriv1connect.WorkflowsListVersionsProcedure, atLeader(s, edriv1connect.WorkflowsListVersionsProcedure, s.listVersions), options)
-	unary(mux, edriv1connect.WorkflowsMoveRunsProcedure, atLeader(s, edriv1connect.WorkflowsMoveRunsProcedure, s.moveRuns), options)
-	unary(mux, edriv1connect.WorkflowsCompleteProcedure, atLeader(s, edriv1connect.WorkflowsCompleteProcedure, s.completeStep), options)
-	unary(mux, edriv1connect.WorkflowsQueryProcedure, atLeader(s, edriv1connect.WorkflowsQueryProcedure, s.queryRun), options)
-	// A worker does not know how large a commit may be here: a commit that is too large is
-	// refused by itself, and not the message that has it, which would end the session.
-	mux.Handle(edriv1connect.WorkflowsWorkProcedure, connect.NewBidiStreamHandler(edriv1connect.WorkflowsWorkProcedure,
-		streamAtLeader(s, edriv1connect.WorkflowsWorkProcedure, s.work), options,
-		connect.WithReadMaxBytes(2*event.DefaultLimits().Commit+64<<10)))
+func init() {
+	unary(edriv1connect.WorkflowsDefineProcedure, (*service).defineWorkflow, byCommit)
+	unary(edriv1connect.WorkflowsListDefinitionsProcedure, (*service).listDefinitions, filtered)
+	unary(edriv1connect.WorkflowsStartProcedure, (*service).startRun, byCommit)
+	unary(edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), byCommit)
+	unary(edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), byCommit)
+	unary(edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), byCommit)
+	unary(edriv1connect.WorkflowsPauseProcedure, changeRun[edriv1.PauseRun](ops.PauseRun), byCommit)
+	unary(edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), byCommit)
+	unary(edriv1connect.WorkflowsUpdateProcedure, (*service).updateRun, byCommit)
+	unaryAtLeader(edriv1connect.WorkflowsGetProcedure, (*service).getRun, inHandler)     // the request does not name the run's workflow
+	unaryAtLeader(edriv1connect.WorkflowsQueryProcedure, (*service).queryRun, inHandler) // the request does not name the run's workflow
 }
 
 func (s *service) defineWorkflow(ctx context.Context, f *wire.Frame[edriv1.DefineWorkflow]) (*edriv1.WorkflowDefined, error) {
@@ -60,9 +41,9 @@ func (s *service) startRun(ctx context.Context, f *wire.Frame[edriv1.StartRun]) 
 	return r.GetRunStarted(), err
 }
 
-// changeRun returns the procedure of an operation whose result is a RunChanged.
-func changeRun[M any](s *service, op int32) func(context.Context, *wire.Frame[M]) (*edriv1.RunChanged, error) {
-	return func(ctx context.Context, f *wire.Frame[M]) (*edriv1.RunChanged, error) {
+// changeRun returns the handler of an operation whose result is a RunChanged.
+func changeRun[M any](op int32) func(*service, context.Context, *wire.Frame[M]) (*edriv1.RunChanged, error) {
+	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*edriv1.RunChanged, error) {
 		r, err := executeFrame(ctx, s, op, f)
 		return r.GetRunChanged(), err
 	}

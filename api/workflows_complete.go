@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -15,6 +16,10 @@ import (
 
 // maxLooks is how often the open steps of a run are looked at that goes on meanwhile.
 const maxLooks = 20
+
+func init() {
+	unaryAtLeader(edriv1connect.WorkflowsCompleteProcedure, (*service).completeStep, byCommit)
+}
 
 // completeStep gives a step of a run the result or the error that a person has for it.
 func (s *service) completeStep(ctx context.Context, f *wire.Frame[edriv1.CompleteStep]) (*edriv1.StepCompleted, error) {

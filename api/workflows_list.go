@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -20,6 +21,11 @@ const (
 	defaultRuns = 100
 	maxRuns     = 1000
 )
+
+func init() {
+	unary(edriv1connect.WorkflowsResetProcedure, (*service).resetRun, byCommit)
+	unary(edriv1connect.WorkflowsListProcedure, (*service).listRuns, filtered)
+}
 
 func (s *service) listRuns(ctx context.Context, f *wire.Frame[edriv1.ListRunsRequest]) (*edriv1.ListRunsResponse, error) {
 	m, err := f.Message()

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -14,6 +15,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
+
+func init() {
+	unary(edriv1connect.WorkflowsRetryProcedure, (*service).retryRun, byCommit)
+}
 
 // retryRun lets a paused run go on, and starts another one in the place of a failed run.
 func (s *service) retryRun(ctx context.Context, f *wire.Frame[edriv1.RetryRun]) (*edriv1.RunChanged, error) {

@@ -7,12 +7,17 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
+
+func init() {
+	unary(edriv1connect.WorkflowsWaitProcedure, (*service).waitRun, inHandler) // the request does not name the run's workflow
+}
 
 // stopError is the error of a wait that ends because the node stops.
 func (s *service) stopError(err error) error {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
@@ -35,6 +36,10 @@ type waitStream struct {
 	slots    chan struct{}
 	outcomes chan *edriv1.RunOutcome
 	waits    sync.WaitGroup
+}
+
+func init() {
+	twoWayStream(edriv1connect.WorkflowsWaitManyProcedure, (*service).waitMany, inHandler) // the request does not name the run's workflow
 }
 
 // waitMany answers for each run once it has ended. If the caller ends its side, the stream ends after

@@ -1,0 +1,99 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"path"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+)
+
+// procedure is the row of one procedure of the schema.
+type procedure struct {
+	name    string // such as /edri.v1.Events/Commit
+	need    need
+	handler func(*service, connect.HandlerOption) http.Handler
+}
+
+// procedures has all rows. Each file adds the rows of its handlers in its init function, with
+// unary or one of the functions below it. The list does not change afterwards.
+var procedures []procedure
+
+// service returns the full name of the procedure's service, such as edri.v1.Events.
+func (p procedure) service() string { return path.Base(path.Dir(p.name)) }
+
+// Handlers are methods of service, written as (*service).name.
+type (
+	unaryHandler[Req, Res any]        = func(*service, context.Context, *Req) (*Res, error)
+	serverStreamHandler[Req, Res any] = func(*service, context.Context, *connect.Request[Req], *connect.ServerStream[Res]) error
+	twoWayHandler[Req, Res any]       = func(*service, context.Context, *connect.BidiStream[Req, Res]) error
+)
+
+// unary adds a procedure with one request and one response.
+func unary[Req, Res any](name string, handle unaryHandler[Req, Res], n need) {
+	procedures = append(procedures, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
+		return endLine(connect.NewUnaryHandler(name, func(ctx context.Context, r *connect.Request[Req]) (*connect.Response[Res], error) {
+			response, err := handle(s, ctx, r.Msg)
+			if err != nil {
+				return nil, err
+			}
+			return connect.NewResponse(response), nil
+		}, common))
+	}})
+}
+
+// serverStream adds a procedure with one request and a stream of responses.
+func serverStream[Req, Res any](name string, handle serverStreamHandler[Req, Res], n need) {
+	procedures = append(procedures, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
+		return connect.NewServerStreamHandler(name, func(ctx context.Context, r *connect.Request[Req], stream *connect.ServerStream[Res]) error {
+			return handle(s, ctx, r, stream)
+		}, common)
+	}})
+}
+
+// twoWayStream adds a procedure with a stream in each direction. Its options override the common ones.
+func twoWayStream[Req, Res any](name string, handle twoWayHandler[Req, Res], n need, options ...connect.HandlerOption) {
+	procedures = append(procedures, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
+		return connect.NewBidiStreamHandler(name, func(ctx context.Context, stream *connect.BidiStream[Req, Res]) error {
+			return handle(s, ctx, stream)
+		}, common, connect.WithHandlerOptions(options...))
+	}})
+}
+
+// unaryAtLeader is unary for a handler that needs the leader's memory, such as its leases or its
+// workers. A follower checks the caller and passes the call on.
+func unaryAtLeader[M, Res any](name string, handle unaryHandler[wire.Frame[M], Res], n need) {
+	unary(name, atLeader(name, handle), n)
+}
+
+// twoWayStreamAtLeader is the same for twoWayStream.
+func twoWayStreamAtLeader[M, R any](name string, handle twoWayHandler[wire.Frame[M], wire.Frame[R]], n need, options ...connect.HandlerOption) {
+	twoWayStream(name, streamAtLeader(name, handle), n, options...)
+}
+
+func (s *service) mountProcedures(mux *http.ServeMux) {
+	absent := map[string]bool{
+		edriv1connect.SubscriptionsName: s.cfg.Router == nil,
+		edriv1connect.RequestsName:      s.cfg.Router == nil,
+		edriv1connect.KeysName:          !s.cfg.Keys,
+		edriv1connect.SchedulesName:     s.cfg.Schedules == nil,
+		edriv1connect.WorkflowsName:     s.cfg.Workflows == nil,
+		edriv1connect.AccessName:        s.cfg.Access == nil,
+	}
+	for _, p := range procedures {
+		if absent[p.service()] {
+			continue
+		}
+		mux.Handle(p.name, p.handler(s, connect.WithHandlerOptions(
+			connect.WithCodec(wire.Binary{}),
+			connect.WithCodec(wire.JSON{}),
+			connect.WithCodec(wire.JSON{Charset: true}),
+			connect.WithReadMaxBytes(s.maxMessage()),
+			connect.WithCompressMinBytes(1024),
+			connect.WithInterceptors(&interceptor{s}, guard{p.need}),
+		)))
+	}
+}
