@@ -14,6 +14,18 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 )
 
+const (
+	accessSetRole     unary[edriv1.Role, edriv1.AccessChanged]                   = edriv1connect.AccessSetRoleProcedure
+	accessDeleteRole  unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged]      = edriv1connect.AccessDeleteRoleProcedure
+	accessBindRole    unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessBindRoleProcedure
+	accessUnbindRole  unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessUnbindRoleProcedure
+	accessAddToken    unary[edriv1.AccessToken, edriv1.AccessChanged]            = edriv1connect.AccessAddTokenProcedure
+	accessDeleteToken unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged]     = edriv1connect.AccessDeleteTokenProcedure
+	accessRevokeKey   unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRevokeKeyProcedure
+	accessRestoreKey  unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRestoreKeyProcedure
+	accessList        unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse] = edriv1connect.AccessListProcedure
+)
+
 // Role is a named set of rights. A principal gets them with BindRole.
 type Role struct {
 	Name   string
@@ -65,38 +77,11 @@ type RevokedKey struct {
 	At   time.Time
 }
 
-// access are a node's procedures of rights.
-type access struct {
-	setRole     unary[edriv1.Role, edriv1.AccessChanged]
-	deleteRole  unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged]
-	bindRole    unary[edriv1.BindRoleRequest, edriv1.AccessChanged]
-	unbindRole  unary[edriv1.BindRoleRequest, edriv1.AccessChanged]
-	addToken    unary[edriv1.AccessToken, edriv1.AccessChanged]
-	deleteToken unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged]
-	revokeKey   unary[edriv1.RevokedKey, edriv1.AccessChanged]
-	restoreKey  unary[edriv1.RevokedKey, edriv1.AccessChanged]
-	list        unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse]
-}
-
-func newAccess(at endpoint) access {
-	return access{
-		setRole:     newUnary[edriv1.Role, edriv1.AccessChanged](at, edriv1connect.AccessSetRoleProcedure),
-		deleteRole:  newUnary[edriv1.DeleteRoleRequest, edriv1.AccessChanged](at, edriv1connect.AccessDeleteRoleProcedure),
-		bindRole:    newUnary[edriv1.BindRoleRequest, edriv1.AccessChanged](at, edriv1connect.AccessBindRoleProcedure),
-		unbindRole:  newUnary[edriv1.BindRoleRequest, edriv1.AccessChanged](at, edriv1connect.AccessUnbindRoleProcedure),
-		addToken:    newUnary[edriv1.AccessToken, edriv1.AccessChanged](at, edriv1connect.AccessAddTokenProcedure),
-		deleteToken: newUnary[edriv1.DeleteTokenRequest, edriv1.AccessChanged](at, edriv1connect.AccessDeleteTokenProcedure),
-		revokeKey:   newUnary[edriv1.RevokedKey, edriv1.AccessChanged](at, edriv1connect.AccessRevokeKeyProcedure),
-		restoreKey:  newUnary[edriv1.RevokedKey, edriv1.AccessChanged](at, edriv1connect.AccessRestoreKeyProcedure),
-		list:        newUnary[edriv1.ListAccessRequest, edriv1.ListAccessResponse](at, edriv1connect.AccessListProcedure),
-	}
-}
-
 // Access returns all roles, bindings, tokens and revoked keys.
 func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 	request := &edriv1.ListAccessRequest{Consistency: Linearizable.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.access.list(ctx, request)
+		response, err := accessList.call(ctx, n, request)
 		if err == nil {
 			list = newAccessList(response)
 		}
@@ -107,27 +92,24 @@ func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 
 // SetRole creates a role, or replaces its grants and limit.
 func (c *Client) SetRole(ctx context.Context, r Role) error {
-	return changeAccess(ctx, c, c.repeat, r.message(), func(a *access) unary[edriv1.Role, edriv1.AccessChanged] { return a.setRole })
+	return changeAccess(ctx, c, c.repeat, r.message(), accessSetRole)
 }
 
 // DeleteRole deletes a role that no principal has.
 func (c *Client) DeleteRole(ctx context.Context, name string) error {
-	return changeAccess(ctx, c, c.once, &edriv1.DeleteRoleRequest{Name: name},
-		func(a *access) unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged] { return a.deleteRole })
+	return changeAccess(ctx, c, c.once, &edriv1.DeleteRoleRequest{Name: name}, accessDeleteRole)
 }
 
 // BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME or anonymous.
 // Every caller has the rights of anonymous.
 func (c *Client) BindRole(ctx context.Context, principal, role string) error {
-	return changeAccess(ctx, c, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role},
-		func(a *access) unary[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.bindRole })
+	return changeAccess(ctx, c, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessBindRole)
 }
 
 // UnbindRole takes a role from a principal. After it returns, no commit of that principal is
 // executed if it needs the role.
 func (c *Client) UnbindRole(ctx context.Context, principal, role string) error {
-	return changeAccess(ctx, c, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role},
-		func(a *access) unary[edriv1.BindRoleRequest, edriv1.AccessChanged] { return a.unbindRole })
+	return changeAccess(ctx, c, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessUnbindRole)
 }
 
 // CreateToken creates a token for the principal token/NAME. The token expires at ends, or never if
@@ -141,8 +123,7 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 	if !ends.IsZero() {
 		request.Ends = ends.UnixNano()
 	}
-	err = changeAccess(ctx, c, c.repeat, request,
-		func(a *access) unary[edriv1.AccessToken, edriv1.AccessChanged] { return a.addToken })
+	err = changeAccess(ctx, c, c.repeat, request, accessAddToken)
 	if err != nil {
 		return "", err
 	}
@@ -151,29 +132,26 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 
 // DeleteToken deletes a token. Take t from the result of [Client.Access].
 func (c *Client) DeleteToken(ctx context.Context, t TokenInfo) error {
-	return changeAccess(ctx, c, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash},
-		func(a *access) unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged] { return a.deleteToken })
+	return changeAccess(ctx, c, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash}, accessDeleteToken)
 }
 
 // RevokeKey makes all nodes refuse the certificates of a public key. key is the SHA-256 of their
 // RawSubjectPublicKeyInfo, and name is a label for people.
 func (c *Client) RevokeKey(ctx context.Context, key [32]byte, name string) error {
-	return changeAccess(ctx, c, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name},
-		func(a *access) unary[edriv1.RevokedKey, edriv1.AccessChanged] { return a.revokeKey })
+	return changeAccess(ctx, c, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name}, accessRevokeKey)
 }
 
 // RestoreKey makes nodes accept certificates of a revoked key again.
 func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
-	return changeAccess(ctx, c, c.once, &edriv1.RevokedKey{Key: key[:]},
-		func(a *access) unary[edriv1.RevokedKey, edriv1.AccessChanged] { return a.restoreKey })
+	return changeAccess(ctx, c, c.once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
 }
 
 // changeAccess calls a procedure by repeat or once.
 func changeAccess[Req any](ctx context.Context, c *Client, by func(context.Context, func(context.Context, *server) error) error,
-	request *Req, procedure func(*access) unary[Req, edriv1.AccessChanged],
+	request *Req, procedure unary[Req, edriv1.AccessChanged],
 ) error {
 	return by(ctx, func(ctx context.Context, n *server) error {
-		_, err := procedure(&n.access)(ctx, request)
+		_, err := procedure.call(ctx, n, request)
 		return err
 	})
 }

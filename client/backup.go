@@ -6,7 +6,10 @@ import (
 	"io"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 )
+
+const adminBackup download[edriv1.BackupRequest, edriv1.BackupResponse] = edriv1connect.AdminBackupProcedure
 
 // BackupOptions say how a backup is made.
 type BackupOptions struct {
@@ -57,7 +60,7 @@ func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.W
 func (c *Client) backupFrom(ctx context.Context, n *server, request *edriv1.BackupRequest, w io.Writer) (failed, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := n.backup(ctx, request)
+	stream, err := adminBackup.open(ctx, n, request)
 	if err != nil {
 		return nil, err
 	}

@@ -6,8 +6,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
+)
+
+const (
+	keysGetBucket   unary[edriv1.GetBucketRequest, edriv1.Bucket]                = edriv1connect.KeysGetBucketProcedure
+	keysListBuckets unary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse] = edriv1connect.KeysListBucketsProcedure
 )
 
 // BucketConfig holds the limits of a bucket. The zero value is the default.
@@ -60,7 +66,7 @@ func (c *Client) changeBucket(ctx context.Context, name string, config BucketCon
 		request := &edriv1.GetBucketRequest{Name: name, Consistency: Linearizable.wire()}
 		var was *edriv1.Bucket
 		err := c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
-			was, err = n.getBucket(ctx, request)
+			was, err = keysGetBucket.call(ctx, n, request)
 			return err
 		})
 		if err != nil {
@@ -101,7 +107,7 @@ func (c *Client) DeleteBucket(ctx context.Context, name string) error {
 func (c *Client) BucketInfo(ctx context.Context, name string, o KeyReadOptions) (info BucketInfo, err error) {
 	request := &edriv1.GetBucketRequest{Name: name, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getBucket(ctx, request)
+		response, err := keysGetBucket.call(ctx, n, request)
 		if err == nil {
 			info = newBucketInfo(response)
 		}
@@ -118,7 +124,7 @@ func (c *Client) Buckets(ctx context.Context, prefix string, o KeyReadOptions) i
 		for more := true; more; {
 			var page *edriv1.ListBucketsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.listBuckets(ctx, request)
+				response, err := keysListBuckets.call(ctx, n, request)
 				if err == nil {
 					page = response
 				}

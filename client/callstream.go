@@ -67,7 +67,7 @@ func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 	id, result := c.join(request.Bytes)
 	if result == nil {
 		defer c.leave()
-		response, err := c.server.call(ctx, request)
+		response, err := requestsCall.call(ctx, c.server, request)
 		if err != nil {
 			return nil, err
 		}
@@ -134,7 +134,7 @@ func (c *calls) signal() {
 func (c *calls) run() {
 	ctx, cancel := context.WithCancel(c.client.ctx)
 	defer cancel()
-	stream := c.server.callStream(ctx)
+	stream := requestsCallStream.open(ctx, c.server)
 	ended := make(chan error, 1)
 	var receiving sync.WaitGroup
 	receiving.Go(func() { ended <- c.receive(stream) })

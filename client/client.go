@@ -9,8 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
+)
+
+const (
+	eventsCommit       unary[commitFrame, commitResultFrame] = edriv1connect.EventsCommitProcedure
+	eventsCommitStream duplex[commitsFrame, resultsFrame]    = edriv1connect.EventsCommitStreamProcedure
 )
 
 // Client talks to one cluster. Call Close when you no longer need it.

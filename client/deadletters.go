@@ -8,8 +8,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	subscriptionsListDead unary[edriv1.ListDeadRequest, edriv1.ListDeadResponse] = edriv1connect.SubscriptionsListDeadProcedure
+	subscriptionsRedrive  unary[edriv1.Redrive, edriv1.Redriven]                 = edriv1connect.SubscriptionsRedriveProcedure
+	subscriptionsDismiss  unary[edriv1.Dismiss, edriv1.Dismissed]                = edriv1connect.SubscriptionsDismissProcedure
 )
 
 // DeadLetter is an event that a subscription has stopped trying to deliver.
@@ -36,7 +43,7 @@ func (c *Client) DeadLetters(ctx context.Context, subscription string, consisten
 		for more := true; more; {
 			var page *edriv1.ListDeadResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.listDead(ctx, request)
+				response, err := subscriptionsListDead.call(ctx, n, request)
 				if err == nil {
 					page = response
 				}
@@ -85,7 +92,7 @@ func (c *Client) Dismiss(ctx context.Context, subscription, reason string, posit
 		request.Positions = append(request.Positions, uint64(p))
 	}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.dismiss(ctx, request)
+		response, err := subscriptionsDismiss.call(ctx, n, request)
 		if err == nil {
 			count = int(response.Count)
 		}
@@ -103,7 +110,7 @@ func (c *Client) Redrive(ctx context.Context, subscription string, positions ...
 		request.Positions = append(request.Positions, uint64(p))
 	}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.redrive(ctx, request)
+		response, err := subscriptionsRedrive.call(ctx, n, request)
 		if err == nil {
 			count = int(response.Count)
 		}

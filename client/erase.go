@@ -6,8 +6,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 )
+
+const clusterErase unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1connect.ClusterEraseProcedure
 
 // erasedPoll is how often WaitErased asks.
 const erasedPoll = 500 * time.Millisecond
@@ -16,7 +19,7 @@ const erasedPoll = 500 * time.Millisecond
 // Each node does this in the background. To wait for it, pass the returned position to WaitErased.
 func (c *Client) Erase(ctx context.Context) (position event.Position, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.erase(ctx, &edriv1.EraseRequest{})
+		response, err := clusterErase.call(ctx, n, &edriv1.EraseRequest{})
 		if err == nil {
 			position = event.Position(response.Position)
 		}

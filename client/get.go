@@ -5,8 +5,14 @@ import (
 	"iter"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	eventsGet         unary[edriv1.GetRequest, recordedFrame]                      = edriv1connect.EventsGetProcedure
+	eventsListStreams unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse] = edriv1connect.EventsListStreamsProcedure
 )
 
 // ReadOptions say how fresh an answer must be. The zero value is Stale.
@@ -25,7 +31,7 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 	}
 	var recorded event.Recorded
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.get(ctx, request)
+		response, err := eventsGet.call(ctx, n, request)
 		if err != nil {
 			return err
 		}
@@ -88,7 +94,7 @@ func (c *Client) Stream(ctx context.Context, name string, o ReadOptions) (Stream
 
 func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsRequest) (page *edriv1.ListStreamsResponse, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.listStreams(ctx, request)
+		response, err := eventsListStreams.call(ctx, n, request)
 		if err == nil {
 			page = response
 		}

@@ -4,8 +4,11 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 )
+
+const subscriptionsWait unary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled] = edriv1connect.SubscriptionsWaitProcedure
 
 // Handled says that a subscription has handled all events up to a position.
 type Handled struct {
@@ -29,7 +32,7 @@ type Handled struct {
 func (c *Client) WaitHandled(ctx context.Context, subscription string, position event.Position) (h Handled, err error) {
 	request := &edriv1.WaitSubscriptionRequest{Name: subscription, Position: uint64(position)}
 	err = c.askLeader(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.wait(ctx, request)
+		response, err := subscriptionsWait.call(ctx, n, request)
 		if err != nil {
 			return err
 		}

@@ -6,8 +6,16 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
+)
+
+const (
+	keysGet       unary[edriv1.GetKeyRequest, edriv1.KeyEntry]               = edriv1connect.KeysGetProcedure
+	keysGetStream duplex[getManyFrame, foundFrame]                           = edriv1connect.KeysGetStreamProcedure
+	keysList      unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]     = edriv1connect.KeysListProcedure
+	keysHistory   unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse] = edriv1connect.KeysHistoryProcedure
 )
 
 // KeyEntry is a key at one of its revisions.
@@ -138,7 +146,7 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 		Bucket: b.name, Key: key, At: uint64(o.At), Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),
 	}
 	err = b.client.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getKey(ctx, request)
+		response, err := keysGet.call(ctx, n, request)
 		if err == nil {
 			e = newKeyEntry(response)
 		}
@@ -175,7 +183,7 @@ func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o Ke
 		Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),
 	}
 	err = b.client.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.listKeys(ctx, request)
+		response, err := keysList.call(ctx, n, request)
 		if err == nil {
 			m := response
 			page = KeyPage{Keys: newKeyEntries(m.Keys), More: m.More, Position: event.Position(m.Position)}
@@ -217,7 +225,7 @@ func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (lis
 	for more := true; more; {
 		var page *edriv1.KeyHistoryResponse
 		err := b.client.ask(ctx, func(ctx context.Context, n *server) error {
-			response, err := n.keyHistory(ctx, request)
+			response, err := keysHistory.call(ctx, n, request)
 			if err == nil {
 				page = response
 			}

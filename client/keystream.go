@@ -67,7 +67,7 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, _ failure) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	s := &keyStream{
-		reads: r, conn: n.getStream(ctx), ended: make(chan *event.Error, 1), silent: make(chan *event.Error, 1),
+		reads: r, conn: keysGetStream.open(ctx, n), ended: make(chan *event.Error, 1), silent: make(chan *event.Error, 1),
 	}
 	go s.receive()
 	go func() { s.silent <- watchSilence(ctx, r, n, r.client.silenceAfter) }()

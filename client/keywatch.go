@@ -6,8 +6,11 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 )
+
+const keysWatch download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = edriv1connect.KeysWatchProcedure
 
 // WatchOptions select the keys of a watch and its beginning.
 type WatchOptions struct {
@@ -110,7 +113,7 @@ func (w *KeyWatch) connect() bool {
 		w.again(e, false)
 		return false
 	}
-	stream, err := w.server.watchKeys(w.ctx, &w.request)
+	stream, err := keysWatch.open(w.ctx, w.server, &w.request)
 	if err != nil {
 		w.again(fromRPC(err), answered(err))
 		return false

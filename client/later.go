@@ -7,9 +7,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	schedulesAppendLater unary[edriv1.AppendLater, edriv1.AppendsLater]        = edriv1connect.SchedulesAppendLaterProcedure
+	schedulesCancelLater unary[edriv1.CancelLater, edriv1.CancelLaterResponse] = edriv1connect.SchedulesCancelLaterProcedure
 )
 
 // AppendLater makes the cluster append an event to a stream at the given time, or at once if that
@@ -22,7 +28,7 @@ func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, 
 	}
 	unsure := false
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.appendLater(ctx, request)
+		response, err := schedulesAppendLater.call(ctx, n, request)
 		if err == nil {
 			duplicate = response.Duplicate && !unsure
 		}
@@ -64,7 +70,7 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
 	request := &edriv1.CancelLater{Source: source, Id: id}
 	return c.once(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.schedules.cancelLater(ctx, request)
+		_, err := schedulesCancelLater.call(ctx, n, request)
 		return err
 	})
 }

@@ -119,7 +119,7 @@ func (c *Client) keepLearning() {
 func (n *server) askStatus(ctx context.Context) (*edriv1.StatusResponse, *event.Error) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()
-	response, err := n.status(ctx, &edriv1.StatusRequest{})
+	response, err := clusterStatus.call(ctx, n, &edriv1.StatusRequest{})
 	if err != nil {
 		return nil, fromRPC(err)
 	}

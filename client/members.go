@@ -5,6 +5,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+)
+
+const (
+	clusterRemoveMember  unary[edriv1.RemoveMemberRequest, edriv1.MemberResponse]  = edriv1connect.ClusterRemoveMemberProcedure
+	clusterReplaceMember unary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse] = edriv1connect.ClusterReplaceMemberProcedure
+	clusterResume        unary[edriv1.ResumeRequest, edriv1.ResumeResponse]        = edriv1connect.ClusterResumeProcedure
 )
 
 // MemberChange is a change of the cluster's members that is under way.
@@ -21,7 +28,7 @@ type MemberChange struct {
 // If another change of members is in progress, it waits, up to Config.GiveUpAfter.
 func (c *Client) RemoveMember(ctx context.Context, member string, force bool) (serverID string, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.remove(ctx, &edriv1.RemoveMemberRequest{Member: member, Force: force})
+		response, err := clusterRemoveMember.call(ctx, n, &edriv1.RemoveMemberRequest{Member: member, Force: force})
 		if err == nil {
 			serverID = response.ServerId
 		}
@@ -44,7 +51,7 @@ func (c *Client) CancelReplacement(ctx context.Context, member, nodeName string)
 
 func (c *Client) replaceMember(ctx context.Context, request *edriv1.ReplaceMemberRequest) (serverID string, err error) {
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.replace(ctx, request)
+		response, err := clusterReplaceMember.call(ctx, n, request)
 		if err == nil {
 			serverID = response.ServerId
 		}
@@ -57,7 +64,7 @@ func (c *Client) replaceMember(ctx context.Context, request *edriv1.ReplaceMembe
 // subscriptions and runs continue. It is safe to repeat.
 func (c *Client) ResumeCluster(ctx context.Context) error {
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.resume(ctx, &edriv1.ResumeRequest{})
+		_, err := clusterResume.call(ctx, n, &edriv1.ResumeRequest{})
 		return err
 	})
 }

@@ -53,7 +53,7 @@ func (m *member) serve() (progress bool, _ failure) {
 	ctx, cancel := context.WithCancel(m.life)
 	defer cancel()
 	s := &memberStream{
-		member: m, conn: n.deliver(ctx),
+		member: m, conn: subscriptionsDeliver.open(ctx, n),
 		ended: make(chan *event.Error, 1), silent: make(chan *event.Error, 1),
 	}
 	go s.receive()

@@ -10,20 +10,17 @@ import (
 	"github.com/edri-io/edri/internal/abort"
 )
 
-// A node's procedures are functions, not values of connect.Client. Go compiles the methods of every generic
+// A procedure is a constant: its value is the name, and its type has the kind and the messages. The
+// constant stands in the file that calls the procedure.
+//
+// No field or method that a Client reaches may have these types. Go compiles the methods of every generic
 // type that a Client refers to again in each package that uses a Client. With a connect.Client for each
 // procedure, that would be 7,000 functions for every package of a user's program.
 type (
-	unary[Req, Res any]    func(context.Context, *Req) (*Res, error)
-	download[Req, Res any] func(context.Context, *Req) (*connect.ServerStreamForClient[Res], error)
-	duplex[Req, Res any]   func(context.Context) *connect.BidiStreamForClient[Req, Res]
+	unary[Req, Res any]    string // one request, one response
+	download[Req, Res any] string // one request, a stream of responses
+	duplex[Req, Res any]   string // a stream in each direction
 )
-
-// endpoint says how to reach a node.
-type endpoint struct {
-	http connect.HTTPClient
-	url  string
-}
 
 var procedureOptions = connect.WithClientOptions(
 	connect.WithCodec(wire.Binary{}),
@@ -32,30 +29,33 @@ var procedureOptions = connect.WithClientOptions(
 	connect.WithAcceptCompression("gzip", nil, nil),
 )
 
-func newDownload[Req, Res any](at endpoint, procedure string) download[Req, Res] {
-	c := connect.NewClient[Req, Res](at.http, at.url+procedure, procedureOptions)
-	return func(ctx context.Context, request *Req) (*connect.ServerStreamForClient[Res], error) {
-		return c.CallServerStream(ctx, connect.NewRequest(request))
+// clientOf returns the server's client for a procedure, and makes it on the first call.
+func clientOf[Req, Res any](n *server, via connect.HTTPClient, procedure string) *connect.Client[Req, Res] {
+	c, ok := n.clients.Load(procedure)
+	if !ok {
+		c, _ = n.clients.LoadOrStore(procedure, connect.NewClient[Req, Res](via, n.base+procedure, procedureOptions))
 	}
+	return c.(*connect.Client[Req, Res])
 }
 
-// newDuplex returns a procedure whose streams are aborted when their contexts end.
-func newDuplex[Req, Res any](at endpoint, procedure string) duplex[Req, Res] {
-	return connect.NewClient[Req, Res](abort.Client{Next: at.http}, at.url+procedure, procedureOptions).CallBidiStream
+func (p download[Req, Res]) open(ctx context.Context, n *server, request *Req) (*connect.ServerStreamForClient[Res], error) {
+	return clientOf[Req, Res](n, n.http, string(p)).CallServerStream(ctx, connect.NewRequest(request))
+}
+
+// open returns a stream that is aborted when ctx ends.
+func (p duplex[Req, Res]) open(ctx context.Context, n *server) *connect.BidiStreamForClient[Req, Res] {
+	return clientOf[Req, Res](n, abort.Client{Next: n.http}, string(p)).CallBidiStream(ctx)
 }
 
 // anyFrame is any encoded message, so that all unary procedures share one type of connect.Client.
 type anyFrame = wire.Frame[struct{}]
 
-func newUnary[Req, Res any](at endpoint, procedure string) unary[Req, Res] {
-	c := connect.NewClient[anyFrame, anyFrame](at.http, at.url+procedure, procedureOptions)
-	return func(ctx context.Context, request *Req) (*Res, error) {
-		response := new(Res)
-		if err := exchange(ctx, c, request, response); err != nil {
-			return nil, err
-		}
-		return response, nil
+func (p unary[Req, Res]) call(ctx context.Context, n *server, request *Req) (*Res, error) {
+	response := new(Res)
+	if err := exchange(ctx, clientOf[anyFrame, anyFrame](n, n.http, string(p)), request, response); err != nil {
+		return nil, err
 	}
+	return response, nil
 }
 
 // exchange makes a unary call. Its errors have the codes that connect gives to a codec's errors.

@@ -6,7 +6,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+)
+
+const (
+	eventsListProducers  unary[edriv1.ListProducersRequest, edriv1.ListProducersResponse] = edriv1connect.EventsListProducersProcedure
+	eventsDeleteProducer unary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse]      = edriv1connect.EventsDeleteProducerProcedure
 )
 
 // ProducerInfo describes a named producer.
@@ -42,7 +48,7 @@ func (c *Client) Producers(ctx context.Context, prefix string, consistency Consi
 
 func (c *Client) listProducers(ctx context.Context, request *edriv1.ListProducersRequest) (page *edriv1.ListProducersResponse, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.listProducers(ctx, request)
+		response, err := eventsListProducers.call(ctx, n, request)
 		if err == nil {
 			page = response
 		}
@@ -66,7 +72,7 @@ func (c *Client) DeleteProducer(ctx context.Context, name string) error {
 	}
 	request := &edriv1.DeleteProducer{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.deleteProducer(ctx, request)
+		_, err := eventsDeleteProducer.call(ctx, n, request)
 		return err
 	}, func(ctx context.Context) error {
 		// The name itself is the first of those that begin with it.

@@ -6,9 +6,16 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	eventsRead download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsReadProcedure
+	eventsTail download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsTailProcedure
 )
 
 // Read returns the events that match and that were there when the read began.
@@ -185,13 +192,13 @@ func (r *Reader) connect() bool {
 		r.again(e, false)
 		return false
 	}
-	procedure := r.server.read
+	procedure := eventsRead
 	if r.tail {
-		procedure = r.server.tail
+		procedure = eventsTail
 	}
 	request := r.query.request()
 	request.Progress = r.progress != nil
-	stream, err := procedure(r.ctx, request)
+	stream, err := procedure.open(r.ctx, r.server, request)
 	if err != nil {
 		r.again(fromRPC(err), answered(err))
 		return false

@@ -5,9 +5,17 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	requestsSend       unary[sendFrame, edriv1.RequestSent]      = edriv1connect.RequestsSendProcedure
+	requestsCall       unary[sendFrame, outcomeFrame]            = edriv1connect.RequestsCallProcedure
+	requestsAttach     unary[edriv1.AttachRequest, outcomeFrame] = edriv1connect.RequestsAttachProcedure
+	requestsCallStream duplex[callFrame, callResultFrame]        = edriv1connect.RequestsCallStreamProcedure
 )
 
 // DefaultRequestTimeout is how long responses to a request are accepted by default.
@@ -98,7 +106,7 @@ func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallO
 	}
 	var id event.Position
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.send(ctx, request)
+		response, err := requestsSend.call(ctx, n, request)
 		if err == nil {
 			id = event.Position(response.Position)
 		}
@@ -125,7 +133,7 @@ func (c *Client) RequestOutcome(ctx context.Context, request event.Position) (Ou
 
 func (c *Client) attach(ctx context.Context, request event.Position, wait time.Duration) (outcome Outcome, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.attach(ctx, &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait)})
+		response, err := requestsAttach.call(ctx, n, &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait)})
 		if err == nil {
 			outcome, err = newOutcome(response.Bytes)
 		}

@@ -7,7 +7,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+)
+
+const (
+	clusterGetRetention unary[edriv1.GetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterGetRetentionProcedure
+	clusterSetRetention unary[edriv1.SetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterSetRetentionProcedure
+	clusterPurgeStream  unary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse] = edriv1connect.ClusterPurgeStreamProcedure
 )
 
 // Retention has the limits on the history, and the range of positions that is still kept. A limit
@@ -38,7 +45,7 @@ type RetentionChange struct {
 func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Retention, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getRetention(ctx, request)
+		response, err := clusterGetRetention.call(ctx, n, request)
 		if err == nil {
 			r = newRetention(response)
 		}
@@ -56,7 +63,7 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 		request.Age = &age
 	}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.setRetention(ctx, request)
+		response, err := clusterSetRetention.call(ctx, n, request)
 		if err == nil {
 			r = newRetention(response)
 		}
@@ -71,7 +78,7 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.purgeStream(ctx, request)
+		_, err := clusterPurgeStream.call(ctx, n, request)
 		return err
 	})
 }

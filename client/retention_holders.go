@@ -26,7 +26,7 @@ type RetentionHolder struct {
 func (c *Client) RetentionHolders(ctx context.Context, consistency Consistency) (holders []RetentionHolder, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire(), Holders: true}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getRetention(ctx, request)
+		response, err := clusterGetRetention.call(ctx, n, request)
 		if err != nil {
 			return err
 		}

@@ -5,8 +5,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 )
+
+const clusterSetRetentionRule unary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse] = edriv1connect.ClusterSetRetentionRuleProcedure
 
 // RetentionRule removes the events of some streams or types at a given age. Other events stay.
 type RetentionRule struct {
@@ -25,7 +28,7 @@ type RetentionRule struct {
 func (c *Client) RetentionRules(ctx context.Context, consistency Consistency) (rules []RetentionRule, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.getRetention(ctx, request)
+		response, err := clusterGetRetention.call(ctx, n, request)
 		if err == nil {
 			rules = newRules(response)
 		}
@@ -41,7 +44,7 @@ func (c *Client) SetRetentionRule(ctx context.Context, rule RetentionRule) (rule
 		StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix, Age: int64(rule.Age),
 	}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.setRule(ctx, request)
+		response, err := clusterSetRetentionRule.call(ctx, n, request)
 		if err == nil {
 			rules = newRules(response)
 		}

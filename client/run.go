@@ -69,7 +69,7 @@ func (l *lane) leave() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(l.ctx), leaveTimeout)
 	defer cancel()
 	commit := wire.AppendCommit(nil, &head, wire.AppendCloseSessionOp(nil))
-	_, err := n.commit(ctx, &commitFrame{Bytes: commit})
+	_, err := eventsCommit.call(ctx, n, &commitFrame{Bytes: commit})
 	l.client.cfg.Logger.Debug("session closed", "session", head.Session, "error", err)
 }
 
@@ -97,7 +97,7 @@ func (l *lane) serve(ctx context.Context) (progress bool, _ failure) {
 	defer cancel()
 	callCtx, unsent := l.client.watchConnection(streamCtx)
 	s := &stream{
-		lane: l, conn: n.commitStream(callCtx),
+		lane: l, conn: eventsCommitStream.open(callCtx, n),
 		ended: make(chan *event.Error, 1), moved: make(chan string, 1), silent: make(chan *event.Error, 1),
 	}
 	go s.receive()
@@ -160,7 +160,7 @@ func (n *server) openSession(ctx context.Context, patience time.Duration, epoch,
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	commit := wire.AppendCommit(nil, &wire.CommitHead{Epoch: epoch}, op)
-	response, err := n.commit(ctx, &commitFrame{Bytes: commit})
+	response, err := eventsCommit.call(ctx, n, &commitFrame{Bytes: commit})
 	if err != nil {
 		return wire.OpResult{}, err
 	}

@@ -85,7 +85,7 @@ func (w *RunWaiter) open(n *server) (*waitStream, error) {
 	}
 	ctx, cancel := context.WithCancel(w.client.ctx)
 	s := &waitStream{server: n, life: ctx, cancel: cancel, wake: make(chan struct{}, 1), waits: map[uint64]chan waited{}}
-	s.conn = n.workflows.waitMany(ctx)
+	s.conn = workflowsWaitMany.open(ctx, n)
 	w.stream = s
 	go s.send()
 	go s.receive()

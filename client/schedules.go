@@ -12,38 +12,18 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// schedules are a node's procedures that have to do with them.
-type schedules struct {
-	create      unary[edriv1.CreateSchedule, edriv1.Schedule]
-	update      unary[edriv1.UpdateSchedule, edriv1.Schedule]
-	delete      unary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]
-	pause       unary[edriv1.PauseSchedule, edriv1.Schedule]
-	trigger     unary[edriv1.TriggerSchedule, edriv1.ScheduleFired]
-	backfill    unary[edriv1.BackfillSchedule, edriv1.BackfillBegun]
-	stop        unary[edriv1.StopBackfill, edriv1.Schedule]
-	get         unary[edriv1.GetScheduleRequest, edriv1.Schedule]
-	list        unary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]
-	preview     unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse]
-	appendLater unary[edriv1.AppendLater, edriv1.AppendsLater]
-	cancelLater unary[edriv1.CancelLater, edriv1.CancelLaterResponse]
-}
-
-func newSchedules(at endpoint) schedules {
-	return schedules{
-		create:      newUnary[edriv1.CreateSchedule, edriv1.Schedule](at, edriv1connect.SchedulesCreateProcedure),
-		update:      newUnary[edriv1.UpdateSchedule, edriv1.Schedule](at, edriv1connect.SchedulesUpdateProcedure),
-		delete:      newUnary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](at, edriv1connect.SchedulesDeleteProcedure),
-		pause:       newUnary[edriv1.PauseSchedule, edriv1.Schedule](at, edriv1connect.SchedulesPauseProcedure),
-		trigger:     newUnary[edriv1.TriggerSchedule, edriv1.ScheduleFired](at, edriv1connect.SchedulesTriggerProcedure),
-		backfill:    newUnary[edriv1.BackfillSchedule, edriv1.BackfillBegun](at, edriv1connect.SchedulesBackfillProcedure),
-		stop:        newUnary[edriv1.StopBackfill, edriv1.Schedule](at, edriv1connect.SchedulesStopBackfillProcedure),
-		get:         newUnary[edriv1.GetScheduleRequest, edriv1.Schedule](at, edriv1connect.SchedulesGetProcedure),
-		list:        newUnary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse](at, edriv1connect.SchedulesListProcedure),
-		preview:     newUnary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse](at, edriv1connect.SchedulesPreviewProcedure),
-		appendLater: newUnary[edriv1.AppendLater, edriv1.AppendsLater](at, edriv1connect.SchedulesAppendLaterProcedure),
-		cancelLater: newUnary[edriv1.CancelLater, edriv1.CancelLaterResponse](at, edriv1connect.SchedulesCancelLaterProcedure),
-	}
-}
+const (
+	schedulesCreate       unary[edriv1.CreateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesCreateProcedure
+	schedulesUpdate       unary[edriv1.UpdateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesUpdateProcedure
+	schedulesDelete       unary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]          = edriv1connect.SchedulesDeleteProcedure
+	schedulesPause        unary[edriv1.PauseSchedule, edriv1.Schedule]                         = edriv1connect.SchedulesPauseProcedure
+	schedulesTrigger      unary[edriv1.TriggerSchedule, edriv1.ScheduleFired]                  = edriv1connect.SchedulesTriggerProcedure
+	schedulesBackfill     unary[edriv1.BackfillSchedule, edriv1.BackfillBegun]                 = edriv1connect.SchedulesBackfillProcedure
+	schedulesStopBackfill unary[edriv1.StopBackfill, edriv1.Schedule]                          = edriv1connect.SchedulesStopBackfillProcedure
+	schedulesGet          unary[edriv1.GetScheduleRequest, edriv1.Schedule]                    = edriv1connect.SchedulesGetProcedure
+	schedulesList         unary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]     = edriv1connect.SchedulesListProcedure
+	schedulesPreview      unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse] = edriv1connect.SchedulesPreviewProcedure
+)
 
 // CreateSchedule makes a schedule, or fails with exists. If the client had to retry after a lost
 // answer, an existing schedule with the same spec counts as success.
@@ -54,7 +34,7 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 	}
 	request := &edriv1.CreateSchedule{Name: name, Spec: m}
 	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return n.schedules.create(ctx, request)
+		return schedulesCreate.call(ctx, n, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.schedule(ctx, name, Linearizable); failed == nil && proto.Equal(there.Spec, m) {
@@ -74,7 +54,7 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	get := &edriv1.GetScheduleRequest{Name: name, Consistency: Linearizable.wire()}
 	var was *edriv1.Schedule
 	err = c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
-		was, err = n.schedules.get(ctx, get)
+		was, err = schedulesGet.call(ctx, n, get)
 		return err
 	})
 	if err != nil {
@@ -83,7 +63,7 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	keepUnknown(m, was.GetSpec())
 	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
 	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return n.schedules.update(ctx, request)
+		return schedulesUpdate.call(ctx, n, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeRevisionConflict {
 		there, failed := c.schedule(ctx, name, Linearizable)
@@ -106,7 +86,7 @@ func (c *Client) ResumeSchedule(ctx context.Context, name string) (Schedule, err
 
 func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedule) (Schedule, error) {
 	s, _, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return n.schedules.pause(ctx, request)
+		return schedulesPause.call(ctx, n, request)
 	})
 	return s, err
 }
@@ -137,7 +117,7 @@ func (c *Client) changeSchedule(ctx context.Context,
 func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 	request := &edriv1.DeleteSchedule{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.schedules.delete(ctx, request)
+		_, err := schedulesDelete.call(ctx, n, request)
 		return err
 	}, func(ctx context.Context) error {
 		_, err := c.schedule(ctx, name, Linearizable)
@@ -150,7 +130,7 @@ func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) {
 	request := &edriv1.TriggerSchedule{Name: name}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.trigger(ctx, request)
+		response, err := schedulesTrigger.call(ctx, n, request)
 		if err == nil {
 			f = Fired{ID: response.Id, Position: event.Position(response.Position), Reason: response.Reason}
 		}
@@ -180,7 +160,7 @@ func (c *Client) BackfillWith(ctx context.Context, name string, from, to time.Ti
 		Name: name, From: nanoseconds(from), To: nanoseconds(to), Overlap: edriv1.ScheduleSpec_Overlap(o.Overlap),
 	}
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.backfill(ctx, request)
+		response, err := schedulesBackfill.call(ctx, n, request)
 		if err == nil {
 			batch = response.Batch
 		}
@@ -194,7 +174,7 @@ func (c *Client) BackfillWith(ctx context.Context, name string, from, to time.Ti
 func (c *Client) StopBackfill(ctx context.Context, name string, batch uint64) (Schedule, error) {
 	request := &edriv1.StopBackfill{Name: name, Batch: batch}
 	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return n.schedules.stop(ctx, request)
+		return schedulesStopBackfill.call(ctx, n, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeNotFound {
 		return c.Schedule(ctx, name, Linearizable) // an earlier try ended it
@@ -217,7 +197,7 @@ func (c *Client) schedule(ctx context.Context, name string, consistency Consiste
 	}
 	request := &edriv1.GetScheduleRequest{Name: name, Consistency: consistency.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.get(ctx, request)
+		response, err := schedulesGet.call(ctx, n, request)
 		if err == nil {
 			m = response
 		}
@@ -234,7 +214,7 @@ func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consi
 		for more := true; more; {
 			var page *edriv1.ListSchedulesResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.schedules.list(ctx, request)
+				response, err := schedulesList.call(ctx, n, request)
 				if err == nil {
 					page = response
 				}
@@ -274,7 +254,7 @@ func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.
 
 func (c *Client) preview(ctx context.Context, request *edriv1.PreviewScheduleRequest) (times []time.Time, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.schedules.preview(ctx, request)
+		response, err := schedulesPreview.call(ctx, n, request)
 		if err == nil {
 			times = times[:0]
 			for _, t := range response.Times {

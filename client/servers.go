@@ -6,8 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 )
@@ -32,138 +33,24 @@ type (
 // or a single event of 1 MiB with its attributes.
 const maxResponse = 16 << 20
 
-// server is one node's procedures.
+// server is one node, as the client calls it.
 type server struct {
 	url string
-	// heeded is when it last said that it is of the client's cluster; under servers.mu.
+	// heeded is when the node last said that it belongs to the client's cluster; under servers.mu.
 	heeded time.Time
 
-	commit         unary[commitFrame, commitResultFrame]
-	commitStream   duplex[commitsFrame, resultsFrame]
-	read           download[edriv1.ReadRequest, responseFrame]
-	tail           download[edriv1.ReadRequest, responseFrame]
-	get            unary[edriv1.GetRequest, recordedFrame]
-	listStreams    unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse]
-	listProducers  unary[edriv1.ListProducersRequest, edriv1.ListProducersResponse]
-	deleteProducer unary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse]
-	status         unary[edriv1.StatusRequest, edriv1.StatusResponse]
-	remove         unary[edriv1.RemoveMemberRequest, edriv1.MemberResponse]
-	replace        unary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse]
-	resume         unary[edriv1.ResumeRequest, edriv1.ResumeResponse]
-	backup         download[edriv1.BackupRequest, edriv1.BackupResponse]
-	getRetention   unary[edriv1.GetRetentionRequest, edriv1.RetentionResponse]
-	setRetention   unary[edriv1.SetRetentionRequest, edriv1.RetentionResponse]
-	setRule        unary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse]
-	purgeStream    unary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse]
-	erase          unary[edriv1.EraseRequest, edriv1.EraseResponse]
+	http connect.HTTPClient
+	base string // URL before the procedures' names; for a socket it differs from url
+	// clients has a *connect.Client for each procedure that was called, by name.
+	clients sync.Map
 
-	deliver duplex[memberFrame, deliveriesFrame]
-	send    unary[sendFrame, edriv1.RequestSent]
-	call    unary[sendFrame, outcomeFrame]
-	attach  unary[edriv1.AttachRequest, outcomeFrame]
-
-	callStream duplex[callFrame, callResultFrame]
 	beginCalls sync.Once
 	calls      *calls // see callsOf
-	subscriptions
-	keys
-	schedules schedules
-	workflows runs
-	access    access
-	types     types
-}
-
-// subscriptions are a node's procedures that have to do with them, but deliver.
-type subscriptions struct {
-	create   unary[edriv1.CreateSubscription, edriv1.Subscription]
-	update   unary[edriv1.UpdateSubscription, edriv1.Subscription]
-	delete   unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]
-	pause    unary[edriv1.PauseSubscription, edriv1.Subscription]
-	seek     unary[edriv1.SeekSubscription, edriv1.Subscription]
-	show     unary[edriv1.GetSubscriptionRequest, edriv1.Subscription]
-	list     unary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse]
-	listDead unary[edriv1.ListDeadRequest, edriv1.ListDeadResponse]
-	redrive  unary[edriv1.Redrive, edriv1.Redriven]
-	dismiss  unary[edriv1.Dismiss, edriv1.Dismissed]
-	wait     unary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled]
 }
 
 func newServer(callers callers, address string) *server {
-	h, url := callers.of(address)
-	at := endpoint{h, url}
-	return &server{
-		url:            address,
-		commit:         newUnary[commitFrame, commitResultFrame](at, edriv1connect.EventsCommitProcedure),
-		commitStream:   newDuplex[commitsFrame, resultsFrame](at, edriv1connect.EventsCommitStreamProcedure),
-		read:           newDownload[edriv1.ReadRequest, responseFrame](at, edriv1connect.EventsReadProcedure),
-		tail:           newDownload[edriv1.ReadRequest, responseFrame](at, edriv1connect.EventsTailProcedure),
-		get:            newUnary[edriv1.GetRequest, recordedFrame](at, edriv1connect.EventsGetProcedure),
-		listStreams:    newUnary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse](at, edriv1connect.EventsListStreamsProcedure),
-		listProducers:  newUnary[edriv1.ListProducersRequest, edriv1.ListProducersResponse](at, edriv1connect.EventsListProducersProcedure),
-		deleteProducer: newUnary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](at, edriv1connect.EventsDeleteProducerProcedure),
-		status:         newUnary[edriv1.StatusRequest, edriv1.StatusResponse](at, edriv1connect.ClusterStatusProcedure),
-		remove:         newUnary[edriv1.RemoveMemberRequest, edriv1.MemberResponse](at, edriv1connect.ClusterRemoveMemberProcedure),
-		replace:        newUnary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse](at, edriv1connect.ClusterReplaceMemberProcedure),
-		resume:         newUnary[edriv1.ResumeRequest, edriv1.ResumeResponse](at, edriv1connect.ClusterResumeProcedure),
-		backup:         newDownload[edriv1.BackupRequest, edriv1.BackupResponse](at, edriv1connect.AdminBackupProcedure),
-		getRetention:   newUnary[edriv1.GetRetentionRequest, edriv1.RetentionResponse](at, edriv1connect.ClusterGetRetentionProcedure),
-		setRetention:   newUnary[edriv1.SetRetentionRequest, edriv1.RetentionResponse](at, edriv1connect.ClusterSetRetentionProcedure),
-		setRule:        newUnary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse](at, edriv1connect.ClusterSetRetentionRuleProcedure),
-		purgeStream:    newUnary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse](at, edriv1connect.ClusterPurgeStreamProcedure),
-		erase:          newUnary[edriv1.EraseRequest, edriv1.EraseResponse](at, edriv1connect.ClusterEraseProcedure),
-		deliver:        newDuplex[memberFrame, deliveriesFrame](at, edriv1connect.SubscriptionsDeliverProcedure),
-		send:           newUnary[sendFrame, edriv1.RequestSent](at, edriv1connect.RequestsSendProcedure),
-		call:           newUnary[sendFrame, outcomeFrame](at, edriv1connect.RequestsCallProcedure),
-		attach:         newUnary[edriv1.AttachRequest, outcomeFrame](at, edriv1connect.RequestsAttachProcedure),
-
-		callStream: newDuplex[callFrame, callResultFrame](at, edriv1connect.RequestsCallStreamProcedure),
-
-		subscriptions: newSubscriptions(at),
-		keys:          newKeys(at),
-		schedules:     newSchedules(at),
-		workflows:     newRuns(at),
-		access:        newAccess(at),
-		types:         newTypes(at),
-	}
-}
-
-func newSubscriptions(at endpoint) subscriptions {
-	return subscriptions{
-		create:   newUnary[edriv1.CreateSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsCreateProcedure),
-		update:   newUnary[edriv1.UpdateSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsUpdateProcedure),
-		delete:   newUnary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](at, edriv1connect.SubscriptionsDeleteProcedure),
-		pause:    newUnary[edriv1.PauseSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsPauseProcedure),
-		seek:     newUnary[edriv1.SeekSubscription, edriv1.Subscription](at, edriv1connect.SubscriptionsSeekProcedure),
-		show:     newUnary[edriv1.GetSubscriptionRequest, edriv1.Subscription](at, edriv1connect.SubscriptionsGetProcedure),
-		list:     newUnary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse](at, edriv1connect.SubscriptionsListProcedure),
-		listDead: newUnary[edriv1.ListDeadRequest, edriv1.ListDeadResponse](at, edriv1connect.SubscriptionsListDeadProcedure),
-		redrive:  newUnary[edriv1.Redrive, edriv1.Redriven](at, edriv1connect.SubscriptionsRedriveProcedure),
-		dismiss:  newUnary[edriv1.Dismiss, edriv1.Dismissed](at, edriv1connect.SubscriptionsDismissProcedure),
-		wait:     newUnary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled](at, edriv1connect.SubscriptionsWaitProcedure),
-	}
-}
-
-// keys are a node's procedures that read keys; to change them is to commit.
-type keys struct {
-	getKey      unary[edriv1.GetKeyRequest, edriv1.KeyEntry]
-	getStream   duplex[getManyFrame, foundFrame]
-	listKeys    unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]
-	keyHistory  unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse]
-	watchKeys   download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse]
-	getBucket   unary[edriv1.GetBucketRequest, edriv1.Bucket]
-	listBuckets unary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse]
-}
-
-func newKeys(at endpoint) keys {
-	return keys{
-		getKey:      newUnary[edriv1.GetKeyRequest, edriv1.KeyEntry](at, edriv1connect.KeysGetProcedure),
-		getStream:   newDuplex[getManyFrame, foundFrame](at, edriv1connect.KeysGetStreamProcedure),
-		listKeys:    newUnary[edriv1.ListKeysRequest, edriv1.ListKeysResponse](at, edriv1connect.KeysListProcedure),
-		keyHistory:  newUnary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse](at, edriv1connect.KeysHistoryProcedure),
-		watchKeys:   newDownload[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse](at, edriv1connect.KeysWatchProcedure),
-		getBucket:   newUnary[edriv1.GetBucketRequest, edriv1.Bucket](at, edriv1connect.KeysGetBucketProcedure),
-		listBuckets: newUnary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse](at, edriv1connect.KeysListBucketsProcedure),
-	}
+	h, base := callers.of(address)
+	return &server{url: address, http: h, base: base}
 }
 
 // shunTime is how long a leader that could not be reached is not tried on

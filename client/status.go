@@ -5,8 +5,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 )
+
+const clusterStatus unary[edriv1.StatusRequest, edriv1.StatusResponse] = edriv1connect.ClusterStatusProcedure
 
 // Status is one node's view of itself and the cluster.
 type Status struct {
@@ -119,7 +122,7 @@ func (c *Client) StatusOf(ctx context.Context, url string) (Status, error) {
 func (c *Client) Servers() []string { return append([]string(nil), c.cfg.Servers...) }
 
 func (c *Client) statusOf(ctx context.Context, n *server) (Status, error) {
-	response, err := n.status(ctx, &edriv1.StatusRequest{})
+	response, err := clusterStatus.call(ctx, n, &edriv1.StatusRequest{})
 	if err != nil {
 		return Status{}, err
 	}

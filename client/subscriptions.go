@@ -7,8 +7,20 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
+)
+
+const (
+	subscriptionsDeliver duplex[memberFrame, deliveriesFrame]                                     = edriv1connect.SubscriptionsDeliverProcedure
+	subscriptionsCreate  unary[edriv1.CreateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsCreateProcedure
+	subscriptionsUpdate  unary[edriv1.UpdateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsUpdateProcedure
+	subscriptionsDelete  unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]      = edriv1connect.SubscriptionsDeleteProcedure
+	subscriptionsPause   unary[edriv1.PauseSubscription, edriv1.Subscription]                     = edriv1connect.SubscriptionsPauseProcedure
+	subscriptionsSeek    unary[edriv1.SeekSubscription, edriv1.Subscription]                      = edriv1connect.SubscriptionsSeekProcedure
+	subscriptionsGet     unary[edriv1.GetSubscriptionRequest, edriv1.Subscription]                = edriv1connect.SubscriptionsGetProcedure
+	subscriptionsList    unary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse] = edriv1connect.SubscriptionsListProcedure
 )
 
 // SubscriptionInfo is a subscription and its progress.
@@ -55,7 +67,7 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	}
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: startMessage(start)}
 	info, unsure, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return n.create(ctx, request)
+		return subscriptionsCreate.call(ctx, n, request)
 	})
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.Subscription(ctx, s.Name, Linearizable); failed == nil && sameConfig(there.Subscription, s) {
@@ -81,7 +93,7 @@ func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, s
 	}
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: startMessage(start), Ensure: true}
 	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return n.create(ctx, request)
+		return subscriptionsCreate.call(ctx, n, request)
 	})
 	return info, was, err
 }
@@ -93,7 +105,7 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 	}
 	request := &edriv1.GetSubscriptionRequest{Name: s.Name, Consistency: Linearizable.wire()}
 	err = c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
-		was, err = n.show(ctx, request)
+		was, err = subscriptionsGet.call(ctx, n, request)
 		return err
 	})
 	config = configMessage(s)
@@ -135,7 +147,7 @@ func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, f
 	}
 	request := &edriv1.UpdateSubscription{Name: s.Name, Config: config, Force: force}
 	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return n.update(ctx, request)
+		return subscriptionsUpdate.call(ctx, n, request)
 	})
 	return info, err
 }
@@ -152,7 +164,7 @@ func (c *Client) ResumeSubscription(ctx context.Context, name string) (Subscript
 
 func (c *Client) pauseSubscription(ctx context.Context, request *edriv1.PauseSubscription) (SubscriptionInfo, error) {
 	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return n.pause(ctx, request)
+		return subscriptionsPause.call(ctx, n, request)
 	})
 	return info, err
 }
@@ -164,7 +176,7 @@ func (c *Client) SeekSubscription(ctx context.Context, name string, start manage
 	request := &edriv1.SeekSubscription{Name: name, Start: startMessage(start)}
 	var m *edriv1.Subscription
 	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.seek(ctx, request)
+		response, err := subscriptionsSeek.call(ctx, n, request)
 		if err == nil {
 			m = response
 		}
@@ -182,7 +194,7 @@ func (c *Client) SeekSubscription(ctx context.Context, name string, start manage
 func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
 	request := &edriv1.DeleteSubscription{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.delete(ctx, request)
+		_, err := subscriptionsDelete.call(ctx, n, request)
 		return err
 	}, func(ctx context.Context) error {
 		_, err := c.Subscription(ctx, name, Linearizable)
@@ -221,7 +233,7 @@ func (c *Client) Subscription(ctx context.Context, name string, consistency Cons
 
 func (c *Client) getSubscription(ctx context.Context, request *edriv1.GetSubscriptionRequest) (info SubscriptionInfo, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.show(ctx, request)
+		response, err := subscriptionsGet.call(ctx, n, request)
 		if err == nil {
 			info, err = newSubscriptionInfo(response)
 		}
@@ -238,7 +250,7 @@ func (c *Client) Subscriptions(ctx context.Context, prefix string, consistency C
 		for more := true; more; {
 			var page *edriv1.ListSubscriptionsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.list(ctx, request)
+				response, err := subscriptionsList.call(ctx, n, request)
 				if err == nil {
 					page = response
 				}

@@ -29,7 +29,7 @@ func TestACallThatEndedTellsWhatAServerSaid(t *testing.T) {
 				if n.url == cluster.nodes[0].url {
 					return event.Errorf(event.CodeUnavailable, "no leader")
 				}
-				_, err := n.status(ctx, &edriv1.StatusRequest{})
+				_, err := clusterStatus.call(ctx, n, &edriv1.StatusRequest{})
 				return err
 			})
 		}},

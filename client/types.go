@@ -8,6 +8,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
+const (
+	typesApply unary[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse] = edriv1connect.TypesApplyProcedure
+	typesList  unary[edriv1.ListTypesRequest, edriv1.ListTypesResponse]   = edriv1connect.TypesListProcedure
+	typesGet   unary[edriv1.GetTypeRequest, edriv1.EventType]             = edriv1connect.TypesGetProcedure
+)
+
 // EventType is a registered event type.
 type EventType struct {
 	Name string
@@ -49,27 +55,12 @@ type ApplyTypesOptions struct {
 	Break string
 }
 
-// types are a node's procedures of event types.
-type types struct {
-	apply unary[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse]
-	list  unary[edriv1.ListTypesRequest, edriv1.ListTypesResponse]
-	get   unary[edriv1.GetTypeRequest, edriv1.EventType]
-}
-
-func newTypes(at endpoint) types {
-	return types{
-		apply: newUnary[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse](at, edriv1connect.TypesApplyProcedure),
-		list:  newUnary[edriv1.ListTypesRequest, edriv1.ListTypesResponse](at, edriv1connect.TypesListProcedure),
-		get:   newUnary[edriv1.GetTypeRequest, edriv1.EventType](at, edriv1connect.TypesGetProcedure),
-	}
-}
-
 // ApplyTypes replaces a set of event types with those of a YAML or JSON file. It returns the
 // differences, or none if the set already matches the file. It is safe to repeat.
 func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypesOptions) (differences []TypeDifference, err error) {
 	request := &edriv1.ApplyTypesRequest{File: file, Name: options.Name, DryRun: options.DryRun, BreakReason: options.Break}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.types.apply(ctx, request)
+		response, err := typesApply.call(ctx, n, request)
 		if err != nil {
 			return err
 		}
@@ -86,7 +77,7 @@ func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypes
 func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeSet, err error) {
 	request := &edriv1.ListTypesRequest{Consistency: Linearizable.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.types.list(ctx, request)
+		response, err := typesList.call(ctx, n, request)
 		if err != nil {
 			return err
 		}
@@ -106,7 +97,7 @@ func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeS
 func (c *Client) EventType(ctx context.Context, name string, at event.Position) (t EventType, err error) {
 	request := &edriv1.GetTypeRequest{Name: name, Position: uint64(at), Consistency: Linearizable.wire()}
 	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.types.get(ctx, request)
+		response, err := typesGet.call(ctx, n, request)
 		if err == nil {
 			t = newEventType(response)
 		}

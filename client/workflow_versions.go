@@ -4,6 +4,13 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+)
+
+const (
+	workflowsListVersions unary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse] = edriv1connect.WorkflowsListVersionsProcedure
+	workflowsSetVersion   unary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]       = edriv1connect.WorkflowsSetVersionProcedure
+	workflowsMoveRuns     unary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]         = edriv1connect.WorkflowsMoveRunsProcedure
 )
 
 // WorkflowVersions lists versions of a workflow: those that workers or runs use, the highest
@@ -35,7 +42,7 @@ type VersionUse struct {
 func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]WorkflowVersions, error) {
 	var m *edriv1.ListVersionsResponse
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.versions(ctx, &edriv1.ListVersionsRequest{Workflow: workflow})
+		response, err := workflowsListVersions.call(ctx, n, &edriv1.ListVersionsRequest{Workflow: workflow})
 		if err == nil {
 			m = response
 		}
@@ -61,7 +68,7 @@ func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]Workf
 func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, version uint32) (uint32, error) {
 	var newRuns uint32
 	err := c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.setVersion(ctx, &edriv1.SetWorkflowVersion{Name: workflow, Version: version})
+		response, err := workflowsSetVersion.call(ctx, n, &edriv1.SetWorkflowVersion{Name: workflow, Version: version})
 		if err == nil {
 			newRuns = response.Version
 		}
@@ -77,7 +84,7 @@ func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, versio
 func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32) (moved uint64, err error) {
 	request := &edriv1.MoveRunsRequest{Workflow: workflow, From: from, To: to}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.moveRuns(ctx, request)
+		response, err := workflowsMoveRuns.call(ctx, n, request)
 		if err == nil {
 			moved = response.Moved
 		}

@@ -17,6 +17,16 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
+const (
+	workflowsDefine          unary[edriv1.DefineWorkflow, edriv1.WorkflowDefined]             = edriv1connect.WorkflowsDefineProcedure
+	workflowsListDefinitions unary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse] = edriv1connect.WorkflowsListDefinitionsProcedure
+	workflowsUpdate          unary[edriv1.UpdateRun, edriv1.UpdateOutcome]                    = edriv1connect.WorkflowsUpdateProcedure
+	workflowsQuery           unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]           = edriv1connect.WorkflowsQueryProcedure
+	workflowsWait            unary[edriv1.WaitRunRequest, edriv1.RunOutcome]                  = edriv1connect.WorkflowsWaitProcedure
+	workflowsWaitMany        duplex[edriv1.WaitRunsRequest, edriv1.RunOutcomes]               = edriv1connect.WorkflowsWaitManyProcedure
+	workflowsWork            duplex[workFrame, workedFrame]                                   = edriv1connect.WorkflowsWorkProcedure
+)
+
 var (
 	_ workflows.Cluster = (*Client)(nil)
 	_ workflows.Client  = (*Client)(nil)
@@ -26,45 +36,6 @@ type (
 	workFrame   = wire.Frame[edriv1.WorkRequest]
 	workedFrame = wire.Frame[edriv1.WorkResponse]
 )
-
-// runs are a node's procedures that have to do with workflows.
-type runs struct {
-	define      unary[edriv1.DefineWorkflow, edriv1.WorkflowDefined]
-	definitions unary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse]
-	versions    unary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse]
-	setVersion  unary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]
-	moveRuns    unary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]
-	update      unary[edriv1.UpdateRun, edriv1.UpdateOutcome]
-	query       unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]
-	get         unary[edriv1.GetRunRequest, edriv1.WorkflowRun]
-	list        unary[edriv1.ListRunsRequest, edriv1.ListRunsResponse]
-	reset       unary[edriv1.ResetRun, edriv1.RunStarted]
-	retry       unary[edriv1.RetryRun, edriv1.RunChanged]
-	complete    unary[edriv1.CompleteStep, edriv1.StepCompleted]
-	wait        unary[edriv1.WaitRunRequest, edriv1.RunOutcome]
-	waitMany    duplex[edriv1.WaitRunsRequest, edriv1.RunOutcomes]
-	work        duplex[workFrame, workedFrame]
-}
-
-func newRuns(at endpoint) runs {
-	return runs{
-		define:      newUnary[edriv1.DefineWorkflow, edriv1.WorkflowDefined](at, edriv1connect.WorkflowsDefineProcedure),
-		definitions: newUnary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse](at, edriv1connect.WorkflowsListDefinitionsProcedure),
-		versions:    newUnary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse](at, edriv1connect.WorkflowsListVersionsProcedure),
-		setVersion:  newUnary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined](at, edriv1connect.WorkflowsSetVersionProcedure),
-		moveRuns:    newUnary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse](at, edriv1connect.WorkflowsMoveRunsProcedure),
-		update:      newUnary[edriv1.UpdateRun, edriv1.UpdateOutcome](at, edriv1connect.WorkflowsUpdateProcedure),
-		query:       newUnary[edriv1.QueryRunRequest, edriv1.QueryRunResponse](at, edriv1connect.WorkflowsQueryProcedure),
-		get:         newUnary[edriv1.GetRunRequest, edriv1.WorkflowRun](at, edriv1connect.WorkflowsGetProcedure),
-		list:        newUnary[edriv1.ListRunsRequest, edriv1.ListRunsResponse](at, edriv1connect.WorkflowsListProcedure),
-		reset:       newUnary[edriv1.ResetRun, edriv1.RunStarted](at, edriv1connect.WorkflowsResetProcedure),
-		retry:       newUnary[edriv1.RetryRun, edriv1.RunChanged](at, edriv1connect.WorkflowsRetryProcedure),
-		complete:    newUnary[edriv1.CompleteStep, edriv1.StepCompleted](at, edriv1connect.WorkflowsCompleteProcedure),
-		wait:        newUnary[edriv1.WaitRunRequest, edriv1.RunOutcome](at, edriv1connect.WorkflowsWaitProcedure),
-		waitMany:    newDuplex[edriv1.WaitRunsRequest, edriv1.RunOutcomes](at, edriv1connect.WorkflowsWaitManyProcedure),
-		work:        newDuplex[workFrame, workedFrame](at, edriv1connect.WorkflowsWorkProcedure),
-	}
-}
 
 // RunID names a run: an ID and, unless 0, its number. Without a number it is the last run
 // of the ID.
@@ -158,7 +129,7 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input)}
 	var m *edriv1.UpdateOutcome
 	err := c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.update(ctx, request)
+		response, err := workflowsUpdate.call(ctx, n, request)
 		if err == nil {
 			m = response
 		}
@@ -179,7 +150,7 @@ func (c *Client) QueryRun(ctx context.Context, run RunID, name string, input []b
 	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input)}
 	var m *edriv1.QueryRunResponse
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.query(ctx, request)
+		response, err := workflowsQuery.call(ctx, n, request)
 		if err == nil {
 			m = response
 		}
@@ -211,7 +182,7 @@ func (c *Client) WaitRun(ctx context.Context, run RunID) (RunOutcome, error) {
 	request := &edriv1.WaitRunRequest{Id: run.ID, Number: run.Number}
 	var m *edriv1.RunOutcome
 	err := c.askLeader(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.wait(ctx, request)
+		response, err := workflowsWait.call(ctx, n, request)
 		if err == nil {
 			m = response
 		}
@@ -235,7 +206,7 @@ func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
 		return err
 	}
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := n.workflows.define(ctx, m)
+		_, err := workflowsDefine.call(ctx, n, m)
 		return err
 	})
 }
@@ -244,7 +215,7 @@ func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
 func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error) {
 	var list []workflows.Definition
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.definitions(ctx, &edriv1.ListWorkflowsRequest{})
+		response, err := workflowsListDefinitions.call(ctx, n, &edriv1.ListWorkflowsRequest{})
 		if err != nil {
 			return err
 		}

@@ -5,9 +5,12 @@ import (
 	"encoding/json"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
+
+const workflowsComplete unary[edriv1.CompleteStep, edriv1.StepCompleted] = edriv1connect.WorkflowsCompleteProcedure
 
 // Completion is a result or an error that a person supplies for a step, instead of the step's
 // function.
@@ -42,7 +45,7 @@ func (c *Client) CompleteStep(ctx context.Context, run RunID, with Completion) (
 	}
 	unsure := false
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.complete(ctx, m)
+		response, err := workflowsComplete.call(ctx, n, m)
 		if err != nil {
 			unsure = unsure || mayHaveHappened(err)
 			return err

@@ -8,8 +8,15 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
+)
+
+const (
+	workflowsList  unary[edriv1.ListRunsRequest, edriv1.ListRunsResponse] = edriv1connect.WorkflowsListProcedure
+	workflowsReset unary[edriv1.ResetRun, edriv1.RunStarted]              = edriv1connect.WorkflowsResetProcedure
+	workflowsRetry unary[edriv1.RetryRun, edriv1.RunChanged]              = edriv1connect.WorkflowsRetryProcedure
 )
 
 // ListOptions say how runs are listed.
@@ -44,7 +51,7 @@ func (c *Client) RunPages(ctx context.Context, filter string, o ListOptions) ite
 		for {
 			var m *edriv1.ListRunsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := n.workflows.list(ctx, request)
+				response, err := workflowsList.call(ctx, n, request)
 				if err == nil {
 					m = response
 				}
@@ -125,7 +132,7 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 		Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals,
 	}
 	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := n.workflows.reset(ctx, request)
+		response, err := workflowsReset.call(ctx, n, request)
 		if err != nil {
 			return 0, err
 		}
@@ -152,7 +159,7 @@ func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note strin
 	}
 	request := &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: note, Step: step}
 	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := n.workflows.retry(ctx, request)
+		response, err := workflowsRetry.call(ctx, n, request)
 		if err != nil {
 			return 0, err
 		}

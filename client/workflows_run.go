@@ -6,10 +6,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
+
+const workflowsGet unary[edriv1.GetRunRequest, edriv1.WorkflowRun] = edriv1connect.WorkflowsGetProcedure
 
 // Run is the state of a run.
 type Run struct {
@@ -57,7 +60,7 @@ func (c *Client) Run(ctx context.Context, run RunID, consistency Consistency) (R
 	request := &edriv1.GetRunRequest{Id: run.ID, Number: run.Number, Consistency: consistency.wire()}
 	var m *edriv1.WorkflowRun
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := n.workflows.get(ctx, request)
+		response, err := workflowsGet.call(ctx, n, request)
 		if err == nil {
 			m = response
 		}

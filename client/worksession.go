@@ -48,7 +48,7 @@ func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Sessio
 	life, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(c.ctx, cancel)
 	s := &workSession{
-		client: c, server: n, conn: n.workflows.work(life),
+		client: c, server: n, conn: workflowsWork.open(life, n),
 		cancel: func() { stop(); cancel() }, wake: make(chan struct{}, 1), sent: make(chan struct{}),
 		received: make(chan []workflows.Message), ended: make(chan error, 1),
 	}
