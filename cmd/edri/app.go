@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -13,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server"
@@ -64,7 +62,7 @@ func run(ctx context.Context, args []string, lookupEnv func(string) (string, boo
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err != nil && !a.began {
-		err = &usageError{err} // cobra did not understand it
+		err = &cli.UsageError{Err: err} // cobra did not understand it
 	}
 	code := exitCode(ctx, err)
 	switch {
@@ -154,17 +152,11 @@ func (a *app) logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(a.stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// errTookTooLong is the cause of a context that waitFirst ended.
-var errTookTooLong = errors.New("no answer within --timeout")
-
-// waitFirst returns a context that ends after the timeout, unless stop is called
-// before, if a read may wait before it begins to answer. How long the answer then
-// takes is not bounded.
-func (a *app) waitFirst(ctx context.Context, c client.Consistency, min event.Position) (_ context.Context, stop func()) {
-	if c != client.Linearizable && min == 0 {
-		return ctx, func() {}
+// workerLogger returns the worker's logger, for standard error; --verbose logs more.
+func (a *app) workerLogger() *slog.Logger {
+	level := slog.LevelInfo
+	if a.verbose {
+		level = slog.LevelDebug
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(a.timeout, func() { cancel(errTookTooLong) })
-	return ctx, func() { timer.Stop() }
+	return slog.New(slog.NewTextHandler(a.stderr, &slog.HandlerOptions{Level: level}))
 }

@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"strings"
-	"sync/atomic"
 	"text/tabwriter"
 	"time"
 
@@ -163,25 +161,3 @@ func (a *app) writeBackup(info server.BackupInfo, found error) error {
 	}
 	return wrapWrite(table.Flush())
 }
-
-func mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
-
-// byteProgress shows how far bytes have come, on a line of its own.
-type byteProgress struct {
-	received, checked atomic.Int64
-	lines             *progress
-}
-
-func newByteProgress(out io.Writer, quiet bool) *byteProgress {
-	p := &byteProgress{}
-	p.lines = newProgress(out, quiet, 0)
-	p.lines.text = func(took time.Duration) string {
-		n := p.received.Load() + p.checked.Load()
-		return fmt.Sprintf("received %s, checked %s, %.1f MiB/s", mebibytes(p.received.Load()), mebibytes(p.checked.Load()),
-			float64(n)/(1<<20)/max(took.Seconds(), 0.001))
-	}
-	p.lines.start()
-	return p
-}
-
-func (p *byteProgress) stop() { p.lines.stop() }

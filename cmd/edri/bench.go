@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"time"
 
@@ -90,9 +89,6 @@ func (a *app) prepareBench(cluster *client.Config, progress *func(string)) (err 
 	*cluster, err = a.clientConfig(a.timeout, a.logger())
 	return err
 }
-
-// note writes a line about progress.
-func (a *app) note(line string) { fmt.Fprintln(a.stderr, line) }
 
 type report interface {
 	WriteText(io.Writer) error

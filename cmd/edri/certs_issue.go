@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -52,7 +53,7 @@ func (a *app) certsClientCommand() *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
 			if err := pki.CheckName(args[0]); err != nil {
-				return &usageError{err}
+				return &cli.UsageError{Err: err}
 			}
 			return a.issueCert(f, pki.Holder{Kind: pki.Client, Name: args[0]}, nil)
 		}),

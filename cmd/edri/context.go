@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 )
 
@@ -51,7 +52,7 @@ func (a *app) contextAddCommand() *cobra.Command {
 
 func (a *app) addContext(name string) error {
 	if err := event.CheckName("context", name); err != nil {
-		return &usageError{err}
+		return &cli.UsageError{Err: err}
 	}
 	if !a.flags.Changed(serverSetting) {
 		return usagef("--server is required")

@@ -1,12 +1,6 @@
 package main
 
-import (
-	"cmp"
-	"maps"
-	"slices"
-
-	"github.com/spf13/cobra"
-)
+import "github.com/spf13/cobra"
 
 func (a *app) eventsCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "events", Short: "Append, import, read and follow events"}
@@ -14,5 +8,3 @@ func (a *app) eventsCommand() *cobra.Command {
 	cmd.AddCommand(a.appendCommand(), a.importCommand(), a.queryCommand(), a.getCommand(), a.tailCommand())
 	return cmd
 }
-
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

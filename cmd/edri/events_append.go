@@ -9,9 +9,6 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// repeatSoon ends the advice to repeat an append whose outcome is unknown.
-const repeatSoon = "Do it now: the cluster detects duplicates only among its latest events, which under load cover a few seconds"
-
 type appendFlags struct {
 	eventFlags
 	expected  string

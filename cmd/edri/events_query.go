@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 )
 
 func (a *app) queryCommand() *cobra.Command {
@@ -69,19 +68,4 @@ func (a *app) query(ctx context.Context, q client.Query) error {
 		fmt.Fprintln(a.stderr, "go on with --cursor", r.Cursor())
 	}
 	return nil
-}
-
-// tooLong gives the error of a read that waitFirst ended its proper code.
-func tooLong(ctx context.Context, err error) error {
-	if errors.Is(context.Cause(ctx), errTookTooLong) {
-		why := ""
-		if last := client.LastTry(err); last != nil {
-			if own := (*event.Error)(nil); errors.As(err, &own) && own == last {
-				return last // to this command it is an answer
-			}
-			why = fmt.Sprintf("; last error: %v", last)
-		}
-		return event.Errorf(event.CodeDeadlineExceeded, "no node could answer within --timeout%s", why)
-	}
-	return err
 }

@@ -3,8 +3,8 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/server"
@@ -35,15 +35,8 @@ func damagedParts(err error) []server.Damage {
 // errInterrupted is the cause of the context's end after a signal.
 var errInterrupted = errors.New("interrupted")
 
-// usageError is about a mistake on the command line.
-type usageError struct{ err error }
-
-func (e *usageError) Error() string { return e.err.Error() }
-func (e *usageError) Unwrap() error { return e.err }
-
-func usagef(format string, args ...any) error {
-	return &usageError{fmt.Errorf(format, args...)}
-}
+// usagef returns an error that ends the command with exitUsage.
+func usagef(format string, args ...any) error { return cli.Usagef(format, args...) }
 
 // flagError is the usage error of a flag whose value was refused by a message that begins
 // with the value.
@@ -65,7 +58,7 @@ func exitCode(ctx context.Context, err error) int {
 	if errors.Is(context.Cause(ctx), errInterrupted) {
 		return exitInterrupted
 	}
-	if usage := (*usageError)(nil); errors.As(err, &usage) {
+	if usage := (*cli.UsageError)(nil); errors.As(err, &usage) {
 		return exitUsage
 	}
 	if failed := (*runFailed)(nil); errors.As(err, &failed) {

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"mime"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -86,11 +84,6 @@ func newEntryJSON(e client.KeyEntry) entryJSON {
 		j.Expires = &e.Expires
 	}
 	return j
-}
-
-func isJSON(contentType string) bool {
-	t, _, err := mime.ParseMediaType(contentType)
-	return err == nil && (t == "application/json" || strings.HasSuffix(t, "+json"))
 }
 
 // appendEntryLine is an entry on one line for people.

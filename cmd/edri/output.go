@@ -94,8 +94,6 @@ func appendEventLine(b []byte, e *event.Recorded) []byte {
 		printable(about), printable(e.ID), preview(e.Data))
 }
 
-func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
-
 const previewRunes = 100
 
 // preview is the beginning of an event's data on one line.
@@ -197,4 +195,34 @@ func (a *app) writeJSON(v any) error {
 		encoder.SetIndent("", "  ")
 	}
 	return wrapWrite(encoder.Encode(v))
+}
+
+// writeDone writes that something was done: as text, or the values as JSON.
+func (a *app) writeDone(values map[string]string, format string, args ...any) error {
+	if a.output != outputText {
+		return a.writeJSON(values)
+	}
+	_, err := fmt.Fprintf(a.stdout, format+"\n", args...)
+	return wrapWrite(err)
+}
+
+// appendJSONLine appends v on one line.
+func appendJSONLine(b []byte, v any) ([]byte, error) {
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(v); err != nil {
+		return b, fmt.Errorf("encode output: %w", err)
+	}
+	return append(b, strings.TrimSuffix(text.String(), "\n")...), nil
+}
+
+// note writes a line for people to standard error.
+func (a *app) note(line string) { fmt.Fprintln(a.stderr, line) }
+
+// warn writes warnings to standard error, where no program takes them for output.
+func (a *app) warn(warnings []string) {
+	for _, w := range warnings {
+		a.note("edri: warning: " + printable(w))
+	}
 }

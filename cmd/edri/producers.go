@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/internal/importer"
 	"github.com/edri-io/edri/event"
 )
 
@@ -52,9 +53,9 @@ func (a *app) listProducers(ctx context.Context, prefix string, limit uint64) er
 		},
 		fmt.Sprintf("%-24s  %10s  %s", "LAST USED", "LINE", "NAME"),
 		func(b []byte, p client.ProducerInfo) []byte {
-			return fmt.Appendf(b, "%s  %10d  %s", formatTime(p.Used), markOf(p.Last).line, printable(p.Name))
+			return fmt.Appendf(b, "%s  %10d  %s", formatTime(p.Used), importer.LineOf(p.Last), printable(p.Name))
 		},
-		func(p client.ProducerInfo) any { return producerJSON{p.Name, markOf(p.Last).line, p.Used} },
+		func(p client.ProducerInfo) any { return producerJSON{p.Name, importer.LineOf(p.Last), p.Used} },
 	)
 }
 

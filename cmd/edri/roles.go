@@ -170,26 +170,6 @@ func (a *app) applyRoles(ctx context.Context, path string) error {
 	})
 }
 
-// writeDone writes that something was done: as text, or the values as JSON.
-func (a *app) writeDone(values map[string]string, format string, args ...any) error {
-	if a.output != outputText {
-		return a.writeJSON(values)
-	}
-	_, err := fmt.Fprintf(a.stdout, format+"\n", args...)
-	return wrapWrite(err)
-}
-
-// withAccess calls f with the roles, tokens and revoked keys of the cluster.
-func (a *app) withAccess(ctx context.Context, f func(context.Context, *client.Client, client.AccessList) error) error {
-	return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
-		list, err := c.Access(ctx)
-		if err != nil {
-			return err
-		}
-		return f(ctx, c, list)
-	})
-}
-
 func (a *app) rolesListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls",

@@ -102,15 +102,6 @@ func newActionJSON(a client.ScheduleAction) actionJSON {
 	}
 }
 
-// texts returns the text of each element of a list.
-func texts[T fmt.Stringer](list []T) []string {
-	var all []string
-	for _, x := range list {
-		all = append(all, x.String())
-	}
-	return all
-}
-
 func newScheduleJSON(s client.Schedule) scheduleJSON {
 	spec := s.Spec
 	var backfills []backfillJSON
@@ -130,13 +121,6 @@ func newScheduleJSON(s client.Schedule) scheduleJSON {
 		Left: s.Left, Fired: s.Fired, Skipped: s.Skipped, Missed: s.Missed, Late: s.Late, Failed: s.Failed,
 		Running: s.Running, Buffered: s.Buffered,
 	}
-}
-
-func timeOrNil(t time.Time) *time.Time {
-	if t.IsZero() {
-		return nil
-	}
-	return &t
 }
 
 // durationText is a duration as Go writes it, empty for none.

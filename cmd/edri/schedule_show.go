@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -37,14 +36,6 @@ func (a *app) scheduleShowCommand() *cobra.Command {
 
 // overlapText is the policy that holds for actions with an end.
 func overlapText(o client.Overlap) string { return cmp.Or(o, client.OverlapSkip).String() }
-
-// unlessNone is a duration, empty for none.
-func unlessNone(d time.Duration) string {
-	if d == 0 {
-		return ""
-	}
-	return event.FormatDays(d)
-}
 
 func (a *app) writeSchedule(s client.Schedule) error {
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)

@@ -95,5 +95,5 @@ func flagRefused(cmd *cobra.Command, err error) error {
 		}
 		return usagef("--%s %q: is not a whole number, or is out of range%s", name, text, advice)
 	}
-	return &usageError{cli.FlagError(cmd, err)}
+	return &cli.UsageError{Err: cli.FlagError(cmd, err)}
 }

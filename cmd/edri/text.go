@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"mime"
 	"os"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/textfile"
 )
@@ -62,7 +64,7 @@ func typedData(data []byte, declared string) ([]byte, string, error) {
 			data = text
 		}
 		if err := event.CheckData(declared, data); err != nil {
-			return nil, "", &usageError{err}
+			return nil, "", &cli.UsageError{Err: err}
 		}
 		if isJSON(declared) {
 			return data, declared, checkUnicode(data)
@@ -105,4 +107,31 @@ func whyNotJSON(text []byte) string {
 		return fmt.Sprintf("%v, at byte %d", err, syntax.Offset)
 	}
 	return fmt.Sprint(err)
+}
+
+func isJSON(contentType string) bool {
+	t, _, err := mime.ParseMediaType(contentType)
+	return err == nil && (t == "application/json" || strings.HasSuffix(t, "+json"))
+}
+
+// jsonFrom returns the JSON that a flag stands for: itself, the content of a file with @, or
+// standard input with a dash.
+func (a *app) jsonFrom(flag, text string) ([]byte, error) {
+	b := []byte(text)
+	var err error
+	switch name, isFile := strings.CutPrefix(text, "@"); {
+	case text == "":
+		return nil, nil
+	case text == "-":
+		b, err = a.readInput("--"+flag, text)
+	case isFile:
+		b, err = a.readInput("--"+flag, name)
+	}
+	if b = textfile.Unmark(b); err == nil && !json.Valid(b) {
+		err = usagef("--%s: invalid JSON: %s; a string needs double quotes, as in '\"text\"'", flag, whyNotJSON(b))
+	}
+	if err == nil {
+		err = checkUnicode(b)
+	}
+	return b, err
 }

@@ -2,10 +2,7 @@ package main
 
 import (
 	"strconv"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/spf13/pflag"
 
@@ -71,24 +68,4 @@ func (f *filterFlags) parse() (q client.Query, err error) {
 	}
 	q.Consistency, err = parseConsistency(f.consistency)
 	return q, err
-}
-
-// printable makes text from others harmless for a terminal: characters that are not
-// printable become escapes.
-func printable(s string) string {
-	if !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) && utf8.ValidString(s) {
-		return s
-	}
-	var b strings.Builder
-	for len(s) > 0 {
-		r, n := utf8.DecodeRuneInString(s)
-		if r == utf8.RuneError && n == 1 || !unicode.IsPrint(r) {
-			quoted := strconv.Quote(s[:n])
-			b.WriteString(quoted[1 : len(quoted)-1])
-		} else {
-			b.WriteRune(r)
-		}
-		s = s[n:]
-	}
-	return b.String()
 }

@@ -3,12 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
 )
@@ -78,19 +78,10 @@ func (a *app) runWorker(ctx context.Context, f workerFlags) error {
 		Logger:   a.workerLogger(),
 	}, f.process)
 	if err != nil {
-		return &usageError{err}
+		return &cli.UsageError{Err: err}
 	}
 	if err := m.Run(ctx, c); err != nil {
 		return err
 	}
 	return context.Cause(ctx) // of the interrupt, which is how it ends
-}
-
-// workerLogger returns the worker's logger, for standard error; --verbose logs more.
-func (a *app) workerLogger() *slog.Logger {
-	level := slog.LevelInfo
-	if a.verbose {
-		level = slog.LevelDebug
-	}
-	return slog.New(slog.NewTextHandler(a.stderr, &slog.HandlerOptions{Level: level}))
 }

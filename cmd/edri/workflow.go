@@ -13,7 +13,6 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/textfile"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -119,28 +118,6 @@ func cutLast(s, sep string) (before, after string, found bool) {
 		return s[:i], s[i+len(sep):], true
 	}
 	return s, "", false
-}
-
-// jsonFrom returns the JSON that a flag stands for: itself, the content of a file with @, or
-// standard input with a dash.
-func (a *app) jsonFrom(flag, text string) ([]byte, error) {
-	b := []byte(text)
-	var err error
-	switch name, isFile := strings.CutPrefix(text, "@"); {
-	case text == "":
-		return nil, nil
-	case text == "-":
-		b, err = a.readInput("--"+flag, text)
-	case isFile:
-		b, err = a.readInput("--"+flag, name)
-	}
-	if b = textfile.Unmark(b); err == nil && !json.Valid(b) {
-		err = usagef("--%s: invalid JSON: %s; a string needs double quotes, as in '\"text\"'", flag, whyNotJSON(b))
-	}
-	if err == nil {
-		err = checkUnicode(b)
-	}
-	return b, err
 }
 
 // withRun calls f with a client and the run that an argument names. f has no time limit but

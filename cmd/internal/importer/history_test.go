@@ -1,4 +1,4 @@
-package main
+package importer
 
 import (
 	"context"
@@ -239,7 +239,7 @@ func TestLinesThatAnotherImportHasExecutedMustBeTheSame(t *testing.T) {
 		"before what is left": {mark{line: 9, sum: 9}, []*batch{lines(11, 15), lines(17, 19)}, 5, nil},
 	} {
 		test.executed.summed = true
-		im := &importer{open: func(context.Context) (producer, error) { return at(test.executed), nil }}
+		im := &sender{open: func(context.Context) (producer, error) { return at(test.executed), nil }}
 		if err := im.reopen(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -63,6 +63,10 @@ func (d *document) text() string {
 	return b.String()
 }
 
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
+
 // However often a file is changed, interrupted and imported again, under whatever names,
 // each of its events is there once, though the window forgets most of them.
 func TestEveryVersionOfAFileAddsWhatIsMissing(t *testing.T) {
@@ -102,7 +106,7 @@ func TestEveryVersionOfAFileAddsWhatIsMissing(t *testing.T) {
 		for _, args := range [][]string{{path}, {path, "--producer", "mine"}} {
 			running.Go(func() {
 				code, said := imports(0, args...)
-				if code != exitOK && !strings.Contains(said, "bad line") && !strings.Contains(said, errOtherInput.Error()) {
+				if code != exitOK && !strings.Contains(said, "bad line") && !strings.Contains(said, "this is a different input, so nothing was stored") {
 					t.Errorf("step %d: exit code %d: %s", step, code, said)
 				}
 			})

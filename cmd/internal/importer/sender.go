@@ -1,4 +1,4 @@
-package main
+package importer
 
 import (
 	"cmp"
@@ -18,24 +18,24 @@ const maxUnderWay = 8
 // line executed since.
 const maxFruitless = 5
 
-// importer sends the lines of an input to the cluster in the session of a named
+// sender sends the lines of an input to the cluster in the session of a named
 // producer, several batches under way at once.
 //
-// When a batch ends without results, whatever the reason, the importer opens the
+// When a batch ends without results, whatever the reason, the sender opens the
 // producer again, asks which lines were executed, and goes on from there: executed
 // lines are dropped, the others are sent again. It never guesses, so it may be
 // interrupted anywhere, and even run twice at once.
 //
 // Only run's goroutine uses the fields.
-type importer struct {
+type sender struct {
 	open    func(context.Context) (producer, error)
 	in      units
 	history *history
 	strict  bool
 	report  func(reject)
-	show    *progress
+	meter   *meter
 
-	total summary
+	total Summary
 
 	p        producer
 	from     mark   // executed by earlier runs
@@ -63,25 +63,25 @@ type sent struct {
 // errStrict ends an import with --strict.
 var errStrict = errors.New("stopped at the first bad line (--strict)")
 
-func (im *importer) run(ctx context.Context) error {
-	if err := im.reopen(ctx); err != nil {
+func (sd *sender) run(ctx context.Context) error {
+	if err := sd.reopen(ctx); err != nil {
 		return err
 	}
-	defer func() { im.p.Close() }()
-	im.from = im.p.executed()
-	im.last, im.unproven = im.from, false // the reader proves it
-	im.total.Last = im.from.line
-	im.show.update(im.total, 0)
+	defer func() { sd.p.Close() }()
+	sd.from = sd.p.executed()
+	sd.last, sd.unproven = sd.from, false // the reader proves it
+	sd.total.Last = sd.from.line
+	sd.meter.update(sd.total, 0)
 	// One batch is being read while one waits to be sent.
 	incoming := make(chan found, 1)
 	ctx, stopReading := context.WithCancel(ctx)
-	reader := batcher{in: im.in, done: im.from, strict: im.strict, out: incoming}
+	reader := batcher{in: sd.in, done: sd.from, strict: sd.strict, out: incoming}
 	go reader.run(ctx)
 	// A read of a terminal or pipe cannot be interrupted; the goroutine then ends
 	// with the process.
 	defer stopReading()
-	for !im.ended || len(im.underway)+len(im.waiting) > 0 {
-		if err := im.step(ctx, incoming); err != nil {
+	for !sd.ended || len(sd.underway)+len(sd.waiting) > 0 {
+		if err := sd.step(ctx, incoming); err != nil {
 			return err
 		}
 	}
@@ -89,62 +89,62 @@ func (im *importer) run(ctx context.Context) error {
 }
 
 // step settles, sends or receives one batch.
-func (im *importer) step(ctx context.Context, incoming <-chan found) error {
-	depth := im.history.depth()
-	if im.strict {
+func (sd *sender) step(ctx context.Context, incoming <-chan found) error {
+	depth := sd.history.depth()
+	if sd.strict {
 		depth = 1
 	}
 	switch {
-	case len(im.underway) >= depth:
-		return im.settle(ctx)
-	case len(im.waiting) > 0:
-		b := im.waiting[0]
-		if len(b.lines) == 1 && len(im.underway) > 0 {
+	case len(sd.underway) >= depth:
+		return sd.settle(ctx)
+	case len(sd.waiting) > 0:
+		b := sd.waiting[0]
+		if len(b.lines) == 1 && len(sd.underway) > 0 {
 			// A batch of one may be refused, and then those before it are in doubt.
-			return im.settle(ctx)
+			return sd.settle(ctx)
 		}
-		im.waiting = im.waiting[1:]
-		return im.send(ctx, b)
-	case im.ended:
-		return im.settle(ctx)
+		sd.waiting = sd.waiting[1:]
+		return sd.send(ctx, b)
+	case sd.ended:
+		return sd.settle(ctx)
 	}
 	var result <-chan struct{}
-	if len(im.underway) > 0 {
-		result = im.underway[0].result.Done()
+	if len(sd.underway) > 0 {
+		result = sd.underway[0].result.Done()
 	}
 	select {
 	case f, ok := <-incoming:
 		if !ok { // it did not come to its end
 			return context.Cause(ctx)
 		}
-		return im.take(ctx, f)
+		return sd.take(ctx, f)
 	case <-result:
-		return im.settle(ctx)
+		return sd.settle(ctx)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-func (im *importer) take(ctx context.Context, f found) error {
-	im.total.Skipped += f.skipped
-	im.total.LeftOut += f.own
-	im.total.Lines = f.lines
+func (sd *sender) take(ctx context.Context, f found) error {
+	sd.total.Skipped += f.skipped
+	sd.total.LeftOut += f.own
+	sd.total.Lines = f.lines
 	switch {
 	case f.bad != nil:
-		if im.strict {
-			if err := im.drain(ctx); err != nil {
+		if sd.strict {
+			if err := sd.drain(ctx); err != nil {
 				return err
 			}
 		}
-		return im.badLine(reject{line: f.line, why: f.bad, text: f.text, again: f.line <= im.from.line})
+		return sd.badLine(reject{line: f.line, why: f.bad, text: f.text, again: f.line <= sd.from.line})
 	case errors.Is(f.err, io.EOF):
-		im.ended = true
-		return im.checkLength(f.lines)
+		sd.ended = true
+		return sd.checkLength(f.lines)
 	case f.err != nil:
 		// The batches under way are stored all the same, so they must be counted.
-		return cmp.Or(im.drain(ctx), f.err)
+		return cmp.Or(sd.drain(ctx), f.err)
 	case f.batch != nil:
-		im.waiting = append(im.waiting, f.batch)
+		sd.waiting = append(sd.waiting, f.batch)
 	}
 	return nil
 }
@@ -154,33 +154,33 @@ var errOtherInput = errors.New("this is a different input, so nothing was stored
 
 // checkLength refuses an input of fewer lines than were executed under its name:
 // its lines were taken for those of the other and passed over.
-func (im *importer) checkLength(lines uint64) error {
-	if executed := im.p.executed().line; lines < executed {
+func (sd *sender) checkLength(lines uint64) error {
+	if executed := sd.p.executed().line; lines < executed {
 		return fmt.Errorf("the input has %s, but %d were already imported under this producer name: %w", event.FormatCount(lines, "line"), executed, errOtherInput)
 	}
 	return nil
 }
 
 // drain sends and settles all batches that were read.
-func (im *importer) drain(ctx context.Context) (err error) {
-	for err == nil && len(im.underway)+len(im.waiting) > 0 {
-		if len(im.underway) > 0 {
-			err = im.settle(ctx)
+func (sd *sender) drain(ctx context.Context) (err error) {
+	for err == nil && len(sd.underway)+len(sd.waiting) > 0 {
+		if len(sd.underway) > 0 {
+			err = sd.settle(ctx)
 			continue
 		}
-		b := im.waiting[0]
-		im.waiting = im.waiting[1:]
-		err = im.send(ctx, b)
+		b := sd.waiting[0]
+		sd.waiting = sd.waiting[1:]
+		err = sd.send(ctx, b)
 	}
 	return err
 }
 
 // badLine counts and reports a line that is not stored. With strict the import
 // ends with it.
-func (im *importer) badLine(r reject) error {
-	im.total.Bad++
-	im.report(r)
-	if im.strict {
+func (sd *sender) badLine(r reject) error {
+	sd.total.Bad++
+	sd.report(r)
+	if sd.strict {
 		return errStrict
 	}
 	return nil
@@ -188,31 +188,31 @@ func (im *importer) badLine(r reject) error {
 
 // send sends the lines of a batch that are still to be executed: another import under
 // the same name may be ahead of this one, and the history may have its events.
-func (im *importer) send(ctx context.Context, b *batch) error {
-	b, err := im.remainder(b)
+func (sd *sender) send(ctx context.Context, b *batch) error {
+	b, err := sd.remainder(b)
 	if b == nil || err != nil {
 		return err
 	}
-	s := &sent{batch: b, after: im.sentUpTo}
-	if s.known, err = im.history.find(ctx, b.lines); err != nil {
+	s := &sent{batch: b, after: sd.sentUpTo}
+	if s.known, err = sd.history.find(ctx, b.lines); err != nil {
 		return err
 	}
 	if len(s.known) == len(b.lines) {
-		return im.account(s, nil) // nothing is left that the cluster must know of
+		return sd.account(s, nil) // nothing is left that the cluster must know of
 	}
-	s.result, err = im.p.Commit(ctx, b.end(), im.history.searched(), s.ops())
-	if err != nil && len(im.underway) > 0 {
+	s.result, err = sd.p.Commit(ctx, b.end(), sd.history.searched(), s.ops())
+	if err != nil && len(sd.underway) > 0 {
 		// Most likely a batch under way has ended the producer, and its error is the
 		// reason. So those batches come first.
-		im.waiting = append([]*batch{b}, im.waiting...)
-		return im.settle(ctx)
+		sd.waiting = append([]*batch{b}, sd.waiting...)
+		return sd.settle(ctx)
 	}
 	if err != nil {
-		return im.recover(ctx, s, err)
+		return sd.recover(ctx, s, err)
 	}
-	im.sentUpTo = b.end().line
-	im.total.sent = max(im.total.sent, im.sentUpTo)
-	im.underway = append(im.underway, s)
+	sd.sentUpTo = b.end().line
+	sd.total.sent = max(sd.total.sent, sd.sentUpTo)
+	sd.underway = append(sd.underway, s)
 	return nil
 }
 
@@ -228,28 +228,28 @@ func (s *sent) ops() []client.Op {
 }
 
 // settle waits for the oldest batch that is under way.
-func (im *importer) settle(ctx context.Context) error {
-	s := im.underway[0]
+func (sd *sender) settle(ctx context.Context) error {
+	s := sd.underway[0]
 	result, err := s.result.Wait(ctx)
 	if sent := len(s.batch.lines) - len(s.known); err == nil && len(result.Results) != sent {
 		err = event.Errorf(event.CodeInternal, "server answered %d of %d lines", len(result.Results), sent)
 	}
-	im.underway = im.underway[1:]
+	sd.underway = sd.underway[1:]
 	if err != nil {
-		return im.recover(ctx, s, err)
+		return sd.recover(ctx, s, err)
 	}
-	im.fruitless = 0
-	im.last = s.batch.end()
-	im.total.Last = im.last.line
-	stored := im.total.Stored
-	err = im.account(s, result.Results)
-	im.history.reached(result.Position, im.total.Stored-stored)
+	sd.fruitless = 0
+	sd.last = s.batch.end()
+	sd.total.Last = sd.last.line
+	stored := sd.total.Stored
+	err = sd.account(s, result.Results)
+	sd.history.reached(result.Position, sd.total.Stored-stored)
 	return err
 }
 
 // account counts the outcomes of a batch's lines. The results are those of the lines
 // that the history did not have.
-func (im *importer) account(s *sent, results []client.OpResult) error {
+func (sd *sender) account(s *sent, results []client.OpResult) error {
 	for i := range s.batch.lines {
 		r, known := s.known[i]
 		if !known {
@@ -257,16 +257,16 @@ func (im *importer) account(s *sent, results []client.OpResult) error {
 		}
 		switch {
 		case r.Err != nil:
-			if err := im.badLine(s.batch.lines[i].refused(r.Err)); err != nil {
+			if err := sd.badLine(s.batch.lines[i].refused(r.Err)); err != nil {
 				return err
 			}
 		case r.Duplicate:
-			im.total.Duplicates++
+			sd.total.Duplicates++
 		default:
-			im.total.Stored++
+			sd.total.Stored++
 		}
 	}
-	im.show.update(im.total, s.batch.offset)
+	sd.meter.update(sd.total, s.batch.offset)
 	return nil
 }
 

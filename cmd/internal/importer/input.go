@@ -1,4 +1,4 @@
-package main
+package importer
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 )
 
@@ -21,9 +22,9 @@ type input struct {
 	before os.FileInfo
 }
 
-func (a *app) openInput(path string) (*input, error) {
+func openInput(path string, stdin io.Reader) (*input, error) {
 	if path == "-" {
-		return &input{path: path, reader: a.stdin}, nil
+		return &input{path: path, reader: stdin}, nil
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -34,7 +35,7 @@ func (a *app) openInput(path string) (*input, error) {
 	case err != nil:
 		err = fmt.Errorf("open input: %w", err)
 	case info.IsDir():
-		err = usagef("%s is a folder", path)
+		err = cli.Usagef("%s is a folder", path)
 	}
 	if err != nil {
 		_ = file.Close() // nothing was read
@@ -64,18 +65,18 @@ func (in *input) rewind() error {
 const largeInput = 1 << 30
 
 // producerName is the name under which the cluster remembers the input.
-func (in *input) producerName(ctx context.Context, f importFlags, show *progress) (string, error) {
+func (in *input) producerName(ctx context.Context, cfg Config) (string, error) {
 	switch {
-	case f.producer != "":
-		if err := event.CheckName("producer", f.producer); err != nil {
-			return "", usagef("--producer: %w", err)
+	case cfg.Producer != "":
+		if err := event.CheckName("producer", cfg.Producer); err != nil {
+			return "", cli.Usagef("--producer: %w", err)
 		}
-		return f.producer, nil
+		return cfg.Producer, nil
 	case in.file == nil:
-		return "", usagef("--producer is required if the input is not a regular file: choose a name for this import")
+		return "", cli.Usagef("--producer is required if the input is not a regular file: choose a name for this import")
 	}
-	if in.size >= largeInput && !f.quiet {
-		show.line("reading the file to derive the producer name")
+	if in.size >= largeInput && !cfg.Quiet {
+		cfg.Note("reading the file to derive the producer name")
 	}
 	return in.digestName(ctx)
 }

@@ -1,4 +1,4 @@
-package main
+package importer
 
 import (
 	"context"
@@ -65,6 +65,9 @@ func markOf(sequence uint64) mark {
 	}
 }
 
+// LineOf returns the last imported line of a producer whose last sequence is given.
+func LineOf(sequence uint64) uint64 { return markOf(sequence).line }
+
 // errOtherImport ends an import whose name is used for another input at the same time.
 var errOtherImport = errors.New("another import is using the same producer name for a different input")
 
@@ -123,7 +126,7 @@ func (o *opener) trusted(lines uint64) uint64 {
 	return lines - 1
 }
 
-// clientProducer is a client's Producer as importer sees it.
+// clientProducer is a client's Producer as the sender sees it.
 type clientProducer struct {
 	p      *client.Producer
 	next   uint64 // the first sequence of the next commit

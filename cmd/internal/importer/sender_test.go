@@ -1,7 +1,6 @@
-package main
+package importer
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +17,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 )
+
+var errInterrupted = errors.New("interrupted")
 
 // trouble is the fate of a commit.
 type trouble int
@@ -200,7 +201,7 @@ func manyLines(n int) (text string, bad []uint64) {
 
 // imported is the result of one run of an import.
 type imported struct {
-	total summary
+	total Summary
 	bad   []uint64
 	err   error
 }
@@ -211,13 +212,13 @@ func (c *fakeCluster) run(t *testing.T, text io.Reader, strict bool) imported {
 	defer stop(nil)
 	c.stop = stop
 	var got imported
-	im := &importer{
+	sd := &sender{
 		open: c.open, in: newLineReader(text), strict: strict, history: &history{cluster: c},
 		report: func(r reject) { got.bad = append(got.bad, r.line) },
-		show:   newProgress(io.Discard, true, 0),
+		meter:  &meter{},
 	}
-	got.err = im.run(ctx)
-	got.total = im.total
+	got.err = sd.run(ctx)
+	got.total = sd.total
 	return got
 }
 
@@ -347,12 +348,12 @@ func TestTwoImportsAtOnceStoreEveryLineOnce(t *testing.T) {
 	var running sync.WaitGroup
 	for range 2 {
 		running.Go(func() {
-			im := &importer{
+			sd := &sender{
 				open: c.open, in: newLineReader(strings.NewReader(text)), history: &history{cluster: c},
-				report: func(reject) {}, show: newProgress(io.Discard, true, 0),
+				report: func(reject) {}, meter: &meter{},
 			}
 			// One may lose every race for a batch, and gives up then.
-			if err := im.run(t.Context()); err != nil && event.CodeOf(err) != event.CodeInvalid {
+			if err := sd.run(t.Context()); err != nil && event.CodeOf(err) != event.CodeInvalid {
 				t.Error(err)
 			}
 		})
@@ -466,25 +467,16 @@ func TestInputThatCannotBeReadEndsTheImport(t *testing.T) {
 
 func TestProgressTellsRateAndRemainingTime(t *testing.T) {
 	t.Parallel()
-	s := summary{Stored: 300, Duplicates: 100, Skipped: 600, Bad: 2, Last: 1002}
+	s := Summary{Stored: 300, Duplicates: 100, Skipped: 600, Bad: 2, Last: 1002}
 	for want, size := range map[string]int64{
 		"line 1002: stored 300, duplicates 100, skipped 600, bad 2, 200/s, 60%, 4s left": 1000,
 		"line 1002: stored 300, duplicates 100, skipped 600, bad 2, 200/s":               0,
 		"line 1002: stored 300, duplicates 100, skipped 600, bad 2, 200/s, 100%":         600,
 	} {
-		if got := progressText(s, 600, 400, size, 2*time.Second); got != want {
+		m := meter{total: s, offset: 600, from: 400, size: size}
+		if got := m.text(2 * time.Second); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
-	}
-	var out bytes.Buffer
-	p := newProgress(&out, false, 0)
-	p.terminal = true
-	p.start()
-	p.show(time.Now())
-	p.line("line %d: bad", 7)
-	p.stop()
-	if got := out.String(); !strings.HasSuffix(got, "\r\x1b[Kline 7: bad\n") {
-		t.Errorf("a line does not replace what is shown in place: %q", got)
 	}
 }
 

@@ -1,4 +1,4 @@
-package main
+package importer
 
 import (
 	"errors"
@@ -22,9 +22,10 @@ type reject struct {
 // rejects shows the first bad lines and keeps all in a file, to be corrected there and
 // imported alone.
 type rejects struct {
-	show *progress
-	unit string // "line" or "event"
-	path string // "": none
+	note      func(format string, args ...any)
+	printable func(string) string
+	unit      string // "line" or "event"
+	path      string // "": none
 
 	count, kept int
 	file        *os.File
@@ -34,7 +35,7 @@ type rejects struct {
 
 func (r *rejects) add(b reject) {
 	if r.count++; r.count <= shownRejects {
-		r.show.line("%s %d: %s", r.unit, b.line, printable(b.why.Error()))
+		r.note("%s %d: %s", r.unit, b.line, r.printable(b.why.Error()))
 	}
 	if b.text == nil || r.path == "" || r.err != nil {
 		return
@@ -60,15 +61,15 @@ func (r *rejects) open() {
 // close closes the file and tells how many lines were added to it.
 func (r *rejects) close() {
 	if n := r.count - shownRejects; n > 0 {
-		r.show.line("and %s", event.FormatCount(n, "more bad "+r.unit))
+		r.note("and %s", event.FormatCount(n, "more bad "+r.unit))
 	}
 	if r.file != nil {
 		r.err = errors.Join(r.err, r.file.Close())
 	}
 	switch {
 	case r.err != nil:
-		r.show.line("cannot save the bad %ss: %v; name another file with --rejected", r.unit, r.err)
+		r.note("cannot save the bad %ss: %v; name another file with --rejected", r.unit, r.err)
 	case r.kept > 0:
-		r.show.line("%s added to %s: correct that file and import it", event.FormatCount(r.kept, "bad "+r.unit), r.path)
+		r.note("%s added to %s: correct that file and import it", event.FormatCount(r.kept, "bad "+r.unit), r.path)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package importer
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 
 // recover goes on after a batch has ended without results: failed, and with it
 // perhaps all that are under way.
-func (im *importer) recover(ctx context.Context, failed *sent, cause error) error {
+func (sd *sender) recover(ctx context.Context, failed *sent, cause error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -18,23 +18,23 @@ func (im *importer) recover(ctx context.Context, failed *sent, cause error) erro
 		return cause // the client has tried for as long as it was told to
 	}
 	if code == event.CodeCompacted {
-		im.history.overtaken()
+		sd.history.overtaken()
 	}
-	if im.fruitless++; im.fruitless > maxFruitless {
+	if sd.fruitless++; sd.fruitless > maxFruitless {
 		return fmt.Errorf("opened the producer %d times without making progress: %w", maxFruitless, cause)
 	}
 	todo := []*batch{failed.batch}
-	for _, s := range im.underway {
+	for _, s := range sd.underway {
 		todo = append(todo, s.batch)
 	}
-	im.underway = nil
-	im.p.Close()
-	if err := im.reopen(ctx); err != nil {
+	sd.underway = nil
+	sd.p.Close()
+	if err := sd.reopen(ctx); err != nil {
 		return err
 	}
-	executed := im.p.executed().line
-	if executed > im.total.Last {
-		im.total.Last, im.fruitless = executed, 0
+	executed := sd.p.executed().line
+	if executed > sd.total.Last {
+		sd.total.Last, sd.fruitless = executed, 0
 	}
 	// The cluster refuses this batch as a whole, and not because another import
 	// under the same name is further.
@@ -42,15 +42,15 @@ func (im *importer) recover(ctx context.Context, failed *sent, cause error) erro
 		code != event.CodeEpochChanged && executed <= failed.after
 	var again []*batch
 	for i, b := range todo {
-		b, err := im.remainder(b)
+		b, err := sd.remainder(b)
 		switch {
 		case err != nil:
 			return err
 		case b == nil:
 		case refused && i == 0 && len(b.lines) == 1:
 			// Nothing but this line can be the reason. The next batch covers it.
-			im.fruitless = 0
-			if err := im.badLine(b.lines[0].refused(cause)); err != nil {
+			sd.fruitless = 0
+			if err := sd.badLine(b.lines[0].refused(cause)); err != nil {
 				return err
 			}
 		case refused && i == 0:
@@ -59,31 +59,31 @@ func (im *importer) recover(ctx context.Context, failed *sent, cause error) erro
 			again = append(again, b)
 		}
 	}
-	im.waiting = append(again, im.waiting...)
+	sd.waiting = append(again, sd.waiting...)
 	return nil
 }
 
 // remainder returns the lines of the batch that are still to be executed, nil for none.
 // It counts lines that were executed without a result as unconfirmed.
-func (im *importer) remainder(b *batch) (*batch, error) {
-	executed := im.p.executed()
+func (sd *sender) remainder(b *batch) (*batch, error) {
+	executed := sd.p.executed()
 	rest := *b
 	for len(rest.lines) > 0 && rest.lines[0].number <= executed.line {
 		l := &rest.lines[0]
-		im.passedOver = true
+		sd.passedOver = true
 		if l.number == executed.line && l.sum == executed.sum {
-			im.unproven = false
+			sd.unproven = false
 		}
 		rest.lines = rest.lines[1:]
-		im.total.Unconfirmed++
+		sd.total.Unconfirmed++
 	}
 	if len(rest.lines) == 0 {
 		return nil, nil
 	}
-	if im.unproven && im.passedOver {
+	if sd.unproven && sd.passedOver {
 		return nil, errOtherImport
 	}
-	im.unproven = false // nothing more is passed over
+	sd.unproven = false // nothing more is passed over
 	return &rest, nil
 }
 
@@ -97,13 +97,13 @@ func split(b *batch) []*batch {
 	return parts
 }
 
-func (im *importer) reopen(ctx context.Context) error {
-	p, err := im.open(ctx)
+func (sd *sender) reopen(ctx context.Context) error {
+	p, err := sd.open(ctx)
 	if err != nil {
 		return fmt.Errorf("open producer: %w", err)
 	}
 	executed := p.executed()
-	im.p, im.sentUpTo = p, executed.line
-	im.unproven, im.passedOver = executed.summed && executed.line > im.last.line, false
+	sd.p, sd.sentUpTo = p, executed.line
+	sd.unproven, sd.passedOver = executed.summed && executed.line > sd.last.line, false
 	return nil
 }

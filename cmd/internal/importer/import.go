@@ -1,0 +1,136 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+// Config says what to import. Errors name Producer, Rejected and Strict as flags.
+type Config struct {
+	Path  string // "-": Stdin
+	Stdin io.Reader
+	// Producer is the name under which the cluster saves the progress. Default: a hash of the file.
+	Producer string
+	// Rejected is the file that collects the bad lines. Default: Path with ".rejected".
+	Rejected string
+	Strict   bool // stop at the first bad line
+	Quiet    bool // leave out the note that a large file is being hashed
+
+	// Note writes one line for the user. Required.
+	Note func(format string, args ...any)
+	// Printable escapes text that comes from the input. Required.
+	Printable func(string) string
+}
+
+// Import is one import of one input.
+type Import struct {
+	cfg      Config
+	in       *input
+	producer string
+	meter    meter
+}
+
+// Open opens the input. Without Config.Producer it reads the file once, to derive that name.
+func Open(ctx context.Context, cfg Config) (*Import, error) {
+	in, err := openInput(cfg.Path, cfg.Stdin)
+	if err != nil {
+		return nil, err
+	}
+	name, err := in.producerName(ctx, cfg)
+	if err != nil {
+		in.close()
+		return nil, err
+	}
+	return &Import{cfg: cfg, in: in, producer: name, meter: meter{size: in.size}}, nil
+}
+
+// Close closes the input.
+func (im *Import) Close() { im.in.close() }
+
+// Progress returns one line about the import after it has run for the given time. It may be
+// called while Run runs.
+func (im *Import) Progress(took time.Duration) string { return im.meter.text(took) }
+
+// Run stores the events that the cluster lacks. Call it once. The summary is valid after an
+// error too. Bad lines are counted, and are an error only with Config.Strict.
+func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
+	o := opener{client: c, name: im.producer, summed: im.cfg.Producer != ""}
+	total, err := im.once(ctx, &o)
+	if errors.Is(err, errChanged) {
+		o.anew, o.opened = true, false
+		total, err = im.again(ctx, &o)
+	}
+	if err == nil {
+		err = im.in.checkUnchanged()
+	}
+	total.Producer = im.producer
+	return total, err
+}
+
+// once goes through the input from its beginning.
+func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
+	text, plain, err := textOf(im.in.reader)
+	if err != nil {
+		return Summary{}, err
+	}
+	if !plain {
+		im.meter.forgetSize()
+	}
+	u, lines, err := unitsOf(text)
+	if err != nil {
+		return Summary{}, err
+	}
+	unit := "line"
+	if !lines {
+		// Earlier versions counted lines.
+		unit, o.summed = "event", true
+	}
+	o.lines = lines
+	bad := rejects{note: im.cfg.Note, printable: im.cfg.Printable, unit: unit, path: im.in.rejectedPath(im.cfg.Rejected)}
+	sd := &sender{
+		open: o.open, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
+		history: &history{cluster: o.client, note: im.cfg.Note},
+	}
+	sd.total.unit = unit
+	err = sd.run(ctx)
+	bad.close()
+	return sd.total, err
+}
+
+// again restarts a file whose imported lines have changed, and skips the events that the
+// history has. It refuses if retention has deleted events, because these would come back.
+func (im *Import) again(ctx context.Context, o *opener) (Summary, error) {
+	r, err := o.client.Retention(ctx, client.Linearizable)
+	if err != nil {
+		return Summary{}, err
+	}
+	rules, err := o.client.RetentionRules(ctx, client.Linearizable)
+	switch {
+	case err != nil:
+		return Summary{}, err
+	case im.in.file == nil:
+		return Summary{}, fmt.Errorf("%w: import from a file, or import only the changed lines under another --producer", errChanged)
+	case r.First > 1:
+		return Summary{}, fmt.Errorf("%w, and retention has deleted the oldest events, so duplicates cannot be detected: import only the changed lines", errChanged)
+	case slices.ContainsFunc(rules, endsImported):
+		return Summary{}, fmt.Errorf("%w, and a full import would bring back events that a retention rule has deleted: import only the changed lines", errChanged)
+	}
+	im.cfg.Note("lines have changed since they were imported: starting again at line 1 and skipping stored events")
+	if err := im.in.rewind(); err != nil {
+		return Summary{}, err
+	}
+	return im.once(ctx, o)
+}
+
+// endsImported reports whether a retention rule has deleted events that an import could bring
+// back. Events that edri makes itself are never imported.
+func endsImported(r client.RetentionRule) bool {
+	return r.Through > 0 && event.CheckUnreserved(r.StreamPrefix, r.TypePrefix) == nil
+}
