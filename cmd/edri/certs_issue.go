@@ -2,14 +2,10 @@ package main
 
 import (
 	"context"
-	"crypto/x509"
-	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/cmd/internal/certs"
 )
 
 // issueFlags say who signs a certificate, and where it goes.
@@ -31,11 +27,7 @@ which clients reach the node.`,
   edri certs node n4=10.0.0.4,n4.example.org --ca certs/ca --out n4-certs`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
-			name, hosts, err := parseNode(args[0])
-			if err != nil {
-				return err
-			}
-			return a.issueCert(f, pki.Holder{Kind: pki.Node, Name: name}, hosts)
+			return a.writeIssued(certs.IssueNode(f.ca, f.out, args[0]))
 		}),
 	}
 	f.register(cmd)
@@ -52,37 +44,11 @@ func (a *app) certsClientCommand() *cobra.Command {
   edri certs client billing --ca certs/ca --out billing-certs`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
-			if err := pki.CheckName(args[0]); err != nil {
-				return &cli.UsageError{Err: err}
-			}
-			return a.issueCert(f, pki.Holder{Kind: pki.Client, Name: args[0]}, nil)
+			return a.writeIssued(certs.IssueClient(f.ca, f.out, args[0]))
 		}),
 	}
 	f.register(cmd)
 	return cmd
-}
-
-func (a *app) issueCert(f issueFlags, h pki.Holder, hosts []string) error {
-	authority, err := readAuthority(f.ca)
-	if err != nil {
-		return err
-	}
-	if f.out == "" {
-		f.out = filepath.Join(filepath.Dir(filepath.Clean(f.ca)), h.Name)
-	}
-	pair, err := authority.Issue(h, hosts, time.Now())
-	if err != nil {
-		return err
-	}
-	trusted := []*x509.Certificate{authority.Certificate}
-	files, err := pki.FilesWith(pki.FilesOf("", h.Kind), pair, trusted...)
-	if err != nil {
-		return err
-	}
-	if err := pki.CreateFolder(nil, f.out, files); err != nil {
-		return err
-	}
-	return a.writeMade([]shownCert{showCert(f.out, pair.Certificate, trusted)}, "")
 }
 
 func (a *app) certsAuthorityCommand() *cobra.Command {
@@ -107,20 +73,16 @@ automatically.`,
 			if out == "" {
 				return usagef("--out is required: the folder to create, such as certs/ca2")
 			}
-			authority, err := pki.NewAuthority(time.Now())
-			if err != nil {
-				return err
-			}
-			files, err := pki.FilesWith(pki.AuthorityFiles(""), authority.Pair)
-			if err != nil {
-				return err
-			}
-			if err := pki.CreateFolder(nil, out, files); err != nil {
-				return err
-			}
-			return a.writeMade([]shownCert{showCert(out, authority.Certificate, nil)}, "")
+			return a.writeIssued(certs.CreateAuthority(out))
 		}),
 	}
 	cmd.Flags().StringVar(&out, "out", "", "the folder to create (required)")
 	return cmd
+}
+
+func (a *app) writeIssued(made []certs.Info, err error) error {
+	if err != nil {
+		return err
+	}
+	return a.writeMade(made, "")
 }

@@ -4,14 +4,13 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"os"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/cmd/internal/certs"
 )
 
 func (a *app) certsRevokeCommand() *cobra.Command {
@@ -28,7 +27,7 @@ To give the owner a new key, run 'edri certs renew --new-key'.`,
   edri certs revoke 5d10fadcc5bcc95ecd3d5c381132da79d214cee6340085663bf5a34ea8520569 --name "laptop of ann"`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
-			key, holder, err := keyOf(args[0])
+			key, holder, err := certs.KeyOf(args[0])
 			if err != nil {
 				return err
 			}
@@ -54,7 +53,7 @@ func (a *app) certsRestoreCommand() *cobra.Command {
 		Example: `  edri certs restore certs/billing`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
-			key, _, err := keyOf(args[0])
+			key, _, err := certs.KeyOf(args[0])
 			if err != nil {
 				return err
 			}
@@ -79,29 +78,6 @@ func (a *app) certsRevokedCommand() *cobra.Command {
 			})
 		}),
 	}
-}
-
-// keyOf returns the hash of a key that is given by it or by a certificate, and then its holder.
-func keyOf(text string) (key [32]byte, holder string, err error) {
-	if b, err := hex.DecodeString(text); err == nil && len(b) == len(key) {
-		return [32]byte(b), "", nil
-	}
-	path := text
-	if info, err := os.Stat(path); err != nil {
-		return key, "", usagef("%q is neither a key hash (64 hex digits) nor the path of a certificate: %w", text, err)
-	} else if info.IsDir() {
-		files, err := pki.In(path)
-		if err != nil {
-			return key, "", err
-		}
-		path = files.Cert
-	}
-	certs, err := pki.ReadCertificates(path)
-	if err != nil {
-		return key, "", err
-	}
-	shown := showCert(path, certs[0], nil)
-	return pki.KeyHash(certs[0]), shown.who(), nil
 }
 
 func (a *app) writeKey(key [32]byte, state string) error {

@@ -2,20 +2,15 @@ package main
 
 import (
 	"context"
-	"crypto/x509"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/cmd/internal/certs"
 )
 
 func (a *app) certsShowCommand() *cobra.Command {
@@ -35,57 +30,8 @@ code is 1 if a certificate has expired or does not match its key.`,
 	}
 }
 
-// shownCert is a certificate for people, and as JSON.
-type shownCert struct {
-	Path       string    `json:"path"`
-	Kind       string    `json:"kind"` // node, client, authority or other
-	Name       string    `json:"name"`
-	Hosts      []string  `json:"hosts,omitempty"`
-	Authority  string    `json:"authority"`
-	ValidUntil time.Time `json:"valid_until"`
-	Key        string    `json:"key_sha256"`
-	Trusts     []string  `json:"trusts,omitempty"`
-	Problem    string    `json:"problem,omitempty"`
-}
-
-// showCert describes a certificate whose holder trusts some authorities.
-func showCert(path string, cert *x509.Certificate, trusted []*x509.Certificate) shownCert {
-	key := pki.KeyHash(cert)
-	c := shownCert{
-		Path: path, Kind: "other", Name: nameOf(cert), Hosts: pki.Hosts(cert),
-		Authority: cert.Issuer.CommonName, ValidUntil: cert.NotAfter.UTC(), Key: hex.EncodeToString(key[:]),
-	}
-	if h, ok := pki.HolderOf(cert); ok {
-		c.Kind, c.Name = string(h.Kind), h.Name
-	} else if cert.IsCA {
-		c.Kind = "authority"
-	}
-	for _, authority := range trusted {
-		c.Trusts = append(c.Trusts, nameOf(authority))
-	}
-	if time.Now().After(cert.NotAfter) {
-		c.Problem = "has expired"
-	}
-	return c
-}
-
-// nameOf is the common name, or all of the name for authorities that give none.
-func nameOf(cert *x509.Certificate) string {
-	if cert.Subject.CommonName != "" {
-		return cert.Subject.CommonName
-	}
-	return cert.Subject.String()
-}
-
-func (c *shownCert) who() string {
-	if c.Kind == string(pki.Node) || c.Kind == string(pki.Client) {
-		return c.Kind + " " + c.Name
-	}
-	return c.Name
-}
-
-func (c *shownCert) write(w *tabwriter.Writer) {
-	fmt.Fprintf(w, "%s\t%s\n", printable(c.Path), printable(c.who()))
+func writeCert(w *tabwriter.Writer, c certs.Info) {
+	fmt.Fprintf(w, "%s\t%s\n", printable(c.Path), printable(c.Owner()))
 	if len(c.Hosts) > 0 {
 		fmt.Fprintf(w, "  hosts\t%s\n", printable(strings.Join(c.Hosts, ", ")))
 	}
@@ -105,9 +51,9 @@ func (c *shownCert) write(w *tabwriter.Writer) {
 }
 
 func (a *app) showCerts(paths []string) error {
-	var shown []shownCert
+	var shown []certs.Info
 	for _, path := range paths {
-		found, err := describeCerts(path)
+		found, err := certs.Describe(path)
 		if err != nil {
 			return err
 		}
@@ -128,79 +74,13 @@ func (a *app) showCerts(paths []string) error {
 	return nil
 }
 
-func (a *app) writeCerts(shown []shownCert) error {
+func (a *app) writeCerts(shown []certs.Info) error {
 	if a.output != outputText {
 		return a.writeJSON(shown)
 	}
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	for i := range shown {
-		shown[i].write(table)
+	for _, c := range shown {
+		writeCert(table, c)
 	}
 	return wrapWrite(table.Flush())
-}
-
-func describeCerts(path string) ([]shownCert, error) {
-	if info, err := os.Stat(path); err == nil && !info.IsDir() {
-		return describeFile(path)
-	}
-	folders, err := foldersOf([]string{path}, func(dir string) (bool, error) {
-		_, err := pki.In(dir)
-		if errors.Is(err, pki.ErrNoCertificate) {
-			_, err = os.Stat(pki.AuthorityFiles(dir).Cert)
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return false, nil
-		}
-		return err == nil, err
-	})
-	if err != nil {
-		return nil, err
-	}
-	var shown []shownCert
-	for _, dir := range folders {
-		c, err := describeFolder(dir)
-		if err != nil {
-			return nil, err
-		}
-		shown = append(shown, c)
-	}
-	return shown, nil
-}
-
-func describeFile(path string) ([]shownCert, error) {
-	certs, err := pki.ReadCertificates(path)
-	if err != nil {
-		return nil, err
-	}
-	shown := make([]shownCert, len(certs))
-	for i, cert := range certs {
-		shown[i] = showCert(path, cert, nil)
-	}
-	return shown, nil
-}
-
-func describeFolder(dir string) (shownCert, error) {
-	files, err := pki.In(dir)
-	if errors.Is(err, pki.ErrNoCertificate) {
-		files, err = pki.AuthorityFiles(dir), nil
-	}
-	if err != nil {
-		return shownCert{}, err
-	}
-	certs, err := pki.ReadCertificates(files.Cert)
-	if err != nil {
-		return shownCert{}, err
-	}
-	var trusted []*x509.Certificate
-	if files.CA != "" {
-		if trusted, err = pki.ReadCertificates(files.CA); err != nil {
-			return shownCert{}, err
-		}
-	}
-	c := showCert(filepath.Clean(dir), certs[0], trusted)
-	// The key may be elsewhere.
-	if _, err := pki.ReadPair(files.Cert, files.Key); err != nil && !errors.Is(err, fs.ErrNotExist) && c.Problem == "" {
-		c.Problem = "cannot be used: " + err.Error()
-	}
-	return c, nil
 }

@@ -63,6 +63,7 @@ var layers = map[string][]string{
 	"server/servertest":     {"server"},
 	"cmd/...":               {"event", "internal/pki", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":      {"internal/spelling"},
+	"cmd/internal/certs":    {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/importer": {"event", "client", "cmd/internal/cli"},
 	".":                     {"event", "schema", "managers", "workflows", "client"},
 	"examples/...":          {"event", "schema", "managers", "workflows", "client", "server"},
