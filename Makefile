@@ -17,6 +17,7 @@ GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go $(BIN)/protoc-gen-connect-go
+GENERATE   := $(BIN)/buf generate api --template api/buf.gen.yaml
 
 # Modules of their own, so that heavy test dependencies stay out of ours.
 NESTED := $(patsubst %/go.mod,%,$(wildcard */*/go.mod))
@@ -64,7 +65,7 @@ lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, generated 
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) vet ./..."; (cd $$m && $(GO) vet ./...); done
 	$(BIN)/staticcheck ./...
 	@set -e; fresh=$$(mktemp -d); trap 'rm -rf "$$fresh"' EXIT; \
-	  $(BIN)/buf generate -o "$$fresh"; \
+	  $(GENERATE) -o "$$fresh"; \
 	  for f in $$(cd "$$fresh" && find . -name '*.go'); do \
 	    diff -u "$$f" "$$fresh/$$f" || { echo "generated code is out of date: run make generate"; exit 1; }; \
 	  done
@@ -111,7 +112,7 @@ soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hou
 
 .PHONY: generate
 generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto
-	$(BIN)/buf generate
+	$(GENERATE)
 
 # Tools are built again when their version above changes.
 $(BIN)/buf: Makefile

@@ -1,3 +1,4 @@
+# Paths start at the root of the repository, where make generate runs buf.
 version: v2
 plugins:
   - local: bin/protoc-gen-go
