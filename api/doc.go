@@ -1,15 +1,33 @@
-// Package api serves a node's interfaces over HTTP, on one port: the services
-// Events and Cluster of package edriv1 (connect: gRPC, gRPC-Web and plain JSON),
-// the CloudEvents HTTP binding, and the endpoints for an operator's tools.
+// Package api serves a node's interfaces over HTTP, on one port. It decodes a request, checks the
+// caller's rights, calls the [Node] or a state machine, and encodes the answer. docs/http.md is the
+// callers' manual.
 //
-//	POST /edri.v1.Events/Commit …          the schema's procedures
-//	POST /edri.v1.Cluster/Status
+// The services of package edriv1 speak gRPC, gRPC-Web and plain JSON, at POST /edri.v1.SERVICE/PROCEDURE:
+//
+//	Events         commits, reads and tails; lists of streams and producers
+//	Subscriptions  subscriptions, their deliveries and their dead letters
+//	Requests       requests and their responses
+//	Keys           buckets, keys, transactions and watches
+//	Schedules      schedules and delayed events
+//	Workflows      definitions, versions, runs, and the workers' stream
+//	Types          event types and their schemas
+//	Access         roles, tokens and revoked keys
+//	Cluster        status, members, retention and erasure
+//	Admin          backups
+//
+// The other routes are:
+//
 //	POST /v1/events                        CloudEvents: structured, batch or binary
 //	GET  /v1/events, /v1/events/POSITION   CloudEvents, as lines of JSON or server-sent events
 //	POST /grpc.reflection.v1…              the schema, for tools such as grpcurl
 //	GET  /livez, /readyz, /metrics
 //
-// It decodes, calls the [Node] and encodes; it decides nothing. docs/http.md is the callers' manual.
+// # Procedures
+//
+// Each procedure has one row, in the init function of its handler's file (procedures.go). The row has
+// the name, the handler and the caller's rights (rights.go), and says whether only the leader answers.
+// A follower passes such a call on (proxy.go). The guard checks the row's rights before the handler
+// runs, and again while the call waits (checked.go).
 //
 // # Bytes are carried
 //
@@ -20,12 +38,11 @@
 //
 // # Errors
 //
-// Handlers return *event.Error, and one table (errors.go) maps it to a status. An
-// edri.v1.Error goes with it as a detail, in the CloudEvents binding the members of an
-// RFC 9457 problem. The header Edri-Error-Code has the code in each protocol.
-// An error that is not one of edri's own is internal: the caller gets
-// a reference, the operator's log the rest. gRPC puts errors into trailers, which have
-// bounds: there a long one tells how much is left out.
+// Handlers return *event.Error, and one table (errors.go) maps it to a status. The details go
+// with it as an edri.v1.Error, or as an RFC 9457 problem in the CloudEvents binding. The header
+// Edri-Error-Code has the code in each protocol. Any other error is internal: the caller gets a
+// reference, and the operator's log gets the details. gRPC puts errors into trailers, whose size is
+// limited. A long error is cut there, and says how much is left out.
 //
 // # Bounds
 //

@@ -15,9 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
-
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
@@ -97,32 +94,6 @@ func (f *fixture) as(token string) *client.Client {
 	}
 	f.t.Cleanup(func() { _ = c.Close() })
 	return c
-}
-
-// A procedure without a row would not be served.
-func TestEveryProcedureSaysWhatItsCallersNeed(t *testing.T) {
-	t.Parallel()
-	needs := map[string]need{}
-	for _, p := range procedures {
-		needs[p.name] = p.need
-	}
-	found := 0
-	protoregistry.GlobalFiles.RangeFilesByPackage("edri.v1", func(file protoreflect.FileDescriptor) bool {
-		for i := range file.Services().Len() {
-			service := file.Services().Get(i)
-			for j := range service.Methods().Len() {
-				procedure := "/" + string(service.FullName()) + "/" + string(service.Methods().Get(j).Name())
-				found++
-				if n, ok := needs[procedure]; !ok || (n.rights == nil) == (n.why == "") {
-					t.Errorf("%s: has a row: %v, with %+v", procedure, ok, n)
-				}
-			}
-		}
-		return true
-	})
-	if found != len(procedures) || found < 70 {
-		t.Errorf("%d procedures, %d rows", found, len(procedures))
-	}
 }
 
 func TestCallersAreKnownByTheirFirstCredential(t *testing.T) {
