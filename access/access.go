@@ -7,13 +7,11 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
 const machineName = "access"
-
-// since is the feature level from which on the operations may be proposed.
-const since = 3
 
 // Proposer has an operation executed; see consensus.Node.
 type Proposer interface {
@@ -38,11 +36,11 @@ func New() *Access {
 // StateMachine returns the machine with its table of operations.
 func (a *Access) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Opened: a.opened, Observe: a.observe, ObservesFirst: true, Ops: []core.Row{
-		core.Op(ops.SetRole, "set_role", decodeRole, nil, setRole).Since(since),
-		core.Op(ops.BindRole, "bind_role", decodeBind, nil, bind).Since(since),
-		core.Op(ops.AddToken, "add_token", decodeToken, nil, addToken).Since(since),
-		core.Op(ops.DeleteToken, "delete_token", decodeToken, nil, deleteToken).Since(since),
-		core.Op(ops.RevokeKey, "revoke_key", decodeRevoke, nil, revoke).Since(since),
+		core.Op(ops.SetRole, "set_role", decodeRole, nil, setRole).Since(feature.Access),
+		core.Op(ops.BindRole, "bind_role", decodeBind, nil, bind).Since(feature.Access),
+		core.Op(ops.AddToken, "add_token", decodeToken, nil, addToken).Since(feature.Access),
+		core.Op(ops.DeleteToken, "delete_token", decodeToken, nil, deleteToken).Since(feature.Access),
+		core.Op(ops.RevokeKey, "revoke_key", decodeRevoke, nil, revoke).Since(feature.Access),
 	}}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -42,7 +43,7 @@ func TestOnCallWaitsForItsFeatureLevel(t *testing.T) {
 	n.open()
 	defer n.core.Close()
 	n.apply(core.LeadCommit("n1", testEpoch, 0))
-	n.apply(core.FeatureCommit(onCallLevel-1, 0))
+	n.apply(core.FeatureCommit(feature.OnCallRole-1, 0))
 	check := func() error {
 		v := n.core.View()
 		defer v.Close()

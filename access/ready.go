@@ -19,9 +19,6 @@ const (
 	OnCall = "oncall"
 )
 
-// onCallLevel is the feature level from which on all nodes know OnCall.
-const onCallLevel = 4
-
 var (
 	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.Producers, core.EventTypes)
 	writes = grant([]core.Verb{core.Append, core.Respond, core.Write, core.Produce, core.Start, core.Signal},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -49,8 +50,8 @@ func CheckRole(v *core.View, name string) error {
 		return err
 	case name != OnCall:
 		return noRole(name)
-	case v.Feature < onCallLevel:
-		return event.Errorf(event.CodeUnavailable, "role %q needs feature level %d, and the cluster has %d; upgrade all nodes first", name, onCallLevel, v.Feature)
+	case v.Feature < feature.OnCallRole:
+		return event.Errorf(event.CodeUnavailable, "role %q needs feature level %d, and the cluster has %d; upgrade all nodes first", name, feature.OnCallRole, v.Feature)
 	}
 	return nil
 }
@@ -95,7 +96,7 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	ready := row == nil && o.name == OnCall && tx.Feature() >= onCallLevel
+	ready := row == nil && o.name == OnCall && tx.Feature() >= feature.OnCallRole
 	switch {
 	case o.delete && ready:
 		return nil, event.Errorf(event.CodeInvalid, "role %q is ready-made and cannot be deleted", o.name)

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 func init() {
@@ -104,7 +105,7 @@ func (s *service) retention() (*edriv1.RetentionResponse, error) {
 		return nil, err
 	}
 	switch {
-	case v.Feature < 2:
+	case v.Feature < feature.Unsearched:
 		window = 0
 	case !set:
 		window = core.DefaultWindow

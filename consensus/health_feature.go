@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // The feature level of a cluster says which commands may be in its log, and how they
@@ -39,7 +40,7 @@ func (h *health) commonLevel(servers []raft.Server, reports map[raft.ServerID]re
 		}
 		r := reports[s.ID]
 		if time.Since(r.at) > pulseFresh {
-			return 1
+			return feature.First
 		}
 		level = min(level, r.feature)
 	}
@@ -55,7 +56,7 @@ func (h *health) comingLevel() uint32 {
 		case time.Since(r.at) <= pulseFresh:
 			level = min(level, r.feature)
 		case time.Since(r.since) > pulseFresh:
-			return 1
+			return feature.First
 		}
 	}
 	return level
@@ -65,7 +66,7 @@ func (h *health) comingLevel() uint32 {
 // level 1. So its first users are not refused commands that every node knows.
 func (h *health) firstLevel(r *raft.Raft) []byte {
 	level := h.commonLevel(r.GetConfiguration().Configuration().Servers, h.reports.all())
-	if level == 1 {
+	if level == feature.First {
 		return nil
 	}
 	return core.FeatureCommit(level, 0)

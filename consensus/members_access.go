@@ -6,6 +6,8 @@ import (
 	"net"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // admit refuses a node that was removed from the cluster, for all but its introduction, by
@@ -32,13 +34,9 @@ func (ms *members) has(id raft.ServerID) bool {
 	return false
 }
 
-// apiLevel is the cluster's feature level from which on every node takes calls of its API over
-// the raft port.
-const apiLevel = 3
-
 // ReachesAPIs reports whether DialAPI reaches every member. Members of earlier versions are
 // called at their URLs.
-func (n *Node) ReachesAPIs() bool { return n.core.Load().FeatureLevel() >= apiLevel }
+func (n *Node) ReachesAPIs() bool { return n.core.Load().FeatureLevel() >= feature.APIOverRaftPort }
 
 // DialAPI opens a connection to the API of another member, over its raft port.
 func (n *Node) DialAPI(ctx context.Context, serverID string) (net.Conn, error) {

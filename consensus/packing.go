@@ -9,13 +9,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/store"
 )
 
 const (
-	// packsSegments is the feature level from which on files of the journal are packed. Before
-	// it, nodes that read plain files alone may fetch them, or open them after a downgrade.
-	packsSegments = 3
 	// packRate and busyPackRate are how many bytes of records are packed in a second: the
 	// second while events come, when clients need the processors and the disk.
 	packRate     = 16 << 20
@@ -79,7 +77,7 @@ func (p *packing) summarizeOne(ctx context.Context) (more bool, err error) {
 func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 	state := p.core.Load()
 	durable := state.Durable() // an older binary, too, must find on disk why it cannot go on
-	if durable.Feature < packsSegments || !p.hasRoom() {
+	if durable.Feature < feature.PackedSegments || !p.hasRoom() {
 		return false, nil
 	}
 	pace := p.pace(state, packRateOf(state))

@@ -8,11 +8,8 @@ import (
 
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
-
-// boundLevel is the cluster's feature level from which on every node understands
-// kindBoundCommits.
-const boundLevel = 2
 
 // forward sends commits to the leader, in order with those sent before. The leader answers
 // once each was handed to its Raft or refused; the outcomes themselves come from this node's
@@ -22,7 +19,7 @@ const boundLevel = 2
 // were. Who can repeat his own is told at once; for the others, the first entry of the next
 // leader tells (see waiters).
 func (w *writes) forward(leader raft.ServerID, term uint64, s *submission, items []queued) *event.Error {
-	bound := w.core.Load().FeatureLevel() >= boundLevel
+	bound := w.core.Load().FeatureLevel() >= feature.BoundCommits
 	if !s.handTo(term, bound, items) {
 		return errNotReadyToLead()
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
@@ -124,7 +125,7 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 	position := c.lastPosition() + 1
 	c.noteFirst(position)
 	kept := *f
-	if c.meta.Feature >= streamsKnown {
+	if c.meta.Feature >= feature.StreamsInWindow {
 		kept = inStream(kept, stream.name)
 	}
 	c.staged.add(&kept, first)
@@ -149,7 +150,7 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 // beginsAnew reports whether all events of a stream were purged, so that an append may ask for a
 // new stream. Its revisions go on.
 func (c *State) beginsAnew(stream *head) bool {
-	return c.meta.Feature >= purgedBeginAnew && max(stream.purged, c.purges.Through(stream.name)) >= stream.position
+	return c.meta.Feature >= feature.ReusePurgedStreams && max(stream.purged, c.purges.Through(stream.name)) >= stream.position
 }
 
 // findEvent returns where the event with this identity stands, 0 if it does not,

@@ -6,16 +6,13 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
 // Each change of the cluster that a person can ask for leaves an event in the stream
 // event.AuditStream, in the same commit. Its actor is who asked: the principal in the seal, which
 // consensus takes from the context of the call.
-
-// auditSince is the feature level from which on such changes leave events. Those with which a new
-// cluster begins are executed before it has the level.
-const auditSince = 3
 
 // auditTypes begin the types of all events in the audit stream, and of none elsewhere.
 var auditTypes = [...]string{
@@ -41,7 +38,7 @@ func (r *Rule) ends(stream string, types []string) bool {
 // AskedBy returns a commit of the cluster's own with the principal who has asked for it, in a
 // cluster of a feature level that knows principals. An empty one is anonymous, or the cluster itself.
 func AskedBy(principal string, commit []byte, level uint32) []byte {
-	if level < sealsSince {
+	if level < feature.PrincipalsInSeals {
 		return commit
 	}
 	return wire.AppendBytes(commit, fieldPrincipal, principal)
@@ -50,7 +47,7 @@ func AskedBy(principal string, commit []byte, level uint32) []byte {
 // Audit appends an event of a change to the audit stream. Its data is JSON, which must hold no
 // secret.
 func (t *Tx) Audit(typ string, data []byte) error {
-	if t.Feature() < auditSince {
+	if t.Feature() < feature.Audit {
 		return nil
 	}
 	return t.Tell(event.AuditStream, typ, data)

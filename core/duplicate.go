@@ -6,6 +6,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // An event that is appended again is a duplicate: a success that stores nothing. That is
@@ -20,9 +21,6 @@ import (
 // Level 1 looked at the identity alone. Its fingerprints do not name the stream, and
 // stay in the window when the level rises.
 const identityBytes = 12
-
-// streamsKnown is the feature level that brought the streams.
-const streamsKnown = 2
 
 type eventID [identityBytes]byte
 
@@ -43,7 +41,7 @@ func inStream(f event.Fingerprint, stream string) event.Fingerprint {
 // It is neither that nor a duplicate if the stream was purged of that event: then the
 // append stores it again.
 func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Fingerprint, first event.Position) (bool, error) {
-	if c.meta.Feature >= streamsKnown {
+	if c.meta.Feature >= feature.StreamsInWindow {
 		if !c.mayHold(stream, f, found, first) {
 			return false, idConflict(encoded, first, event.IDConflictStream)
 		}

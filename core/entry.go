@@ -6,10 +6,11 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // FeatureLevel is the newest level of commands that this binary can apply.
-const FeatureLevel uint32 = 4
+const FeatureLevel uint32 = feature.Newest
 
 const (
 	entryVersion     = 1

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -19,7 +20,7 @@ const (
 	erasureSource = "/edri/journal"
 
 	// ErasesSince is the feature level that knows erasures.
-	ErasesSince = 3
+	ErasesSince = feature.Erasures
 )
 
 // EraseCommit returns the commit of an erasure. The id must be new.
@@ -54,7 +55,7 @@ func (c *State) erase(encoded []byte) error {
 	c.segmentBytes = segmentBytes
 	c.put(c.tables.settings, []byte(settingErased), be8(uint64(r.position)))
 	c.put(c.tables.settings, []byte(settingErasedLog), be8(c.meta.Index))
-	if c.meta.Feature >= erasesResultsLevel {
+	if c.meta.Feature >= feature.EraseResults {
 		c.eraseResults()
 	}
 	return nil

@@ -18,9 +18,6 @@ import (
 //
 // Apply compares names and knows nothing of roles, so a later version may match them otherwise.
 
-// grantedLevel is the feature level from which on seals have the field Granted.
-const grantedLevel = 4
-
 // Granted are the deferred rights that a caller has. Empty: the caller may do everything, or nobody
 // has sealed any rights. Rows may keep it.
 //

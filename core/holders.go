@@ -6,19 +6,15 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/log"
 )
 
 // A pin stops the retention of the whole history at its position. A rule ends only some events, so a
 // pin stops it only at an event that the rule would end and the pin's owner needs.
 
-const (
-	// ownEventsLevel is the feature level from which on a machine that cannot go on without its events
-	// holds only the rules that would end them. Before it, apply stops every rule at its first pin.
-	ownEventsLevel = 4
-	// MaxNeedsLooked is how many events one call of StateMachine.Needs looks at.
-	MaxNeedsLooked = 50_000
-)
+// MaxNeedsLooked is how many events one call of StateMachine.Needs looks at.
+const MaxNeedsLooked = 50_000
 
 // Owner is who has pinned an event.
 type Owner struct {
@@ -188,14 +184,14 @@ func (v *View) heldFrom(now int64, machine *StateMachine, pin Pin, passed map[ho
 }
 
 // stopsRules reports whether apply stops every rule at the machine's pins.
-func (s *StateMachine) stopsRules(feature uint32) bool {
-	return s == nil || s.Holds == nil && (s.Needs == nil || feature < ownEventsLevel)
+func (s *StateMachine) stopsRules(level uint32) bool {
+	return s == nil || s.Holds == nil && (s.Needs == nil || level < feature.NarrowHolds)
 }
 
 // lowestKept returns the position of the first pin in (after, through] at which apply stops a rule, or
 // one above all there are.
 func (c *State) lowestKept(after, through event.Position) (event.Position, error) {
-	if c.meta.Feature < ownEventsLevel {
+	if c.meta.Feature < feature.NarrowHolds {
 		after = 0
 	}
 	it := c.tx.Scan(c.tables.pins, be8(uint64(after)+1), be8(uint64(through)+1), false)

@@ -12,9 +12,6 @@ import (
 // Deleted data is in the state too: in the results that sessions keep, in rows of state machines, and
 // in the file's free pages. An erasure removes it from there in this order.
 
-// erasesResultsLevel is the feature level from which on an erasure drops results that sessions keep.
-const erasesResultsLevel = 4
-
 // eraseResults drops the kept results that may quote deleted data. A client that repeats such a commit
 // gets outcome_unknown, as for any result that is no longer kept.
 func (c *State) eraseResults() {

@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -13,9 +14,9 @@ func (m *Mux) level(o op) uint32 {
 		return e.levelOfBody(o.body)
 	}
 	if o.number == ops.SetRule || o.number == ops.PassRules {
-		return rulesSince
+		return feature.RetentionRules
 	}
-	return 1
+	return feature.First
 }
 
 // TooOld is the error of a binary that the cluster has left behind.
@@ -45,19 +46,19 @@ func (m *Mux) NeededLevel(sealed []byte) uint32 {
 	var few [4]op
 	c := commit{ops: few[:0]}
 	if decodeSealed(&c, sealed) != nil {
-		return 1 // refused elsewhere
+		return feature.First // refused elsewhere
 	}
-	needed := uint32(1)
+	needed := uint32(feature.First)
 	if c.unsearched != 0 {
-		needed = 2
+		needed = feature.Unsearched
 	}
 	for _, o := range c.ops {
 		needed = max(needed, m.level(o))
 		if o.number == ops.DeleteProducer {
-			needed = max(needed, deletesProducers)
+			needed = max(needed, feature.DeleteProducers)
 		}
 		if hasLongNames(o) {
-			needed = max(needed, longNames)
+			needed = max(needed, feature.LongNames)
 		}
 	}
 	return needed

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // load reads the state into memory.
@@ -30,7 +31,7 @@ func (c *State) loadMeta() error {
 		return fmt.Errorf("read meta: %w", err)
 	}
 	if row == nil { // a new state
-		c.meta = Meta{Floor: 1, Trimmed: 1, Feature: 1}
+		c.meta = Meta{Floor: 1, Trimmed: 1, Feature: feature.First}
 		return nil
 	}
 	if c.meta, err = decodeMeta(row); err != nil {

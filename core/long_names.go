@@ -8,10 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/wire"
 )
 
-// longNames is the feature level from which on events, and the streams that are named after
-// them, have names of event.MaxStreamBytes. Below it they have event.MaxNameBytes: Tx.Append
-// refuses more, and here commits with such events are refused where they enter.
-const longNames = 2
+// Below feature.LongNames, Tx.Append refuses long names. The functions here find them earlier,
+// so that the commit is refused where it enters.
 
 // maxNesting is more than how deep an event lies within an operation.
 const maxNesting = 8

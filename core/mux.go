@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/log"
 )
@@ -141,7 +142,7 @@ func (s *StateMachine) Apply(tx *Tx, op uint32, body []byte) ([]byte, error) {
 func (s *StateMachine) Level(op uint32, body []byte) uint32 {
 	row, err := s.row(op)
 	if err != nil {
-		return 1 // refused by Check
+		return feature.First // refused by Check
 	}
 	return row.levelOfBody(body)
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/log"
@@ -13,13 +14,10 @@ import (
 // of a run needs that no more: retention waits for the runs that are known, so whatever is left
 // of a run whose events are gone is this row. The leader finds such rows.
 
-// droppedSince is the feature level that knows drop_streams.
-const droppedSince = 3
-
 // OldRunStreams looks at up to limit streams of runs after the name after, and returns those of
 // which retention has ended every event. next is the last one that it looked at, empty at the end.
 func (v *View) OldRunStreams(after string, limit int) (old []string, next string, err error) {
-	if v.Feature < droppedSince {
+	if v.Feature < feature.DropStreams {
 		return nil, "", nil
 	}
 	streams, more, err := v.Streams(event.RunStreamPrefix, after, limit)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // Op returns the row of an operation in the table of a StateMachine: its number and name,
@@ -21,7 +22,7 @@ import (
 // the operation, whose changes are dropped; any other error stops the node. It must not keep
 // tx.
 func Op[T any](number uint32, name string, decode func([]byte) (T, error), check func(T) error, apply func(*Tx, T) ([]byte, error)) *Operation[T] {
-	return &Operation[T]{row: row{number: number, name: name, level: 1}, decode: decode, check: check, apply: apply}
+	return &Operation[T]{row: row{number: number, name: name, level: feature.First}, decode: decode, check: check, apply: apply}
 }
 
 // Operation is a Row whose message decodes to a T. Its methods change it, and return it.

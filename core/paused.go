@@ -1,7 +1,6 @@
 package core
 
-// pausedLevel is the feature level that knows SettingPaused.
-const pausedLevel = 2
+import "github.com/edri-io/edri/internal/feature"
 
 // Paused reports whether the state was restored and nobody has let it go on. It holds also
 // for what is applied and not yet published. Any goroutine may call it.
@@ -14,7 +13,7 @@ func (c *State) pause(paused bool) {
 		return
 	}
 	c.put(c.tables.settings, []byte(SettingPaused), be8(1))
-	c.meta.Feature = max(c.meta.Feature, pausedLevel)
+	c.meta.Feature = max(c.meta.Feature, feature.PausedRestore)
 }
 
 func (c *State) loadPaused() error {

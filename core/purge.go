@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -11,10 +12,6 @@ import (
 // maxPurges bounds the streams that are purged at a time: they are in memory. A
 // stream leaves when retention has passed its purged events.
 const maxPurges = 100_000
-
-// purgedBeginAnew is the feature level from which on a stream whose events are all purged takes
-// an append that expects no stream.
-const purgedBeginAnew = 3
 
 // CheckPurge returns an *event.Error where a state machine needs an event of a stream before a
 // revision, which is at most one above the stream's last. It is asked where a purge enters the
@@ -66,7 +63,7 @@ func (c *State) purge(stream []byte, before event.Revision, through event.Positi
 	case !gone && known == 0 && c.purges.Len() >= maxPurges:
 		return event.Errorf(event.CodeQuotaExceeded, "%d streams are purged and not yet past retention, no more may be", maxPurges)
 	}
-	if c.meta.Feature >= streamsKnown {
+	if c.meta.Feature >= feature.StreamsInWindow {
 		c.heads.purge(head, through)
 	}
 	if gone {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -142,7 +143,7 @@ func Found(r Right) []Right {
 }
 
 // DefersRights reports whether apply learns the deferred rights of callers.
-func (v *View) DefersRights() bool { return v.Feature >= grantedLevel }
+func (v *View) DefersRights() bool { return v.Feature >= feature.DeferredRights }
 
 // allOwnStreams stands for the streams that only administrators read.
 const allOwnStreams = "edri/*"

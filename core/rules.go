@@ -19,11 +19,7 @@ import (
 //
 //	"rule" | 0 | prefix of streams | 0 | prefix of types -> BE8 age | BE8 through
 
-const (
-	// rulesSince is the feature level that knows rules of retention.
-	rulesSince = 3
-	maxRules   = 100
-)
+const maxRules = 100
 
 var ruleKeys = []byte("rule\x00")
 

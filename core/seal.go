@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -27,9 +28,6 @@ import (
 //
 // Nothing of this is in the seal before feature level 3, nor asked for. A commit that was sealed
 // before and is applied afterwards counts as checked under edition 0.
-
-// sealsSince is the feature level from which on nodes know the fields of Seal beside Waiter.
-const sealsSince = 3
 
 // Checked is something that has editions.
 type Checked int
@@ -70,10 +68,10 @@ type Seal struct {
 
 // Within returns the part of the seal that every node of a feature level understands.
 func (s Seal) Within(level uint32) Seal {
-	if level < sealsSince {
+	if level < feature.PrincipalsInSeals {
 		return Seal{Waiter: s.Waiter}
 	}
-	if level < grantedLevel {
+	if level < feature.DeferredRights {
 		s.Granted = nil
 	}
 	return s
@@ -119,7 +117,7 @@ func parseEditions(b []byte) (e Editions, err error) {
 // outdated refuses a commit that must be checked again, nil: it may be executed. s is its session.
 func (c *State) outdated(m *commit, s *session) *event.Error {
 	switch {
-	case m.own || c.meta.Feature < sealsSince:
+	case m.own || c.meta.Feature < feature.PrincipalsInSeals:
 		return nil
 	case m.editions.before(&c.meta.Editions):
 		return event.Errorf(event.CodeUnavailable, "rights or event types have changed since the commit was checked; send it again")

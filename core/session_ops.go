@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/store"
 )
 
@@ -23,11 +24,8 @@ func tooMany(what string, n, most int) error {
 	return err
 }
 
-// deletesProducers is the feature level from which on named producers can be deleted.
-const deletesProducers = 2
-
 func (c *State) tooManyProducers(n int) error {
-	if c.meta.Feature < deletesProducers {
+	if c.meta.Feature < feature.DeleteProducers {
 		return tooMany("producers", n, MaxProducers)
 	}
 	err := event.Errorf(event.CodeQuotaExceeded,

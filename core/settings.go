@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -60,7 +61,7 @@ func SettingCommit(name string, value uint64, waiter uint64) []byte {
 func (c *State) set(name string, value uint64) error {
 	bounds, known := settings[name]
 	switch {
-	case !known || name == settingErased || name == settingErasedLog || name == SettingPaused && c.meta.Feature < pausedLevel:
+	case !known || name == settingErased || name == settingErasedLog || name == SettingPaused && c.meta.Feature < feature.PausedRestore:
 		return event.Errorf(event.CodeInvalid, "unknown setting %q", name)
 	case value < bounds.least || value > bounds.most:
 		return event.Errorf(event.CodeInvalid, "%s is %d, must be %d to %d", name, value, bounds.least, bounds.most)

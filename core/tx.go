@@ -2,6 +2,7 @@ package core
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/store"
 )
 
@@ -95,7 +96,7 @@ func (t *Tx) Attempt(f func(*Tx) error) error {
 // operation may go on. Data and names are held to the limits that no cluster exceeds.
 func (t *Tx) Append(stream string, expected event.Expected, encoded []byte) (event.Position, event.Revision, error) {
 	longest := event.MaxStreamBytes
-	if t.Feature() < longNames {
+	if t.Feature() < feature.LongNames {
 		longest = event.MaxNameBytes
 	}
 	h, err := event.CheckEncodedWithin(encoded, event.MaxDataBytes, longest)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -166,14 +167,14 @@ func (m *Machine) advanceBackfill(tx *core.Tx, s *schedule, a *advance) error {
 // and returns for how many it did.
 func (m *Machine) makeUp(tx *core.Tx, s *schedule, b *backfillRow, a *advance) (made int, err error) {
 	for ; ; made++ {
-		if tx.Feature() >= 2 {
+		if tx.Feature() >= feature.BackfillOverlap {
 			b.waits, err = b.mustWait(tx, s, a.batch)
 		}
 		if err != nil || b.waits || made == len(a.fires) {
 			return made, err
 		}
 		f := fire{incarnation: s.incarnation, kind: kindBackfilled, batch: a.batch, nominal: a.fires[made]}
-		if tx.Feature() >= 2 {
+		if tx.Feature() >= feature.BackfillOverlap {
 			_, err = m.act(tx, s, f, a.batch)
 		} else {
 			_, err = m.fire(tx, s, f) // which left out times, by the schedule's overlap

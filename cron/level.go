@@ -2,6 +2,7 @@ package cron
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -12,11 +13,11 @@ import (
 func (m *Machine) levelOfSpec(spec []byte) uint32 {
 	s, err := decodeSpec(spec)
 	if err != nil {
-		return 1 // refused by check
+		return feature.First // refused by check
 	}
 	for _, text := range append(s.excludeCron, s.cron) {
 		if text != "" && isNewer(text) {
-			return 2
+			return feature.CronDialects
 		}
 	}
 	return m.levelOfAction(s.action)
@@ -34,19 +35,19 @@ func (m *Machine) levelOfAction(a action) uint32 {
 			return runs.Level(ops.StartRun, a.start)
 		}
 	}
-	return 1
+	return feature.First
 }
 
 func levelOfBackfill(o backfillOp) uint32 {
 	if o.overlap != overlapUnset {
-		return 2
+		return feature.BackfillOverlap
 	}
-	return 1
+	return feature.First
 }
 
 func levelOfCancel(o cancelOp) uint32 {
 	if max(len(o.source), len(o.id)) > event.MaxNameBytes {
-		return 2
+		return feature.LongNames
 	}
-	return 1
+	return feature.First
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -119,7 +120,7 @@ func (m *Machine) overlapped(tx *core.Tx, s *schedule, f fire) (reason string, e
 	if len(open) == 0 {
 		// The run of a backfill may have the id that this one is to have.
 		busy, err := false, error(nil)
-		if tx.Feature() >= 2 && s.spec.exclusive() {
+		if tx.Feature() >= feature.BackfillOverlap && s.spec.exclusive() {
 			busy, err = occupied(tx, s)
 		}
 		if err != nil || !busy {
@@ -157,7 +158,7 @@ func buffer(tx *core.Tx, s *schedule, f fire, most uint64) (reason string) {
 // canceled, and the waiting fires are left out. A run that needs time to end keeps its
 // rows, and the fire waits for its end.
 func (m *Machine) cancelOthers(tx *core.Tx, s *schedule) error {
-	newer := tx.Feature() >= 2 // before, nobody waited for an end
+	newer := tx.Feature() >= feature.ReplaceWaits // before, nobody waited for an end
 	if newer {
 		if err := dropBuffered(tx, s, reasonOverlap); err != nil {
 			return err
@@ -289,7 +290,7 @@ func (m *Machine) fireBuffered(tx *core.Tx, s *schedule) error {
 		if err != nil || !found {
 			return err
 		}
-		if s.paused && f.kind == kindScheduled && tx.Feature() >= 2 {
+		if s.paused && f.kind == kindScheduled && tx.Feature() >= feature.PauseSkipsBuffered {
 			err = leaveOut(tx, s, f, reasonPaused)
 		} else {
 			_, err = m.act(tx, s, f, 0)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -48,7 +49,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 
 // inTime refuses a spec whose times have passed, unless it had them before.
 func inTime(tx *core.Tx, s, before *Spec) error {
-	if tx.Feature() < 2 {
+	if tx.Feature() < feature.KeepPassedTimes {
 		before = &Spec{}
 	}
 	switch {
@@ -109,7 +110,7 @@ func (s *schedule) restart(tx *core.Tx) {
 
 // finish sees to the times that have come, before a change of the schedule.
 func (m *Machine) finish(tx *core.Tx, s *schedule) error {
-	if tx.Feature() >= 2 {
+	if tx.Feature() >= feature.KeepDueTimes {
 		return s.keepTimes(tx)
 	}
 	return m.fireDue(tx, s)
@@ -133,7 +134,7 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if tx.Feature() >= 2 {
+	if tx.Feature() >= feature.KeepDueTimes {
 		if err := s.tellRemoved(tx); err != nil {
 			return nil, err
 		}

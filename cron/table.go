@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -24,7 +25,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 			Needs(func(name []byte) []core.Right { return on(core.Control, name) }),
 		core.Op(ops.BackfillSchedule, "backfill_schedule", kept(decodeBackfill), checkBackfill, m.backfill).SinceFor(levelOfBackfill).
 			Needs(func(o backfillOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.StopBackfill, "stop_backfill", kept(decodeStop), checkStop, m.stopBackfill).Spares().Since(2).
+		core.Op(ops.StopBackfill, "stop_backfill", kept(decodeStop), checkStop, m.stopBackfill).Spares().Since(feature.StopBackfill).
 			Needs(func(o stopOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.AppendLater, "append_later", kept(decodeLater), m.checkLater, m.appendLater).
 			Needs(func(o laterOp) []core.Right { return core.Appends(o.stream, o.event) }),

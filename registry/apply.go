@@ -32,7 +32,7 @@ type Change struct {
 	Gone     bool     // the set has no types any more, and goes too
 	Reason   string   // why events that were accepted may be refused, for the history
 
-	// level is the feature level at which all nodes can decode Puts, if it is above since; else 0.
+	// level is the feature level at which all nodes can decode Puts, if it is above feature.EventTypes; else 0.
 	level uint32
 }
 

@@ -3,6 +3,7 @@ package registry
 import (
 	"testing"
 
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -21,7 +22,7 @@ func TestAChangeWaitsUntilAllNodesCanDecodeItsTypes(t *testing.T) {
 			t.Errorf("%s needs feature level %d, want %d", schema, got, want)
 		}
 		// A node of level 3 stops at a field that it does not know.
-		if has := p.encode()[len(p.encode())-2] == 8<<3; has != (want > since) {
+		if has := p.encode()[len(p.encode())-2] == 8<<3; has != (want > feature.EventTypes) {
 			t.Errorf("%s: the change has field 8: %v", schema, has)
 		}
 	}

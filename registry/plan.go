@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/schema/check"
 )
@@ -113,7 +114,7 @@ func (p *Plan) put(ctx context.Context, v *core.View, t *check.Type, encoded []b
 		}
 	}
 	p.Puts[t.Name()] = next
-	if level := t.FeatureLevel(); level > since {
+	if level := t.FeatureLevel(); level > feature.EventTypes {
 		p.level = max(p.level, level)
 	}
 	alone := (&known{}).with(change{puts: map[string][]byte{t.Name(): next}})

@@ -5,13 +5,11 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
 const machineName = "registry"
-
-// since is the feature level from which on types may be changed.
-const since = 3
 
 // Proposer has an operation executed; see consensus.Node.
 type Proposer interface {
@@ -31,7 +29,7 @@ func New() *Registry {
 // StateMachine returns the machine with its table of operations.
 func (r *Registry) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Opened: r.opened, Observe: r.observe, Rules: r.rules, Ops: []core.Row{
-		core.Op(ops.ApplyTypes, "apply_types", decodeApply, nil, apply).Since(since).SinceFor(levelOf),
+		core.Op(ops.ApplyTypes, "apply_types", decodeApply, nil, apply).Since(feature.EventTypes).SinceFor(levelOf),
 	}}
 }
 

@@ -16,9 +16,6 @@ import (
 // It stands by the generation in which the event was given up: a seek ends it, as it ends all
 // that is pending. Redrive and dismiss take it away.
 
-// barrierLevel is the feature level that knows barriers, and to dismiss dead letters.
-const barrierLevel = 3
-
 // bar makes the event that is given up a barrier, and returns the hash of its key, 0 if it is
 // none.
 func (c *claim) bar(config *event.Subscription) uint64 {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -110,9 +111,9 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 // levelOfConfig returns the feature level from which on all nodes know the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	if s, _, err := decodeConfig(config); err == nil && (s.Stream != "" || s.StreamPrefix != "" || s.OnDead != "") {
-		return 3
+		return max(feature.SubscriptionStreams, feature.Barriers)
 	}
-	return 1
+	return feature.First
 }
 
 // appliedConfig reads the config of a row for apply, with the defaults and without the

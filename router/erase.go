@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -14,8 +15,6 @@ import (
 // finds the rows, and proposes erase_reasons with their keys.
 
 const (
-	// eraseReasonsLevel is the feature level that knows erase_reasons.
-	eraseReasonsLevel = 4
 	// maxEraseReasons is how many rows one operation changes.
 	maxEraseReasons = 250
 	eventKeyBytes   = 17
@@ -26,7 +25,7 @@ func leftovers(v *core.View, erasure event.Position) (list []core.Leftover, err 
 	if _, found, err := GarbageOf(v); found || err != nil {
 		return []core.Leftover{{}}, err // the leader sweeps it
 	}
-	if v.Feature < eraseReasonsLevel {
+	if v.Feature < feature.EraseReasons {
 		return nil, nil
 	}
 	var keys []byte

@@ -17,9 +17,6 @@ const (
 	maxForgetAtOnce = 10_000
 )
 
-// forgetLevel is the feature level that knows forget.
-const forgetLevel = 2
-
 // forget executes forget: the oldest dead letters up to a position go for good, if
 // retention has ended their events.
 func (m *Machine) forget(tx *core.Tx, o forgetOp) ([]byte, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -139,7 +140,7 @@ func TestAnErasureEmptiesTheReasonsOfEventsThatAreGone(t *testing.T) {
 	if got := h.leftovers(); got != nil {
 		t.Errorf("before its feature level: got %v", got)
 	}
-	h.raw(core.FeatureCommit(eraseReasonsLevel, 0))
+	h.raw(core.FeatureCommit(feature.EraseReasons, 0))
 	before, list := h.state("s"), h.leftovers()
 	for _, l := range append(list, list...) { // as two nodes propose them
 		h.lead(l.Op, l.Body)

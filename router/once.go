@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// onceLevel is the cluster's feature level from which on commits have idempotency keys.
-	onceLevel = 3
-
 	// maxUsed is how many idempotency keys are known at a time.
 	maxUsed = 10_000_000
 

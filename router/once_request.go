@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -24,9 +25,9 @@ func setOnce(f *wire.Fields, dst **onceOp) {
 
 func levelOfSend(o sendOp) uint32 {
 	if o.once != nil {
-		return onceLevel
+		return feature.IdempotencyKeys
 	}
-	return 1
+	return feature.First
 }
 
 // keptUntil is until when the outcome of a request is known.

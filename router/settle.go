@@ -7,12 +7,10 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/timers"
 )
-
-// causesKnown is the feature level from which on records have the cause of their event.
-const causesKnown = 3
 
 // settle executes settle. Only one thing decides: whether the event is still pending in
 // the generation of the token.
@@ -42,7 +40,7 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	case o.fails() && t.over(p.failures.count):
 		return nil, staleToken("attempt %d at position %d is counted already", t.attempt, o.position)
 	}
-	if tx.Feature() >= causesKnown {
+	if tx.Feature() >= feature.Causes {
 		tx.Settles(o.position)
 	}
 	c := &claim{Machine: m, tx: tx, generation: t.generation, position: o.position, pending: p, verb: o.verb}

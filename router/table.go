@@ -3,6 +3,7 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -23,11 +24,11 @@ func (m *Machine) StateMachine() core.StateMachine {
 			Needs(func(o seekOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Redrive, "redrive", decodeRedrive, checkRedrive, m.redrive).
 			Needs(func(o redriveOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.dismiss).Since(barrierLevel).
+		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.dismiss).Since(feature.Barriers).
 			Needs(func(o dismissOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Settle, "settle", decodeSettle, checkSettle, m.settle).Spares().Alone(settlesAlone).
 			Needs(settles),
-		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(onceLevel).Guards(m.passed),
+		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(feature.IdempotencyKeys).Guards(m.passed),
 		core.Op(ops.SendRequest, "send_request", decodeSend, m.checkSend, m.send).SinceFor(levelOfSend).
 			Needs(func(o sendOp) []core.Right { return core.Appends(o.stream, o.event) }),
 		core.Op(ops.Respond, "respond", decodeRespond, m.checkRespond, m.respond).
@@ -40,10 +41,10 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.Sweep, "sweep", decodeSweep, nil, m.sweep).Spares(),
 		core.Op(ops.Release, "release", decodeRelease, nil, m.release).Spares(),
 		core.Op(ops.Answer, "answer", decodeAnswer, nil, m.answer),
-		core.Op(ops.Forget, "forget", decodeForget, nil, m.forget).Spares().Since(forgetLevel),
+		core.Op(ops.Forget, "forget", decodeForget, nil, m.forget).Spares().Since(feature.ForgetDeadLetters),
 
 		// Any node's own, see erase.go.
-		core.Op(ops.EraseReasons, "erase_reasons", decodeEraseReasons, nil, eraseReasons).Spares().Since(eraseReasonsLevel),
+		core.Op(ops.EraseReasons, "erase_reasons", decodeEraseReasons, nil, eraseReasons).Spares().Since(feature.EraseReasons),
 	}}
 }
 

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -24,14 +26,14 @@ func (r *live) advance() *Advance {
 	m.checkForeign()
 	switch {
 	case len(m.out) > 0: // records of earlier inputs
-	case r.run.Rules >= 2:
+	case r.run.Rules >= replayrules.AllInputs:
 		r.callOnce(a)
 	default:
 		r.callEach(a)
 	}
 	var more bool
 	a.Records, more = m.take(effectsSize(&a.Effects))
-	if m.end != nil && m.end.Status != Continued && r.run.Rules >= 2 {
+	if m.end != nil && m.end.Status != Continued && r.run.Rules >= replayrules.AllInputs {
 		a.Strict = !r.endedBefore
 	}
 	switch {
@@ -56,7 +58,7 @@ func (r *live) advance() *Advance {
 	}
 	r.unreceived, r.unreceivedBytes = m.unreceived()
 	a.Unreceived, a.UnreceivedBytes = r.unreceived, r.unreceivedBytes
-	if r.run.Feature >= 2 {
+	if r.run.Feature >= feature.AwaitedSignals {
 		a.Signals = m.awaitedSignals()
 	}
 	return a
@@ -68,7 +70,7 @@ func (r *live) beginsByWaiting(a *Advance) bool {
 	if r.run.Advance > 0 || r.m.halted() {
 		return false
 	}
-	return !a.Busy || r.run.Feature >= 2 && len(r.m.awaitedSignals()) > 0
+	return !a.Busy || r.run.Feature >= feature.AwaitedSignals && len(r.m.awaitedSignals()) > 0
 }
 
 // callEach calls the code with each input that waits, as rules 1 want.
@@ -152,7 +154,7 @@ func (r *live) newAdvance() *Advance {
 		Run: r.run.ID, Number: r.run.Number, Advance: r.run.Advance + 1, Nonce: rand.Uint64(),
 		Unreceived: r.unreceived, UnreceivedBytes: r.unreceivedBytes,
 	}
-	if r.run.Advance == 0 && r.run.Rules >= 2 {
+	if r.run.Advance == 0 && r.run.Rules >= replayrules.AllInputs {
 		a.Rules, a.Version = r.run.Rules, r.run.Version
 	}
 	return a
@@ -189,7 +191,7 @@ func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 			r.sure--
 			a.sure = true
 		} else {
-			a.Strict = r.run.Rules >= 2
+			a.Strict = r.run.Rules >= replayrules.AllInputs
 		}
 	default:
 		return p, false
@@ -290,7 +292,7 @@ func (r *live) halted(a *Advance) {
 // ended insists on the end where the code cannot look at later entries. By rules 2 it has seen
 // all that matters, or the advance is refused.
 func (r *live) ended(a *Advance) {
-	if !r.insist && len(r.entries) == 0 && r.run.Rules < 2 {
+	if !r.insist && len(r.entries) == 0 && r.run.Rules < replayrules.AllInputs {
 		return
 	}
 	for i := range a.Records {

@@ -1,5 +1,7 @@
 package workflows
 
+import "github.com/edri-io/edri/internal/replayrules"
+
 // By rules 2 the code sees with the result of a step every signal that was acknowledged before
 // the step returned. Such a signal may still be on its way from the leader to the worker. Most
 // runs get none, so the worker takes that for granted, and the cluster refuses the advance if it
@@ -13,7 +15,7 @@ package workflows
 // asksFirst reports whether the worker has to hear from the leader before the code may have the
 // results that wait.
 func (r *live) asksFirst() bool {
-	if r.run.Rules < 2 || len(r.results) == 0 || r.sure > 0 || !r.mailed && !r.m.mailed {
+	if r.run.Rules < replayrules.AllInputs || len(r.results) == 0 || r.sure > 0 || !r.mailed && !r.m.mailed {
 		return false
 	}
 	r.ask()

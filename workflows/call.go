@@ -6,22 +6,6 @@ import (
 	"time"
 )
 
-// By the rules of a run its code is called. Rules 1 are those of workers that know no others:
-// the code is called with each input alone, and the run's time is that of the input. So the
-// code misses signals that stand behind the input, and time stands still while nobody works.
-//
-// By rules 2 the code is called once with all inputs that are there, and the run's time is the
-// cluster's. Two facts of a call do not follow from the inputs: how many these were, unless it
-// was one, and the time, if the code asked for it. They are an event of the history behind the
-// inputs (KindCalled). A history without such events means the same by both rules, so a replay
-// follows the events alone.
-const currentRules = 2
-
-// knownRules are the newest that a worker knows. Only those that know rules 3 get runs with
-// failures that count no more (ResetRecord.Failures), or with results that a person gave
-// (StepResolved); the code of these is called by the run's own rules, 1 or 2.
-const knownRules = 3
-
 // call is a call of the code: inputs that it is given together.
 type call struct {
 	// at is the cluster's time; zero: the time is that of the last input.

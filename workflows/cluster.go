@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // Cluster is the part of a cluster that workers of workflows need. Package client implements it.
@@ -55,8 +57,8 @@ type Worker struct {
 	Credits int
 	// Held lists the runs that the worker still has from its previous session.
 	Held []Held
-	// Rules is the newest version of the calling rules that the worker supports (see call.go); 0
-	// means 1.
+	// Rules is the newest version of the calling rules that the worker supports (see
+	// internal/replayrules); 0 means 1.
 	Rules uint32
 	// Epoch is the cluster epoch to which the definitions and the held runs belong; zero: any.
 	Epoch event.Epoch
@@ -118,10 +120,10 @@ type Run struct {
 
 // rules returns the rules of a run for a worker. The one that begins a run chooses them.
 func (r *Run) rules() uint32 {
-	if r.Rules == 0 && r.Advance == 0 && r.Feature >= 2 {
-		return currentRules
+	if r.Rules == 0 && r.Advance == 0 && r.Feature >= feature.ReplayRules {
+		return replayrules.Current
 	}
-	return max(1, r.Rules)
+	return max(replayrules.EachInput, r.Rules)
 }
 
 // Range is a part of the stream run/ID, both ends included.

@@ -65,8 +65,8 @@
 //
 // A worker gives the code all inputs that have arrived for its run, and the code runs until it
 // waits. The inputs, and the operations that the code asked for, are the records of one advance:
-// one commit, all of it or nothing. call.go has the rules by which the code is called, and ask.go
-// explains how no signal is missed.
+// one commit, all of it or nothing. Package internal/replayrules has the rules by which the code is
+// called, and ask.go explains how no signal is missed.
 //
 //	       entries (signals, timers, responses …)
 //	leader ───────────────────────────▶ inputs ──▶ code, on coroutines

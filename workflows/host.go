@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 const (
@@ -144,7 +145,7 @@ func (h *host) asWorker() Worker {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.load.begin()
-	w := Worker{Name: h.cfg.Name, Rules: knownRules, Epoch: h.epoch, Credits: max(0, h.cfg.CacheSize-len(h.runs))}
+	w := Worker{Name: h.cfg.Name, Rules: replayrules.Newest, Epoch: h.epoch, Credits: max(0, h.cfg.CacheSize-len(h.runs))}
 	for name := range h.defs {
 		w.Workflows = append(w.Workflows, name)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // live is a run in a worker's memory. Its messages are posted; one goroutine at a time takes
@@ -173,7 +174,7 @@ func (r *live) assigned(a *Assign) {
 	r.next = a.Run.Entry + 1
 	r.take(a.Entries)
 	r.draining = r.draining || r.h.isClosing()
-	if r.run.Rules >= 2 && areMany(a.Entries) {
+	if r.run.Rules >= replayrules.AllInputs && areMany(a.Entries) {
 		r.ask() // others may follow, and the code is to see all
 	}
 }

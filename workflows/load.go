@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"sync/atomic"
+
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // The leader gives runs to workers with free slots first, so a worker tells how many steps have a
@@ -39,7 +41,7 @@ func (h *host) countAssigned(a *Assign) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.load.assigned++
-	h.load.tells = h.load.tells || a.Run.Feature >= 2
+	h.load.tells = h.load.tells || a.Run.Feature >= feature.WorkerLoad
 }
 
 func (h *host) loadLocked() Load {

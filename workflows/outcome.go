@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // upgradePause is how long a run that needs a higher feature level waits before it is assigned
@@ -15,7 +16,7 @@ const upgradePause = 10 * time.Second
 func (r *live) resend() {
 	switch {
 	case r.sent == nil:
-	case r.sent.level() > max(1, r.run.Feature):
+	case r.sent.level() > max(feature.First, r.run.Feature):
 		r.h.cfg.Logger.Warn("run waits until all nodes of the cluster are upgraded", "run", r.run.ID, "feature_level", r.sent.level())
 		r.later(upgradePause, func() { r.give("it asks for the cluster's feature level") })
 	default:
@@ -26,14 +27,14 @@ func (r *live) resend() {
 
 // level is the feature level that the cluster must have for an advance.
 func (a *Advance) level() uint32 {
-	level := uint32(1)
+	level := uint32(feature.First)
 	for i := range a.Records {
 		switch await, ok := a.Records[i].Do.(AwaitEvent); {
 		case !ok:
 		case await.StreamPrefix != "":
-			return 3
+			return feature.AwaitStreamPrefix
 		case await.After != 0:
-			level = 2
+			level = feature.AwaitAfter
 		}
 	}
 	return level

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // query answers a query, of a run in memory or of a copy.
@@ -58,7 +60,7 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 // foresee calls the code with entries that the run has not consumed. An update among them may
 // still be refused, so the code does not hear of it.
 func (m *machine) foresee(entries []Entry, now time.Time) {
-	if m.run.Rules >= 2 && !m.halted() {
+	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
 		m.callAt(now)
 	}
 	for i := range entries {
@@ -67,7 +69,7 @@ func (m *machine) foresee(entries []Entry, now time.Time) {
 			continue
 		}
 		m.give(input{kind: e.Kind, time: e.Time, data: e.Data})
-		if m.run.Rules < 2 {
+		if m.run.Rules < replayrules.AllInputs {
 			m.callCode()
 		}
 	}

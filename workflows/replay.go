@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // A history is a sequence of inputs, each followed by the operations that the code asked for:
@@ -28,7 +29,7 @@ import (
 //	                 asked for    cut    asked for   again
 //
 // Where the code was called with several inputs at once, or asked for the time, an event
-// behind them says so: see call.go and tape.go.
+// behind them says so: see replayrules.AllInputs and tape.go.
 
 // replay is a machine's place in the recorded history.
 type replay struct {
@@ -173,7 +174,7 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	run := Run{Type: def.name, Version: def.version}
 	if wasReset(history) {
-		run.Rules = currentRules // the code may not have been called since
+		run.Rules = replayrules.Current // the code may not have been called since
 	}
 	m := newMachine(def, run, DefaultStuckAfter)
 	defer m.close()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // asked is the last record by which an op was asked for, to ask for it once more.
@@ -33,7 +34,7 @@ func (m *machine) applyReset(cut event.Revision, ended []uint64) {
 			continue // by an op before it in this loop
 		}
 		o.heartbeat = nil
-		if o.kind == opStep && m.run.Rules >= 2 {
+		if o.kind == opStep && m.run.Rules >= replayrules.AllInputs {
 			o.limit()
 		}
 		behind := o.opened.kind != "" && (o.opened.at == 0 || o.opened.at > cut)

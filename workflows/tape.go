@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // tape is the part of a history that a replay has read and not played yet: calls of the code,
@@ -152,7 +153,7 @@ func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.T
 // code came to nothing, or may never have been called.
 func (m *machine) playEnd(t *tape, now time.Time) {
 	last := len(t.calls) - 1
-	played, called, isNew := 0, last, m.run.Rules >= 2 && m.run.Advance == 0
+	played, called, isNew := 0, last, m.run.Rules >= replayrules.AllInputs && m.run.Advance == 0
 	if isNew {
 		// A reset may have cut the history between inputs that belong to one call.
 		for called > 0 && t.isQuiet(called-1) {

@@ -28,7 +28,7 @@ type node struct {
 	steps   map[string]*node   // all schemas directly in it, definitions too, by their step
 	target  *node              // of $ref, once it is resolved
 	draft   draft
-	extends bool // it has something that needs extendedLevel
+	extends bool // it has something that needs feature.ExtendedSchemas
 
 	// constraints has the keywords that are more than notes, except $ref, in the order of their names.
 	constraints []string

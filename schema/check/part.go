@@ -18,7 +18,7 @@ type part struct {
 	bundle   map[string]any
 	patterns map[string]*syntax.Prog
 	count    int  // of all its schemas
-	extends  bool // it needs extendedLevel
+	extends  bool // it needs feature.ExtendedSchemas
 	// One of the two checks the data. The library is ten times slower and takes the schemas that
 	// have a keyword which the scanner does not know.
 	rule    *rule

@@ -15,7 +15,7 @@ const (
 	maxPatternBytes = 2000
 	// maxPatternSize bounds the instructions of a compiled pattern.
 	maxPatternSize = 5000
-	// Nodes below extendedLevel have these limits for basicSize: of a pattern, and of all in a schema.
+	// Nodes below feature.ExtendedSchemas have these limits for basicSize: of a pattern, and of all in a schema.
 	maxBasicPatternSize  = 2000
 	maxBasicPatternSizes = 20_000
 )

@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 const draft7URL = `$schema: "http://json-schema.org/draft-07/schema#"`
 
-// extended has schemas that need extendedLevel, with data that fits and data that does not.
+// extended has schemas that need feature.ExtendedSchemas, with data that fits and data that does not.
 var extended = map[string]struct{ schema, named, good, bad string }{
 	"$defs":                {`{$defs: {C: {enum: [red]}}, properties: {c: {$ref: "#/$defs/C"}}}`, ``, `{"c":"red"}`, `{"c":"blue"}`},
 	"definitions":          {`{definitions: {C: {type: string}}, allOf: [{$ref: "#/definitions/C"}]}`, ``, `"a"`, `1`},
@@ -71,7 +72,7 @@ func TestSchemasOfOtherToolsAreChecked(t *testing.T) {
 					t.Errorf("%s: got breaks %v", way, breaks)
 				}
 			}
-			if got := parsed.FeatureLevel(); got != extendedLevel {
+			if got := parsed.FeatureLevel(); got != feature.ExtendedSchemas {
 				t.Errorf("it needs feature level %d", got)
 			}
 		})
@@ -82,11 +83,11 @@ func TestSchemasThatAllNodesKnowNeedNoNewLevel(t *testing.T) {
 	t.Parallel()
 	typ := version(t, `{$schema: "`+draft2020URL+`", anyOf: [{$ref: "#/schemas/A"}], maxLength: 3, enum: [a], pattern: "^[a-z]{1,255}$"}`,
 		`A: {items: {$ref: "#/schemas/A"}}, Unused: {$id: a}`)
-	if got := typ.FeatureLevel(); got != basicLevel {
+	if got := typ.FeatureLevel(); got != feature.EventTypes {
 		t.Errorf("it needs feature level %d", got)
 	}
 	many := version(t, `{allOf: [`+strings.Repeat(`{pattern: "[a-z]{1,255}"},`, 20)+`]}`, ``)
-	if got := many.FeatureLevel(); got != extendedLevel {
+	if got := many.FeatureLevel(); got != feature.ExtendedSchemas {
 		t.Errorf("many patterns need feature level %d", got)
 	}
 }

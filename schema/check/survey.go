@@ -35,7 +35,7 @@ type survey struct {
 	patternSize, basicSizes int
 	// library: there are keywords that only the library applies.
 	library bool
-	// extends: something needs extendedLevel.
+	// extends: something needs feature.ExtendedSchemas.
 	extends bool
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // MaxTypeBytes is the size of the largest encoded type, the schemas that it refers to included.
@@ -37,22 +38,14 @@ func (t *Type) Recorded() bool { return !t.unrecorded }
 // Kept reports whether the messages of a tunnel are events in the history.
 func (t *Type) Kept() bool { return t.kept }
 
-// Feature levels of the cluster from which on every node can decode a type.
-const (
-	basicLevel = 3
-	// extendedLevel knows definitions, $id, anchors, references other than #/schemas/NAME, older drafts,
-	// the notes of other tools, and larger patterns and those with the escapes of ECMA-262.
-	extendedLevel = 4
-)
-
 // FeatureLevel returns the feature level that a cluster needs before it registers the type.
 func (t *Type) FeatureLevel() uint32 {
 	for _, p := range t.parts() {
 		if p.extends {
-			return extendedLevel
+			return feature.ExtendedSchemas
 		}
 	}
-	return basicLevel
+	return feature.EventTypes
 }
 
 // parts returns the schemas that the type has, by inData and inResponse.

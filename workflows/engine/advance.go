@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -48,7 +49,7 @@ func (w *work) advanceRun(o advanceOp) ([]byte, error) {
 	if err := w.unseen(r, &o); err != nil {
 		return nil, err
 	}
-	if o.rules == 2 && r.rules() == 0 {
+	if o.rules == replayrules.AllInputs && r.rules() == 0 {
 		r.marks |= markRules2
 	}
 	r.advance, r.nonce, r.dirty, r.came = o.advance, o.nonce, true, r.last

@@ -3,6 +3,7 @@ package engine
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // Ender is a state machine that is told of the ends of runs, to go on where one of its own
@@ -40,7 +41,7 @@ func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) 
 	if len(o.id) == 0 {
 		o.id = []byte(id)
 	}
-	if tx.Feature() < 2 {
+	if tx.Feature() < feature.ScheduledTime {
 		scheduled = 0 // runs did not know it
 	}
 	err = m.within(tx.In(machineName), func(w *work) error {

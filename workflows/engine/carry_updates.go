@@ -3,6 +3,7 @@ package engine
 import (
 	"encoding/binary"
 
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -16,16 +17,13 @@ import (
 // A caller that has lost its answer sends the update again, perhaps to a later run. So a run that
 // continues leaves a row 'U' for each update that it has answered, until it is forgotten.
 
-// chainUpdatesLevel is the feature level that defers updates, and has rows 'U'.
-const chainUpdatesLevel = 4
-
 // unanswered is the message of an update that the run has ended without.
 const unanswered = "the run ended before it had an answer"
 
 // defers reports whether a worker's rejection of an update says that the code takes no more updates.
 // The words are part of the workers' protocol.
 func (w *work) defers(reject []byte) bool {
-	if len(reject) == 0 || w.tx.Feature() < chainUpdatesLevel {
+	if len(reject) == 0 || w.tx.Feature() < feature.UpdatesAcrossRuns {
 		return false
 	}
 	typ, message := member(reject, "type"), member(reject, "message")
@@ -55,7 +53,7 @@ func (w *work) answeredBefore(r *run, id []byte) (uint64, error) {
 
 // leaveAnswered lets the later runs of r's chain find updates that r has answered.
 func (w *work) leaveAnswered(r *run, ids [][]byte) {
-	if w.tx.Feature() < chainUpdatesLevel {
+	if w.tx.Feature() < feature.UpdatesAcrossRuns {
 		return
 	}
 	for _, id := range ids {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // unhandled is how workers of all versions reject an update behind their code's end.
@@ -27,7 +28,7 @@ func deferring(t *testing.T, level uint32) (p *plant, number uint64) {
 
 func TestADeferredUpdateGoesToTheNextRunBeforeLaterOnes(t *testing.T) {
 	t.Parallel()
-	p, first := deferring(t, chainUpdatesLevel)
+	p, first := deferring(t, feature.UpdatesAcrossRuns)
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
 	equal(t, "inbox", p.inbox("o-1"), `1 update.accepted {"id":"u-2","name":"add","input":2} | 2 update.accepted {"id":"u-3","name":"add","input":3}`)
 	p.mustStep("o-1", entryRecord(1), finishRecord("u-2", "3"))
@@ -37,7 +38,7 @@ func TestADeferredUpdateGoesToTheNextRunBeforeLaterOnes(t *testing.T) {
 
 func TestADeferredUpdateFailsIfItsRunDoesNotContinue(t *testing.T) {
 	t.Parallel()
-	p, first := deferring(t, chainUpdatesLevel)
+	p, first := deferring(t, feature.UpdatesAcrossRuns)
 	equal(t, "before the end", p.answerOf(first, "u-2"), "open")
 	p.must(terminateRun("o-1", ""))
 	equal(t, "after the end", p.answerOf(first, "u-2"), "failed "+unhandled)
@@ -47,7 +48,7 @@ func TestADeferredUpdateFailsIfItsRunDoesNotContinue(t *testing.T) {
 
 func TestAChainKnowsAnUpdateUntilItsRunIsForgotten(t *testing.T) {
 	t.Parallel()
-	p, first := deferring(t, chainUpdatesLevel)
+	p, first := deferring(t, feature.UpdatesAcrossRuns)
 	for range 3 {
 		p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
 	}
@@ -62,7 +63,7 @@ func TestAChainKnowsAnUpdateUntilItsRunIsForgotten(t *testing.T) {
 
 func TestAnotherChainOfTheIDKnowsNoUpdates(t *testing.T) {
 	t.Parallel()
-	p, _ := deferring(t, chainUpdatesLevel)
+	p, _ := deferring(t, feature.UpdatesAcrossRuns)
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
 	p.must(terminateRun("o-1", ""))
 	p.must(updateRun("o-1", "u-1", "add", "1")) // a repeat, and not run_ended
@@ -75,7 +76,7 @@ func TestAnotherChainOfTheIDKnowsNoUpdates(t *testing.T) {
 // Entries of the log from before the level must come to the state that they came to then.
 func TestUpdatesBelowTheLevelOfChains(t *testing.T) {
 	t.Parallel()
-	p, first := deferring(t, chainUpdatesLevel-1)
+	p, first := deferring(t, feature.UpdatesAcrossRuns-1)
 	equal(t, "u-2", p.answerOf(first, "u-2"), "failed "+unhandled)
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
 	p.must(updateRun("o-1", "u-1", "add", "1"))

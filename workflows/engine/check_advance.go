@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -25,7 +26,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 		return invalid("advance: is missing")
 	case o.unreceived > 1<<32 || o.unreceivedBytes > 1<<48:
 		return invalid("unreceived: no history has %d signals of %d bytes", o.unreceived, o.unreceivedBytes)
-	case o.rules > maxRules || o.rules != 0 && o.advance != 1:
+	case o.rules > replayrules.Current || o.rules != 0 && o.advance != 1:
 		return invalid("rules: %d are not known, or do not come with the first advance", o.rules)
 	case o.version != 0 && o.rules == 0:
 		return invalid("version: comes with rules")

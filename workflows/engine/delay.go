@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
@@ -9,7 +10,9 @@ import (
 // is canceled: it ends without its code.
 
 // idle reports whether a run waits for its delay, and ends at once where it is canceled.
-func (w *work) idle(r *run) bool { return r.is(flagDelayed) && w.tx.Feature() >= 2 }
+func (w *work) idle(r *run) bool {
+	return r.is(flagDelayed) && w.tx.Feature() >= feature.CancelDelayedRuns
+}
 
 // cancelIdle cancels a run that waits for its delay.
 func (w *work) cancelIdle(r *run, reason []byte) error {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
@@ -15,7 +16,7 @@ func (w *work) endOp(r *run, o *record) error {
 		return fmt.Errorf("end: %v", err)
 	}
 	came := r.last
-	if w.tx.Feature() >= 2 {
+	if w.tx.Feature() >= feature.EndDespiteOwnEntries {
 		came = r.came // without entries that this advance caused, such as a child's end
 	}
 	if came > r.read && !c.insist {

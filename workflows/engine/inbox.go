@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
@@ -56,7 +57,7 @@ func (w *work) sendSignal(r *run, s *signal) error {
 // deliverMail is deliver for signals and updates, which it refuses from a run with too many.
 func (w *work) deliverMail(r *run, kind string, data []byte) error {
 	switch events := r.events + r.last - r.read; {
-	case events >= maxMailEvents && w.tx.Feature() >= 2 && kind != workflows.KindStepResolved:
+	case events >= maxMailEvents && w.tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, and takes no signals and updates from %d on: let it continue as new", r.name(), events, maxMailEvents)
 	case r.mail >= maxMail:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has %d signals and updates that it has not taken, the most there may be", r.name(), r.mail)

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/inbox"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -240,7 +241,7 @@ func (d *dispatcher) changed(n noteRun) {
 		t.update(n)
 	}
 	switch {
-	case t.holder != nil && t.rules == repairedRules && t.holder.rules < repairedRules:
+	case t.holder != nil && t.rules == replayrules.Repaired && t.holder.rules < replayrules.Repaired:
 		d.takeAway(t)
 	case t.holder != nil && t.last > t.sent && !t.paused:
 		d.fed = append(d.fed, t)

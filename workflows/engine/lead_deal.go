@@ -5,14 +5,12 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
 // maxAssigned is how many runs are given out before others have their turn.
 const maxAssigned = 256
-
-// newestPool are the newest rules that a run may need.
-const newestPool = repairedRules
 
 // pool names the workers that can have a run: those which know its workflow, and its rules.
 type pool struct {
@@ -27,7 +25,7 @@ func (s *Session) pools() []pool {
 	var list []pool
 	for _, of := range s.workflows {
 		list = append(list, pool{Workflow: of})
-		for rules := uint32(2); rules <= min(s.rules, newestPool); rules++ {
+		for rules := uint32(replayrules.AllInputs); rules <= min(s.rules, replayrules.Newest); rules++ {
 			list = append(list, pool{of, rules})
 		}
 	}
@@ -142,8 +140,8 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 	s.assigned++
 	a := &workflows.Assign{Run: stateOf(r), Entries: entries}
 	a.Run.Feature = v.Feature
-	if a.Run.Rules == 0 && s.rules < 2 {
-		a.Run.Rules = 1 // or a worker whose header was lost on its way would get no run that it began
+	if a.Run.Rules == 0 && s.rules < replayrules.AllInputs {
+		a.Run.Rules = replayrules.EachInput // or a worker whose header was lost on its way would get no run that it began
 	}
 	if r.events == 1 {
 		first, err := firstEvent(v, r)

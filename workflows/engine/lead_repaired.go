@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -11,7 +12,9 @@ import (
 // older worker has: then it is taken away from that, as if the worker was lost.
 
 // replays reports whether a worker knows all that may be in the history of a run.
-func (s *Session) replays(r *run) bool { return !r.marked(markRepaired) || s.rules >= repairedRules }
+func (s *Session) replays(r *run) bool {
+	return !r.marked(markRepaired) || s.rules >= replayrules.Repaired
+}
 
 // takeAway takes a run from a worker that cannot go on with it.
 func (d *dispatcher) takeAway(t *task) {
@@ -26,7 +29,7 @@ func (d *dispatcher) takeAway(t *task) {
 
 // known returns the entries that a worker may have: those before the first that it does not know.
 func (s *Session) known(entries []workflows.Entry) []workflows.Entry {
-	if s.rules >= repairedRules {
+	if s.rules >= replayrules.Repaired {
 		return entries
 	}
 	i := slices.IndexFunc(entries, func(e workflows.Entry) bool { return e.Kind == workflows.KindStepResolved })

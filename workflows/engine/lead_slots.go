@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -79,7 +80,7 @@ func (d *dispatcher) balance() {
 		case room == 0 || s.credits == 0:
 		case s.load.Slots > 0:
 			free[s] = room
-		case len(s.held) == 0 && s.rules >= 2: // else it is of a version that never tells
+		case len(s.held) == 0 && s.rules >= replayrules.AllInputs: // else it is of a version that never tells
 			free[s] = 1 // at least
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -222,12 +223,12 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 		}
 		waiting, workers := len(q.tasks), len(q.workers)
 		subject := fmt.Sprintf("%s%s: version %d", troubleAlarm, of.Type, of.Version)
-		if of.rules >= 2 {
+		if of.rules >= replayrules.AllInputs {
 			subject += ", newer workers"
 		}
 		add(subject, q.tasks[0].number, func(_ *trouble, run string) string {
 			why := "no worker has this version: start one, or see edri workflow versions " + of.Type
-			if of.rules >= 2 {
+			if of.rules >= replayrules.AllInputs {
 				why = "they need a worker built with a newer edri release: start one"
 			}
 			if workers > 0 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/workflows"
 )
@@ -143,7 +144,7 @@ func (d *dispatcher) judgeVersions(now int64) {
 	v := &d.versions
 	if !v.leveled {
 		view := d.node.View()
-		v.leveled = view.Feature >= 2
+		v.leveled = view.Feature >= feature.WorkflowVersions
 		view.Close()
 	}
 	if !v.leveled {

@@ -7,7 +7,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )
@@ -47,8 +49,8 @@ func (w *work) reset(o resetOp) ([]byte, error) {
 		id: r.id, typ: r.typ, correlation: r.correlation,
 		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks,
 	}
-	if w.tx.Feature() >= 2 {
-		if r.rules() == 1 {
+	if w.tx.Feature() >= feature.ReplayRules {
+		if r.rules() == replayrules.EachInput {
 			next.marks |= markRules1
 		}
 		if events == 1 {
@@ -249,7 +251,7 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 	}
 	size := 0
 	children := map[uint64]bool{} // that the code had asked for by then
-	isFirst, beforeCancel := v.Feature >= 3, false
+	isFirst, beforeCancel := v.Feature >= feature.RepairRuns, false
 	err = eachEvent(v, r, func(at event.Revision, e *event.Event) error {
 		kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 		if at <= revision {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/store"
 	"github.com/edri-io/edri/workflows"
@@ -74,9 +75,6 @@ const (
 // markKept are those that hold for good.
 const markKept = markMoved | markRules1 | markRules2 | markRepaired
 
-// maxRules are the newest rules by which code is called.
-const maxRules = 2
-
 // run is the row of a run, all that an advance changes:
 //
 //	version | status | flags | uvarints: version, advance, nonce, last, read, mail, bytes,
@@ -129,23 +127,20 @@ func (r *run) marked(mark byte) bool { return r.marks&mark != 0 }
 func (r *run) rules() uint32 {
 	switch {
 	case r.marked(markRules2):
-		return 2
+		return replayrules.AllInputs
 	case r.marked(markRules1), r.advance > 0:
-		return 1
+		return replayrules.EachInput
 	}
 	return 0
 }
-
-// repairedRules are those that a worker must know to replay a history that a person has repaired.
-const repairedRules = 3
 
 // needs are the rules that a worker must know to have the run; 0: any worker does.
 func (r *run) needs() uint32 {
 	switch {
 	case r.marked(markRepaired):
-		return repairedRules
-	case r.rules() >= 2:
-		return 2
+		return replayrules.Repaired
+	case r.rules() >= replayrules.AllInputs:
+		return replayrules.AllInputs
 	}
 	return 0
 }

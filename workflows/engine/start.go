@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
@@ -152,7 +153,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 		id: clone(o.id), typ: clone(o.typ), correlation: clone(o.correlation),
 	}
 	r.first = r.number
-	if w.tx.Feature() >= 2 {
+	if w.tx.Feature() >= feature.WorkflowVersions {
 		r.marks = markUnbegun
 		if from.anyVersion {
 			r.marks |= markFree

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -18,7 +19,7 @@ func (m *Machine) table() []core.Row {
 	return []core.Row{
 		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*work).define)).
 			Needs(func(d definition) []core.Right { return on(core.Define, d.name) }),
-		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, (*work).setVersion)).Since(2).
+		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, (*work).setVersion)).Since(feature.WorkflowVersions).
 			Needs(func(o versionOp) []core.Right { return on(core.Control, o.typ) }),
 		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).
 			NeedsIn(func(v *core.View, o startOp) ([]core.Right, error) { return starts(v, &o, false) }),
@@ -33,7 +34,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.RetryRun, "retry_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).retry))).NeedsIn(controls),
 		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).
 			NeedsIn(func(v *core.View, o resetOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(3).
+		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(feature.RepairRuns).
 			NeedsIn(func(v *core.View, o completeOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
 		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().NeedsIn(controls),
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
@@ -41,9 +42,9 @@ func (m *Machine) table() []core.Row {
 
 		// The leader's own.
 		core.Op(ops.LoseRuns, "lose_runs", decodeLose, nil, execute(m, (*work).lose)),
-		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(2),
-		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(2),
-		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(2),
+		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter),
+		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(feature.WorkflowVersions),
+		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(feature.WorkflowVersions),
 	}
 }
 
@@ -70,18 +71,18 @@ func (m *Machine) countedAdvance() func(*core.Tx, advanceOp) ([]byte, error) {
 }
 
 func levelOfAdvance(o advanceOp) uint32 {
-	level := uint32(1)
+	level := uint32(feature.First)
 	if len(o.signals) > 0 || o.rules != 0 || o.strict {
-		level = 2
+		level = max(feature.AwaitedSignals, feature.ReplayRules)
 	}
 	for i := range o.records {
 		if r := &o.records[i]; r.do == doAwaitEvent {
 			switch c, err := decodeAwaitEvent(r.command); {
 			case err != nil: // check refuses it
 			case len(c.prefix) > 0:
-				return 3
+				return feature.AwaitStreamPrefix
 			case c.after > 0:
-				level = 2
+				level = max(level, feature.AwaitAfter)
 			}
 		}
 	}
@@ -90,9 +91,9 @@ func levelOfAdvance(o advanceOp) uint32 {
 
 func levelOfReset(o resetOp) uint32 {
 	if o.repairs() {
-		return 3
+		return feature.RepairRuns
 	}
-	return 1
+	return feature.First
 }
 
 func (m *Machine) checkAdvanceOp(o advanceOp) error { return refuses(o.id, m.checkAdvance(o)) }

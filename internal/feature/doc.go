@@ -1,0 +1,140 @@
+// Package feature names what each feature level of a cluster changes.
+//
+// The level is part of the replicated state. It decides which operations the log may contain,
+// and what effect they have. The leader raises it when the binaries of all members support more.
+// It never goes down, and a binary that does not support it does not start.
+//
+// A level that has been released is closed: its names and their effects never change, because
+// old entries must replay to the same state. To change an effect or to add an operation, add a
+// name to the open level, and keep the old effect below that name. The first such change after a
+// release opens the next level and raises Newest.
+//
+// Code compares levels with these names only; internal/project/levels_test.go checks that.
+package feature
+
+const (
+	// First is the level of a new state, and of all that has no name below.
+	First = 1
+	// Newest is the highest level that this binary supports.
+	Newest = 4
+)
+
+// Level 2, closed.
+const (
+	// BoundCommits makes a follower name the term in which the leader may propose forwarded commits.
+	BoundCommits = 2
+	// StreamsInWindow makes the deduplication window remember the stream of each event, and purges.
+	StreamsInWindow = 2
+	// Unsearched lets a commit say where its caller stopped searching the history for duplicates.
+	Unsearched = 2
+	// LongNames raises the limit for names in events, and for streams that are named after them,
+	// from event.MaxNameBytes to event.MaxStreamBytes.
+	LongNames = 2
+	// DeleteProducers adds the operation that deletes a named producer.
+	DeleteProducers = 2
+	// PausedRestore adds the setting that keeps a restored cluster paused.
+	PausedRestore = 2
+
+	// ForgetDeadLetters lets the leader delete old dead letters whose events retention has ended.
+	ForgetDeadLetters = 2
+
+	// CronDialects allows expressions with tabs, and with the weekdays of crontabs.
+	CronDialects = 2
+	// BackfillOverlap gives a backfill its own overlap policy. A backfill waits for running work,
+	// where level 1 skipped times.
+	BackfillOverlap = 2
+	// StopBackfill adds the operation that stops a backfill.
+	StopBackfill = 2
+	// ReplaceWaits makes a fire that replaces earlier fires drop the buffered ones, and wait until
+	// the canceled runs have ended.
+	ReplaceWaits = 2
+	// PauseSkipsBuffered makes a paused schedule skip its buffered fires.
+	PauseSkipsBuffered = 2
+	// KeepPassedTimes lets an update of a schedule keep an "at" or "end" that has passed.
+	KeepPassedTimes = 2
+	// KeepDueTimes makes a changed schedule still fire for all times that were due, and makes a
+	// deleted schedule report its unfinished work.
+	KeepDueTimes = 2
+	// ScheduledTime tells a run the time for which its schedule started it.
+	ScheduledTime = 2
+
+	// ReplayRules lets a run's first advance choose its replay rules (package replayrules), and
+	// adds strict advances. A reset keeps the rules.
+	ReplayRules = 2
+	// WorkflowVersions lets a person or the leader choose a workflow's version, and move runs to it.
+	WorkflowVersions = 2
+	// WorkerLoad lets workers report their load to the leader.
+	WorkerLoad = 2
+	// AwaitedSignals lets an advance name the signals that the code waits for.
+	AwaitedSignals = 2
+	// AwaitAfter lets a run wait for an event that may be in the history already.
+	AwaitAfter = 2
+	// CancelDelayedRuns ends a canceled run at once if it still waits for its delay.
+	CancelDelayedRuns = 2
+	// EndDespiteOwnEntries lets a run end although its last advance added entries to its inbox.
+	EndDespiteOwnEntries = 2
+	// HistoryLimitsSignals refuses signals and updates for a run whose history is too long.
+	HistoryLimitsSignals = 2
+)
+
+// Level 3, closed.
+const (
+	// APIOverRaftPort lets nodes call each other's API over the Raft port.
+	APIOverRaftPort = 3
+	// PackedSegments lets nodes compress sealed segments. Older binaries cannot read such files.
+	PackedSegments = 3
+	// PrincipalsInSeals adds the caller, the editions and refused events to the seal of a commit.
+	PrincipalsInSeals = 3
+	// Access adds the operations on roles, tokens and revoked keys.
+	Access = 3
+	// Audit makes each change of the cluster leave an event in the audit stream. A new cluster's
+	// first changes leave none, because they come before the level rises.
+	Audit = 3
+	// EventTypes adds the operation that registers event types.
+	EventTypes = 3
+	// RetentionRules adds retention by prefixes of streams and types.
+	RetentionRules = 3
+	// Erasures adds the operation that erases deleted events from the disks.
+	Erasures = 3
+	// ReusePurgedStreams lets a stream whose events are all purged take an append that expects no stream.
+	ReusePurgedStreams = 3
+	// DropStreams lets the leader delete the stream of a run whose events retention has ended.
+	DropStreams = 3
+
+	// Causes makes the events of a settlement record the delivered event as their cause.
+	Causes = 3
+	// IdempotencyKeys adds idempotency keys to commits and requests.
+	IdempotencyKeys = 3
+	// SubscriptionStreams lets a subscription select a stream or a prefix of streams.
+	SubscriptionStreams = 3
+	// Barriers lets a dead letter hold back the later events of its ordering key, and adds the
+	// operation that dismisses dead letters.
+	Barriers = 3
+
+	// AwaitStreamPrefix lets a run wait for an event in the streams with a prefix.
+	AwaitStreamPrefix = 3
+	// RepairRuns lets a person give a step its result. It also lets a reset discount failures and
+	// keep the results of children.
+	RepairRuns = 3
+)
+
+// Level 4, open.
+const (
+	// DeferredRights adds to the seal the caller's rights that only apply can check.
+	DeferredRights = 4
+	// OnCallRole adds the ready-made role oncall.
+	OnCallRole = 4
+	// ExtendedSchemas allows definitions, $id, anchors, references other than #/schemas/NAME, older
+	// drafts, the notes of other tools, larger patterns, and the escapes of ECMA-262 in patterns.
+	ExtendedSchemas = 4
+	// NarrowHolds makes a state machine hold back only those retention rules that would end events
+	// which it needs. Below it, every rule stops at the machine's first pin.
+	NarrowHolds = 4
+	// EraseResults makes an erasure drop the results that sessions keep.
+	EraseResults = 4
+	// EraseReasons makes an erasure empty the reasons of failed attempts whose events are gone.
+	EraseReasons = 4
+	// UpdatesAcrossRuns hands unanswered updates to the next run of a chain, and makes the chain
+	// remember the answered ones.
+	UpdatesAcrossRuns = 4
+)

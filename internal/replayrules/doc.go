@@ -1,0 +1,33 @@
+// Package replayrules names the versions of the rules by which a worker calls and replays the
+// code of a workflow.
+//
+// A worker tells the leader the newest rules that it knows, and gets only runs that it can replay.
+// The worker that begins a run chooses the run's rules, and the run keeps them. In messages and
+// rows, 0 means that no rules are given. Released rules never change: add a version.
+//
+// Code compares rules with these names only; internal/project/levels_test.go checks that.
+package replayrules
+
+const (
+	// EachInput calls the code with each input alone, and the run's time is the input's time.
+	// So the code misses signals that follow the input, and time stands still between inputs.
+	EachInput = 1
+
+	// AllInputs calls the code once with all inputs that have come, and the run's time is the
+	// cluster's time. An event behind the inputs (workflows.KindCalled) records their number,
+	// unless it is one, and the time, if the code asked for it. A history without such events
+	// means the same under both rules, so a replay follows the events alone.
+	AllInputs = 2
+
+	// Repaired replays a history that a person has repaired: it has discounted failures
+	// (workflows.ResetRecord.Failures) or a step's result that the person gave
+	// (workflows.StepResolved). The code is still called by the run's own rules.
+	Repaired = 3
+)
+
+const (
+	// Current are the rules that a worker chooses for a new run, and the newest that a run can have.
+	Current = AllInputs
+	// Newest are the newest rules that this version's workers know.
+	Newest = Repaired
+)
