@@ -1,7 +1,6 @@
 package access
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -12,11 +11,6 @@ import (
 )
 
 const machineName = "access"
-
-// Proposer has an operation executed; see consensus.Node.
-type Proposer interface {
-	Propose(ctx context.Context, op uint32, body []byte) error
-}
 
 // Access is the state machine, and its rows in the memory of this node.
 type Access struct {

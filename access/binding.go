@@ -1,7 +1,6 @@
 package access
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,36 +37,6 @@ func firstBindings(principal string) []string {
 		return []string{Admin}
 	}
 	return nil
-}
-
-// Bind gives a role to a principal. CheckRole says before whether there is such a role: one that does
-// not exist allows nothing, until somebody makes it.
-func Bind(ctx context.Context, p Proposer, principal, role string) error {
-	if err := checkNoSecret(principal); err != nil {
-		return err
-	}
-	return proposeBind(ctx, p, bindOp{principal: principal, role: role})
-}
-
-// Unbind takes a role from a principal.
-func Unbind(ctx context.Context, p Proposer, principal, role string) error {
-	return proposeBind(ctx, p, bindOp{principal: principal, role: role, unbind: true})
-}
-
-func proposeBind(ctx context.Context, p Proposer, o bindOp) error {
-	if err := event.CheckName("principal", o.principal); err != nil {
-		return err
-	}
-	if err := event.CheckName("name of a role", o.role); err != nil {
-		return err
-	}
-	switch kind, name, _ := strings.Cut(o.principal, "/"); {
-	case o.principal == Local:
-		return event.Errorf(event.CodeInvalid, "%s is always an administrator", Local)
-	case o.principal != Anonymous && (kind == o.principal || name == "" && !o.unbind || !slices.Contains([]string{"token", "client", "cert", "oidc"}, kind)):
-		return event.Errorf(event.CodeInvalid, "principal %q is none of token/NAME, client/NAME, cert/NAME, oidc/NAME and %s", o.principal, Anonymous)
-	}
-	return p.Propose(ctx, ops.BindRole, o.encode())
 }
 
 // StartClosed returns the operation that takes all rights from anonymous. A cluster that is made

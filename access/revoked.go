@@ -1,14 +1,12 @@
 package access
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -28,23 +26,6 @@ type RevokedKey struct {
 // Revoked reports whether certificates of a key are refused. Any goroutine may call it at any
 // time.
 func (a *Access) Revoked(key Key) bool { return a.known.Load().revoked[key] }
-
-// Revoke has certificates of a key refused by every node. The name is for people.
-func Revoke(ctx context.Context, p Proposer, key Key, name string) error {
-	return proposeRevoke(ctx, p, revokeOp{key: key[:], name: []byte(name)})
-}
-
-// Restore takes a key off the list of revoked ones.
-func Restore(ctx context.Context, p Proposer, key Key) error {
-	return proposeRevoke(ctx, p, revokeOp{key: key[:], restore: true})
-}
-
-func proposeRevoke(ctx context.Context, p Proposer, o revokeOp) error {
-	if err := event.CheckText("name of a revoked key", o.name, event.MaxNameBytes); err != nil {
-		return err
-	}
-	return p.Propose(ctx, ops.RevokeKey, o.encode())
-}
 
 // RevokedKeys lists the keys whose certificates are refused, in the order of their bytes.
 func RevokedKeys(v *core.View) (list []RevokedKey, err error) {

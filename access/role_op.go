@@ -1,32 +1,14 @@
 package access
 
 import (
-	"context"
 	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
-
-// SetRole makes a role, or gives it other grants.
-func SetRole(ctx context.Context, p Proposer, r Role) error {
-	if err := r.Check(); err != nil {
-		return err
-	}
-	return p.Propose(ctx, ops.SetRole, (&roleOp{name: r.Name, grants: appendLimit(encodeGrants(r.Grants), r.Limit)}).encode())
-}
-
-// DeleteRole deletes a role that no principal has.
-func DeleteRole(ctx context.Context, p Proposer, name string) error {
-	if err := (Role{Name: name}).Check(); err != nil {
-		return err
-	}
-	return p.Propose(ctx, ops.SetRole, (&roleOp{name: name, delete: true}).encode())
-}
 
 // Roles lists the roles that are not ready-made, in the order of their names.
 func Roles(v *core.View) (list []Role, err error) {

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -12,8 +11,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/redact"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -35,7 +32,7 @@ type Token struct {
 // Principal is who comes with the token. Several tokens may have one name.
 func (t Token) Principal() string { return "token/" + t.Name }
 
-// ID is by which people tell a name's tokens apart.
+// ID distinguishes tokens with the same name.
 func (t Token) ID() string { return hex.EncodeToString(t.Hash[:4]) }
 
 // tokens are all tokens, in parts by the first byte of their hash: a change copies one part.
@@ -59,37 +56,6 @@ func (a *Access) Token(token string, now time.Time) (Token, bool) {
 	hash := HashToken(token)
 	t, found := a.known.Load().tokens[hash[0]][hash]
 	return t, found && (t.Ends.IsZero() || now.Before(t.Ends))
-}
-
-// AddToken makes a token known by its hash, name and end.
-func AddToken(ctx context.Context, p Proposer, t Token) error {
-	if err := event.CheckText("name of a token", t.Name, event.MaxNameBytes-len("token/")); err != nil {
-		return err
-	}
-	if t.Name == "" {
-		return event.Errorf(event.CodeInvalid, "a token needs a name")
-	}
-	if err := checkNoSecret(t.Name); err != nil {
-		return err
-	}
-	o := tokenOp{hash: t.Hash[:], name: t.Name}
-	if !t.Ends.IsZero() {
-		o.ends = t.Ends.UnixNano()
-	}
-	return p.Propose(ctx, ops.AddToken, o.encode())
-}
-
-// checkNoSecret refuses a token in the place of a name. Names stand in lists, in logs and in the audit stream.
-func checkNoSecret(name string) error {
-	if redact.HasToken(name) {
-		return event.Errorf(event.CodeInvalid, "the name contains a token; use the name that 'edri tokens ls' shows")
-	}
-	return nil
-}
-
-// DeleteToken makes the cluster forget a token.
-func DeleteToken(ctx context.Context, p Proposer, hash Key) error {
-	return p.Propose(ctx, ops.DeleteToken, (&tokenOp{hash: hash[:]}).encode())
 }
 
 // Tokens lists all tokens by name, and those of a name by when they were made.

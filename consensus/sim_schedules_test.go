@@ -15,28 +15,22 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
+	"github.com/edri-io/edri/internal/machines"
 )
 
 // schedule makes every node run schedules, and one have a wrong clock.
 func (c *simCluster) schedule(wrong string, clock func() time.Time) {
 	c.tune = func(name string, cfg *consensus.Config) {
 		logger := slog.New(slog.DiscardHandler)
-		table := timers.New()
-		requests := router.New(table, logger)
-		keys := kv.New(table)
-		scheduler := cron.New(table, requests, keys, logger)
-		requests.Tell(scheduler)
-		mux, err := core.NewMux(table, requests, keys, scheduler)
+		set := machines.New(event.DefaultLimits(), logger)
+		mux, err := core.NewMux(set.List()...)
 		if err != nil {
 			c.Fatalf("mux: %v", err)
 		}
 		cfg.Machines = mux
 		cfg.Leading = []func(context.Context, *consensus.Node) error{
-			func(ctx context.Context, n *consensus.Node) error { return table.Run(ctx, n, logger) },
-			func(ctx context.Context, n *consensus.Node) error { return scheduler.Lead(ctx, n) },
+			func(ctx context.Context, n *consensus.Node) error { return set.Timers.Run(ctx, n, logger) },
+			func(ctx context.Context, n *consensus.Node) error { return set.Schedules.Lead(ctx, n) },
 		}
 		if name == wrong {
 			cfg.Clock = clock

@@ -14,15 +14,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/cron"
-	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/registry"
-	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
-	"github.com/edri-io/edri/workflows/engine"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/machines"
 )
 
 // Golden entries hold apply to released versions. Each file testdata/entries-VERSION.gz has
@@ -32,8 +27,8 @@ import (
 //
 // When this test fails, entries that exist have got another effect. To change an effect on
 // purpose, keep the old one while tx.Feature() (in this package: c.meta.Feature) is below
-// FeatureLevel, and test the new one in your package. No release has reached that level, so this
-// test then passes again. Never change a golden file.
+// a new name of the open level (internal/feature), and test the new one in your package. No
+// release has reached that level, so this test then passes again. Never change a golden file.
 //
 // A failure names the test of the release that made the entries. That test is most likely still
 // there, and shows the situation.
@@ -157,17 +152,7 @@ func rowsSum(t testing.TB, state *core.State) uint32 {
 // golden returns the state machines of a node.
 func golden(t testing.TB) *core.Mux {
 	t.Helper()
-	logger := slog.New(slog.DiscardHandler)
-	table := timers.New()
-	requests := router.New(table, logger)
-	keys := kv.New(table)
-	schedules := cron.New(table, requests, keys, logger)
-	runs := engine.New(table, requests, logger)
-	requests.Tell(schedules)
-	requests.Tell(runs)
-	schedules.Runs = runs
-	runs.Tell(schedules)
-	mux, err := core.NewMux(table, requests, keys, schedules, runs, access.New(), registry.New())
+	mux, err := core.NewMux(machines.New(event.DefaultLimits(), slog.New(slog.DiscardHandler)).List()...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,13 +1,11 @@
 package registry
 
 import (
-	"context"
 	"encoding/binary"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/jsonwrite"
-	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -34,18 +32,6 @@ type Change struct {
 
 	// level is the feature level at which all nodes can decode Puts, if it is above feature.EventTypes; else 0.
 	level uint32
-}
-
-// Apply makes a change. *event.Error check_failed says that another one came first.
-func Apply(ctx context.Context, p Proposer, c Change) error {
-	size := 0
-	for _, encoded := range c.Puts {
-		size += len(encoded)
-	}
-	if size > maxChangeBytes {
-		return event.TooLarge("types that change at a time, in bytes", int64(size), maxChangeBytes)
-	}
-	return p.Propose(ctx, ops.ApplyTypes, c.encode())
 }
 
 // encode writes operation 80: 1 expected number, 2 set, 3 names and types with their lengths, in the

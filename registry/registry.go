@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"context"
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
@@ -10,11 +9,6 @@ import (
 )
 
 const machineName = "registry"
-
-// Proposer has an operation executed; see consensus.Node.
-type Proposer interface {
-	Propose(ctx context.Context, op uint32, body []byte) error
-}
 
 // Registry is the state machine, and its rows in the memory of this node.
 type Registry struct{ known atomic.Pointer[known] }

@@ -17,8 +17,8 @@ import (
 // openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the
 // names by which browsers may reach it over loopback.
 func (s *Server) openHTTP(hosts []string) error {
-	registry, err := newRegistry(s.node.Status, s.router.Stats, append(s.latencies, quarantineCollector{s.node},
-		&timesCollector{s.node, s.cron}, &keysCollector{s.node}, &workflowsCollector{s.node, s.workflows}, s.certs, s.clients)...)
+	registry, err := newRegistry(s.node.Status, s.machines.Router.Stats, append(s.latencies, quarantineCollector{s.node},
+		&timesCollector{s.node, s.machines.Schedules}, &keysCollector{s.node}, &workflowsCollector{s.node, s.machines.Workflows}, s.certs, s.clients)...)
 	if err != nil {
 		return err
 	}
@@ -29,12 +29,12 @@ func (s *Server) openHTTP(hosts []string) error {
 	streams, endStreams := context.WithCancel(context.Background()) // ended by stop
 	handler, err := api.Handler(api.Config{
 		Node:       s.node,
-		Router:     s.router,
+		Router:     s.machines.Router,
 		Keys:       true,
-		Schedules:  s.cron,
-		Workflows:  s.workflows,
-		Access:     s.access,
-		Types:      s.types,
+		Schedules:  s.machines.Schedules,
+		Workflows:  s.machines.Workflows,
+		Access:     s.machines.Access,
+		Types:      s.machines.Types,
 		Limits:     s.cfg.Limits,
 		Version:    ReadBuild().Version,
 		Registerer: registry,
@@ -94,7 +94,7 @@ func fromThisMachine(h http.Handler) http.Handler {
 func (s *Server) metricsHandler(common prometheus.Gatherer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		named := prometheus.NewRegistry()
-		named.MustRegister(&subscriptionsCollector{s.router, api.HiddenFrom(r, core.Subscriptions)})
+		named.MustRegister(&subscriptionsCollector{s.machines.Router, api.HiddenFrom(r, core.Subscriptions)})
 		promhttp.HandlerFor(prometheus.Gatherers{common, named}, promhttp.HandlerOpts{
 			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at
 			ErrorLog:      metricsLog{s.logger},

@@ -28,7 +28,7 @@ func (s *Server) Client() (*client.Client, error) {
 		host = "localhost"
 	}
 	url := "http://" + net.JoinHostPort(host, port)
-	anyone, _ := s.access.Of(access.Anonymous)
+	anyone, _ := s.machines.Access.Of(access.Anonymous)
 	switch {
 	case s.cfg.scheme() == "https":
 		url = s.cfg.APIURL() // the certificate may hold no other name

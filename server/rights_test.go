@@ -56,16 +56,16 @@ func TestAnOpenClusterStaysOnItsMachineUnlessTold(t *testing.T) {
 	t.Parallel()
 	s := start(t, single(t))
 	s.awaitReady(t)
-	exposed := newRights(s.access, s.node, nil, true)
+	exposed := newRights(s.machines.Access, s.node, nil, true)
 	if err := exposed.learn(t.Context()); !errors.Is(err, ErrConfig) || !exposed.Behind() {
 		t.Errorf("an open cluster leaves its machine: %v", err)
 	}
-	alone := newRights(s.access, leaderless{s.node}, nil, true)
+	alone := newRights(s.machines.Access, leaderless{s.node}, nil, true)
 	alone.heardAgo(servesAlone + time.Second)
 	if err := alone.learn(t.Context()); !errors.Is(err, ErrConfig) {
 		t.Errorf("an open cluster without a leader leaves its machine: %v", err)
 	}
-	if r := newRights(s.access, leaderless{s.node}, nil, false); r.Behind() {
+	if r := newRights(s.machines.Access, leaderless{s.node}, nil, false); r.Behind() {
 		t.Error("an open cluster on its machine needs a leader")
 	}
 	if err := clientOf(t, s).UnbindRole(t.Context(), access.Anonymous, access.Admin); err != nil {

@@ -17,14 +17,9 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/internal/checking"
+	"github.com/edri-io/edri/internal/machines"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/registry"
-	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
-	"github.com/edri-io/edri/workflows/engine"
 )
 
 // How long the parts of a graceful stop may take: together less than stopWithin,
@@ -69,11 +64,7 @@ type Server struct {
 	logger *slog.Logger
 
 	node       *consensus.Node
-	access     *access.Access
-	types      *registry.Registry
-	router     *router.Router
-	cron       *cron.Scheduler
-	workflows  *engine.Engine
+	machines   *machines.Set
 	latencies  []prometheus.Collector
 	managers   []*managers.Manager
 	services   []Service
@@ -106,7 +97,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	if err := cfg.Check(); err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, logger: opts.Logger, managers: opts.Managers, services: opts.Services, access: access.New()}
+	s := &Server{cfg: cfg, logger: opts.Logger, managers: opts.Managers, services: opts.Services, machines: machines.New(cfg.Limits, opts.Logger)}
 	// The port first: a second start of the same node fails here, with the data
 	// directory untouched.
 	port, err := net.Listen("tcp", cfg.Listen)
@@ -116,7 +107,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	s.port = port
 	s.cfg.Listen = port.Addr().String() // with the port that 0 stood for
 	s.members = fromMembers{newHanded(port.Addr())}
-	if s.certs, err = openCertificates(cfg, s.access.Revoked, s.logger); err != nil {
+	if s.certs, err = openCertificates(cfg, s.machines.Access.Revoked, s.logger); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}
 	nodeConfig := s.nodeConfig(opts)
@@ -130,7 +121,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, errors.Join(fmt.Errorf("open node: %w", err), port.Close())
 	}
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
-	s.rights = newRights(s.access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
+	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
 	if err := s.openHTTP(cfg.hosts()); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), handOver)
 		defer cancel()
@@ -142,22 +133,8 @@ func New(cfg Config, opts Options) (*Server, error) {
 // addMachines adds the state machines above the journal, and their loops that run on
 // the leader.
 func (s *Server) addMachines(c *consensus.Config) error {
-	table := timers.New()
-	s.router = router.New(table, s.logger)
-	s.router.Limits = c.Limits
-	s.types = registry.New()
-	keys := kv.New(table)
-	keys.Limits = c.Limits
-	s.cron = cron.New(table, s.router, keys, s.logger)
-	s.cron.Limits = c.Limits
-	s.router.Tell(s.cron)
-	s.workflows = engine.New(table, s.router, s.logger)
-	s.workflows.Limits = c.Limits
-	s.router.Tell(s.workflows)
-	s.cron.Runs = s.workflows
-	s.workflows.Tell(s.cron)
-	s.latencies = timeWork(s.router, s.workflows)
-	mux, err := core.NewMux(table, s.router, keys, s.cron, s.workflows, s.access, s.types)
+	s.latencies = timeWork(s.machines.Router, s.machines.Workflows)
+	mux, err := core.NewMux(s.machines.List()...)
 	if err != nil {
 		return fmt.Errorf("set up state machines: %w", err)
 	}
@@ -167,10 +144,10 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		c.First = [][]byte{core.InternalCommit(op, body, 0)}
 	}
 	c.Leading = []func(context.Context, *consensus.Node) error{
-		func(ctx context.Context, n *consensus.Node) error { return table.Run(ctx, n, s.logger) },
-		func(ctx context.Context, n *consensus.Node) error { return s.router.Lead(ctx, n) },
-		func(ctx context.Context, n *consensus.Node) error { return s.cron.Lead(ctx, n) },
-		func(ctx context.Context, n *consensus.Node) error { return s.workflows.Lead(ctx, n) },
+		func(ctx context.Context, n *consensus.Node) error { return s.machines.Timers.Run(ctx, n, s.logger) },
+		func(ctx context.Context, n *consensus.Node) error { return s.machines.Router.Lead(ctx, n) },
+		func(ctx context.Context, n *consensus.Node) error { return s.machines.Schedules.Lead(ctx, n) },
+		func(ctx context.Context, n *consensus.Node) error { return s.machines.Workflows.Lead(ctx, n) },
 	}
 	return nil
 }

@@ -18,6 +18,10 @@ import (
 
 const module = "github.com/edri-io/edri"
 
+// machineList is the one internal package that stands above the state machines. The name
+// "internal/..." leaves it out.
+const machineList = "internal/machines"
+
 // layers says which folders of this module the code of a folder may import. A
 // name ending in /... stands for the folder and all below it; the longest
 // matching name decides. Every folder with Go code must match one.
@@ -46,11 +50,12 @@ var layers = map[string][]string{
 	"workflows":        {"event", "managers", "internal/..."},
 	"workflows/wire":   {"event", "internal/...", "managers", "workflows", "api/edriv1/..."},
 	"workflows/engine": {"event", "store", "log", "internal/...", "core", "timers", "router", "managers", "managers/kv", "cron", "workflows"},
+	machineList:        {"event", "core", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine"},
 	// For tests of packages that implement or use the cluster of managers.
 	"core/coretest":           {"event", "core"},
 	"managers/managerstest":   {"event", "managers"},
 	"client/clienttest":       {"event", "managers/managerstest", "workflows", "workflows/workflowstest", "client"},
-	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
+	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":          {"api/edriv1/..."},
 	"api":                     {"event", "internal/...", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema/check", "timers", "router", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"client":                  {"event", "internal/abort", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
@@ -59,7 +64,7 @@ var layers = map[string][]string{
 	"bench":                   {"event", "managers", "workflows", "client", "gateway"},
 	"server/login":            {"event", "store"},
 	"server": {"event", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
-		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "managers", "managers/kv", "cron", "workflows", "workflows/engine", "api", "api/edriv1/...", "client", "bench"},
+		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "managers", "managers/kv", "cron", "workflows", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":     {"server"},
 	"cmd/...":               {"event", "internal/pki", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":      {"internal/spelling"},
@@ -78,8 +83,9 @@ var layers = map[string][]string{
 var testLayers = map[string][]string{
 	"timers":              {"core/coretest"},
 	"event":               {"api/edriv1/..."},
-	"core":                {"core/coretest", "api/edriv1/...", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine"},
-	"consensus":           {"core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron"},
+	"core":                {"core/coretest", "api/edriv1/...", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine", machineList},
+	"consensus":           {"core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron", machineList},
+	"internal/project":    {"event", machineList},
 	"router":              {"api/edriv1/..."},
 	"registry":            {"api/edriv1/..."},
 	"managers/kv":         {"api/edriv1/..."},
@@ -154,6 +160,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "internal/fault", imports: []string{"github.com/google/uuid"}},
 		{dir: "schema", imports: []string{module + "/schema/check"}},
 		{dir: "schema", imports: []string{"github.com/google/uuid"}},
+		{dir: "gateway", imports: []string{module + "/" + machineList}},
 		{dir: "newfolder"},
 		{dir: ".", imports: []string{module + "/server"}},
 		{dir: "managers", imports: []string{"testing"}},
@@ -399,6 +406,9 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
+	if pattern == "internal/..." && dir == machineList {
+		return false
+	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {
 		return dir == base || strings.HasPrefix(dir, base+"/")
 	}

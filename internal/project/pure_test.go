@@ -6,20 +6,33 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"log/slog"
 	"path"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/machines"
 )
 
 // Apply decides from the entry and the replicated state alone, or nodes come to different
-// states. So the packages that apply entries have no clock, randomness, goroutine or network,
-// but in the files of a leader's loop, which are named lead*.go, and use no name of those in the
-// others. Neither rule sees the order of a map: the state's hashes do.
+// states. So core and the packages of the state machines use no clock, randomness, goroutine or
+// network. Two kinds of files are exempt: lead*.go has a leader's loop, and propose*.go prepares
+// and sends operations. The other files use no name from an exempt file. Neither rule sees the
+// order of a map: the state's hashes do.
 
-// applying are the packages whose code runs in apply.
-var applying = []string{"core", "timers", "router", "managers/kv", "cron", "workflows/engine"}
+// applying returns the folders of the packages whose code runs in apply.
+func applying() []string {
+	dirs := []string{"core"}
+	for _, machine := range machines.New(event.DefaultLimits(), slog.New(slog.DiscardHandler)).List() {
+		typ := reflect.Indirect(reflect.ValueOf(machine)).Type()
+		dirs = append(dirs, strings.TrimPrefix(typ.PkgPath(), module+"/"))
+	}
+	return dirs
+}
 
 // varying are imports by which nodes could differ.
 var varying = []string{"context", "net", "math/rand", "math/rand/v2", "crypto/rand", "github.com/google/uuid"}
@@ -29,7 +42,7 @@ var clocks = []string{"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "N
 
 func TestApplyIsPure(t *testing.T) {
 	t.Parallel()
-	for _, dir := range applying {
+	for _, dir := range applying() {
 		t.Run(dir, func(t *testing.T) {
 			t.Parallel()
 			fset := token.NewFileSet()
@@ -63,11 +76,12 @@ func TestImpureCodeIsFound(t *testing.T) {
 		"a leader's type":    "type mine struct{ l *loop }",
 		"a leader's method":  "func f(l interface{ run() }) {}\nfunc g() { f(loop{}) }",
 		"a method's call":    "func f() { var l = after; l.run() }\nvar after = before\nvar before = make([]loop, 1)[0]",
+		"a proposer's name":  "func f() { send() }",
 		"a clock in a const": "import \"time\"\nvar wait = time.AfterFunc",
 	} {
 		fset := token.NewFileSet()
 		var files []*ast.File
-		for file, text := range map[string]string{"lead.go": lead, "apply.go": "package p\n" + source} {
+		for file, text := range map[string]string{"lead.go": lead, "propose.go": "package p\nfunc send() {}", "apply.go": "package p\n" + source} {
 			f, err := parser.ParseFile(fset, file, text, parser.SkipObjectResolution)
 			if err != nil {
 				t.Fatal(err)
@@ -90,15 +104,18 @@ func filesIn(t *testing.T, dir string) []string {
 	return slices.DeleteFunc(paths, func(p string) bool { return strings.HasSuffix(p, "_test.go") })
 }
 
-// impurities returns what in the files of a package, but for the leader's, breaks the rules.
+// impurities returns where the files of a package break the rules.
 func impurities(fset *token.FileSet, files []*ast.File) (found []string) {
-	ofLeader := func(at token.Pos) bool { return strings.HasPrefix(filepath.Base(fset.Position(at).Filename), "lead") }
+	exempt := func(at token.Pos) bool {
+		name := filepath.Base(fset.Position(at).Filename)
+		return strings.HasPrefix(name, "lead") || strings.HasPrefix(name, "propose")
+	}
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	// Imports stay empty, which costs errors, but no name of the package itself.
 	config := types.Config{Importer: emptyImports{}, Error: func(error) {}}
 	_, _ = config.Check("p", fset, files, info)
 	for _, f := range files {
-		if ofLeader(f.Package) {
+		if exempt(f.Package) {
 			continue
 		}
 		report := func(at token.Pos, format string, args ...any) {
@@ -127,7 +144,7 @@ func impurities(fset *token.FileSet, files []*ast.File) (found []string) {
 					report(n.Pos(), "uses time.%s", n.Sel.Name)
 				}
 			case *ast.Ident:
-				if o := info.Uses[n]; o != nil && o.Pkg() != nil && o.Pkg().Path() == "p" && ofLeader(o.Pos()) {
+				if o := info.Uses[n]; o != nil && o.Pkg() != nil && o.Pkg().Path() == "p" && exempt(o.Pos()) {
 					report(n.Pos(), "uses %s of %s", n.Name, filepath.Base(fset.Position(o.Pos()).Filename))
 				}
 			}

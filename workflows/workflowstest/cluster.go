@@ -7,14 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/machines"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
@@ -51,20 +48,10 @@ type Cluster struct {
 // NewCluster returns an empty cluster. It need not be closed.
 func NewCluster() *Cluster {
 	logger := slog.New(slog.DiscardHandler)
-	table := timers.New()
-	requests := router.New(table, logger)
-	keys := kv.New(table)
-	schedules := cron.New(table, requests, keys, logger)
-	runs := engine.New(table, requests, logger)
-	limits := event.DefaultLimits()
-	requests.Limits, keys.Limits, schedules.Limits, runs.Limits = limits, limits, limits, limits
-	requests.Tell(schedules)
-	requests.Tell(runs)
-	schedules.Runs = runs
-	runs.Tell(schedules)
-	c := &Cluster{engine: runs, advanced: make(map[uint64]uint64), handlers: make(map[string]Handler), values: make(map[string]any)}
+	set := machines.New(event.DefaultLimits(), logger)
+	c := &Cluster{engine: set.Workflows, advanced: make(map[uint64]uint64), handlers: make(map[string]Handler), values: make(map[string]any)}
 	var err error
-	if c.mux, err = core.NewMux(table, requests, keys, schedules, runs, access.New(), starter(runs)); err == nil {
+	if c.mux, err = core.NewMux(append(set.List(), starter(set.Workflows))...); err == nil {
 		c.state, err = core.Open("", core.Config{InMemory: true, Machines: c.mux})
 	}
 	if err != nil {
@@ -75,7 +62,7 @@ func NewCluster() *Cluster {
 	defer c.mu.Unlock()
 	c.applyLocked(core.LeadCommit("test", epoch, 0))
 	c.applyLocked(core.FeatureCommit(core.FeatureLevel, 0))
-	c.timers = table.Lead(c.node, logger)
+	c.timers = set.Timers.Lead(c.node, logger)
 	c.leadLocked()
 	return c
 }
