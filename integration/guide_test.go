@@ -123,6 +123,11 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 			t.Parallel()
 			chapters, err := guide.Read("../docs/" + page + ".md")
 			must(t, err)
+			if page == "workflows" {
+				operating, err := guide.Read("../docs/workflows-operating.md")
+				must(t, err)
+				chapters = append(chapters, operating...)
+			}
 			commands := []string{
 				"edri-server dev 2>node.log &",
 				"curl -fs --retry 30 --retry-delay 1 --retry-all-errors $EDRI_URL/readyz",

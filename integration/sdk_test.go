@@ -108,7 +108,7 @@ func typeSDKPage(t *testing.T, s *shell, language, example string) {
 	s.setenv("EDRI_LISTEN", free[0])
 	s.setenv("EDRI_RAFT_LISTEN", free[1])
 	s.setenv("EDRI_URL", "http://"+free[0])
-	s.run(t, slices.DeleteFunc(commands, func(c string) bool { return c == "make build" || strings.HasPrefix(c, "go build ") })) // TestMain did
+	s.run(t, slices.DeleteFunc(commands, isBuild)) // TestMain did
 }
 
 // runSDKTests runs a command beside three nodes with TLS, a worker of the workflow divide, and an sdkProxy.

@@ -15,12 +15,12 @@ import (
 // The page's commands for retry and complete need a run in trouble, so each gets one here.
 func TestCommandsThatRepairARunWork(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read("../docs/workflows.md")
+	chapters, err := guide.Read("../docs/workflows-operating.md")
 	must(t, err)
-	operate, err := guide.Find(chapters, "Operate")
+	repair, err := guide.Find(chapters, "Repair runs")
 	must(t, err)
 	var commands []string
-	for _, b := range operate.Blocks {
+	for _, b := range repair.Blocks {
 		if b.Language == "" && strings.HasPrefix(b.Lines[0], "edri ") {
 			commands = append(commands, b.Lines...)
 		}

@@ -160,7 +160,7 @@ func TestKeysOfEvents(t *testing.T) {
 			t.Errorf("%s is %q, want %q", text, got, want)
 		}
 	}
-	// docs/delivery.md says which keys are the same.
+	// docs/delivery-reference.md says which keys are the same.
 	key := func(value string) string {
 		return string(atPointer([]byte(`{"k":`+value+`}`), parseOrderKey("/k").pointer))
 	}

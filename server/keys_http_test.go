@@ -15,7 +15,7 @@ var curl = regexp.MustCompile(`(?m)^curl -s http://127\.0\.0\.1:7420(/edri\.v1\.
 
 func TestHTTPIsAsTheGuidesSay(t *testing.T) {
 	t.Parallel()
-	for _, guide := range []string{"keys", "workflows"} {
+	for _, guide := range []string{"keys", "workflows-reference"} {
 		t.Run(guide, func(t *testing.T) {
 			t.Parallel()
 			holdToGuide(t, "../docs/"+guide+".md")

@@ -130,7 +130,7 @@ func TestEveryFieldOfASubscriptionIsReadFromANodesFile(t *testing.T) {
 
 func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "operations.md"))
+	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "delivery.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,11 +11,11 @@ import (
 
 func TestTheGuideListsAllKeywords(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../docs/types.md")
+	guide, err := os.ReadFile("../../docs/types-reference.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(guide), "### Keywords\n")
+	_, section, _ := strings.Cut(string(guide), "## Keywords\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	var listed []string
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*) \| (.*) \|$`).FindAllStringSubmatch(section, -1) {

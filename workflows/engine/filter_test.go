@@ -95,11 +95,11 @@ func FuzzParseFilter(f *testing.F) {
 
 func TestFilterOfTheGuideIsValid(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../docs/workflows.md")
+	guide, err := os.ReadFile("../../docs/workflows-reference.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, filter, _ := strings.Cut(string(guide), "### Filters\n\n```\n")
+	_, filter, _ := strings.Cut(string(guide), "## Filters\n\n```\n")
 	filter, _, _ = strings.Cut(filter, "```")
 	if got, err := parseFilter(filter, testDeclared, time.Time{}); got == nil || err != nil {
 		t.Errorf("%q: got %v, %v; want a condition", filter, got, err)
