@@ -39,9 +39,6 @@ func (s *service) ask(ctx context.Context, f *sendFrame) (*outcomeFrame, error) 
 
 // answer ends a request that is not recorded. If its response is refused, the member has failed.
 func (d *deliverStream) answer(s wire.Settling) {
-	d.mu.Lock()
-	d.open++
-	d.mu.Unlock()
 	response, only := wire.OnlyResponse(s.Effects)
 	err := d.service.checkResponse(response)
 	if !only {

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
-	"io"
-	"runtime"
 	"sync"
 	"time"
 
@@ -16,34 +13,28 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Bounds of a CommitStream's commits whose results were not sent yet. At a bound
-// nothing more is read from it.
+// Bounds of the commits in flight on a CommitStream.
 const (
 	maxStreamCommits = 1024
 	maxStreamBytes   = 16 << 20
-	// maxSpare bounds the memory that an idle stream keeps for its next results.
-	maxSpare = 256 << 10
 )
 
-// commitStream moves commits from one stream to the node, and results back, as
-// they come, all that is ready in one frame.
+// commitStream moves commits from one stream to the node, and their results back.
 type commitStream struct {
-	service *service
-	caller  consensus.Caller
-	refused func(*event.Error) // see caller.refused
-	flow    *flow
-	// ready has a token when there are results to send, room when some were sent.
-	ready, room chan struct{}
-	// taken has the arrivals of the frame that take returned last. It belongs to send.
+	service  *service
+	caller   consensus.Caller
+	refused  func(*event.Error) // see caller.refused
+	flow     *flow
+	inFlight *inFlight
+	// frame and taken are what flush took last from out and arrivals. They belong to flush.
+	frame []byte
 	taken []time.Time
 
 	mu sync.Mutex
 	// out is the CommitResultFrame to send next. arrivals says when each of its commits came.
 	out      []byte
 	arrivals []time.Time
-	// Without a result that was sent: commits, and their bytes. The bytes are
-	// given back with the result, the commits when it is sent.
-	commits, bytes int
+	bytes    int // of the commits without a result
 }
 
 func init() {
@@ -51,62 +42,32 @@ func init() {
 }
 
 func (s *service) commitStream(ctx context.Context, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {
-	c := &commitStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, flow: flowOf(ctx), ready: make(chan struct{}, 1), room: make(chan struct{}, 1)}
-	received := make(chan error, 1)
-	stop := make(chan struct{})
-	go func() { received <- c.receive(stop, stream) }()
-	err, ended := c.send(ctx, stream, received)
-	if !ended {
-		close(stop)
-		stopReading(ctx)
-		<-received
-	}
-	return err
+	c := &commitStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, flow: flowOf(ctx), inFlight: newInFlight(maxStreamCommits)}
+	c.inFlight.full = c.full
+	return serveDuplex(ctx, s, stream, duplex{inFlight: c.inFlight, handle: c.submit, flush: c.flush})
 }
 
-// receive submits the caller's commits until there are no more.
-func (c *commitStream) receive(stop <-chan struct{}, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {
-	for {
-		frame, err := stream.Receive()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if frame.Err != nil {
-			return invalid(frame.Err)
-		}
-		commits, err := wire.SplitCommits(nil, frame.Bytes)
-		if err != nil {
-			return invalid(err)
-		}
-		if err := c.submit(commits); err != nil {
-			return err
-		}
-		for !c.hasRoom() {
-			select {
-			case <-c.room:
-			case <-stop:
-				return nil
-			}
-		}
-	}
-}
-
-func (c *commitStream) hasRoom() bool {
+func (c *commitStream) full() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.commits < maxStreamCommits && c.bytes+len(c.out) < maxStreamBytes
+	return c.bytes+len(c.out) >= maxStreamBytes
 }
 
-// identity is how a result that the node did not make is told apart.
+// identity names a commit in the result of a refusal, which the node does not encode.
 type identity struct {
 	session, sequence uint64
 	size              int
 }
 
-func (c *commitStream) submit(commits [][]byte) error {
+// submit hands a frame's commits to the node.
+func (c *commitStream) submit(ctx context.Context, frame []byte) error {
+	commits, err := wire.SplitCommits(nil, frame)
+	if err != nil {
+		return invalid(err)
+	}
+	if err := c.inFlight.admit(ctx, len(commits)); err != nil {
+		return err
+	}
 	arrived := time.Now()
 	identities := make([]identity, len(commits))
 	size := 0
@@ -123,7 +84,6 @@ func (c *commitStream) submit(commits [][]byte) error {
 		size += len(b)
 	}
 	c.mu.Lock()
-	c.commits += len(commits)
 	c.bytes += size
 	c.mu.Unlock()
 	c.flow.count(len(commits)-1, 0) // the frame counts as one
@@ -135,7 +95,7 @@ func (c *commitStream) submit(commits [][]byte) error {
 	return nil
 }
 
-// done takes one result in. It may be called by the goroutine that applies.
+// done queues a result. It may be called by the goroutine that applies.
 func (c *commitStream) done(id identity, arrived time.Time, result []byte, err *event.Error) {
 	c.mu.Lock()
 	if err != nil {
@@ -147,81 +107,28 @@ func (c *commitStream) done(id identity, arrived time.Time, result []byte, err *
 	c.arrivals = append(c.arrivals, arrived)
 	c.bytes -= id.size
 	c.mu.Unlock()
-	signal(c.ready)
+	c.inFlight.finish()
 }
 
-// send writes results until the stream ends. ended says that receive has
-// returned.
-func (c *commitStream) send(ctx context.Context, stream *connect.BidiStream[commitsFrame, resultsFrame], received chan error) (err error, ended bool) {
-	var frame, spare []byte
-	for {
-		// Results come from apply one right after another: let it go on before
-		// they are taken.
-		runtime.Gosched()
-		if frame = c.take(spare[:0]); len(frame) > 0 {
-			if err := stream.Send(&resultsFrame{Bytes: frame}); err != nil {
-				return err, ended
-			}
-			c.observe()
-			if spare = frame; cap(spare) > maxSpare {
-				spare = nil
-			}
-			signal(c.room)
-			continue
-		}
-		if ended && c.idle() {
-			return err, ended
-		}
-		select {
-		case <-c.ready:
-		case err = <-received:
-			ended, received = true, nil
-			if err != nil {
-				return err, ended
-			}
-		case <-c.service.cfg.Lifetime.Done():
-			return event.Errorf(event.CodeUnavailable, "the node is stopping"), ended
-		case <-ctx.Done():
-			return ctx.Err(), ended
-		}
+// flush sends the queued results and measures their commits. Measuring here costs one reading of the
+// clock for a frame, and none in the goroutine that applies.
+func (c *commitStream) flush(send func([]byte) error) error {
+	if cap(c.taken) > 2*maxStreamCommits {
+		c.taken = nil
 	}
-}
-
-// take returns the frame to send, and puts spare in its place.
-func (c *commitStream) take(spare []byte) []byte {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.arrivals) == 0 {
+	c.frame, c.out = c.out, reuse(c.frame)
+	c.taken, c.arrivals = c.arrivals, c.taken[:0]
+	c.mu.Unlock()
+	if len(c.frame) == 0 {
 		return nil
 	}
-	frame := c.out
-	c.commits -= len(c.arrivals)
-	c.out, c.arrivals, c.taken = spare, c.taken[:0], c.arrivals
-	return frame
-}
-
-// observe measures the commits whose results were just sent. Doing it here costs one reading
-// of the clock for a frame, and none in the goroutine that applies.
-func (c *commitStream) observe() {
+	if err := send(c.frame); err != nil {
+		return err
+	}
 	now := time.Now()
 	for _, arrived := range c.taken {
 		c.service.metrics.streamed.Observe(now.Sub(arrived).Seconds())
 	}
-	if cap(c.taken) > 2*maxStreamCommits {
-		c.taken = nil
-	}
-}
-
-// idle reports whether every commit's result was taken.
-func (c *commitStream) idle() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.commits == 0
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	return nil
 }

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
-	"io"
-	"runtime"
 	"sync"
 
 	"connectrpc.com/connect"
@@ -24,25 +21,22 @@ type (
 	deliveredFrame = wire.Frame[edriv1.DeliverResponse]
 )
 
-// maxSettlements is how many settlements of a stream may be without a result; then
-// nothing more is read from it.
+// maxSettlements bounds the requests in flight on a Deliver stream.
 const maxSettlements = 4096
 
-// deliverStream moves deliveries to a member, its settlements to the node, and their
-// results back, as they come, all that is ready in one frame.
+// deliverStream moves deliveries to a member, its settlements to the node, and their results back.
 type deliverStream struct {
 	service      *service
 	caller       consensus.Caller
 	refused      func(*event.Error) // see caller.refused
 	subscription string
 	member       *router.Member
-	// settled has a token when there are results to send, room when some were sent.
-	settled, room chan struct{}
+	inFlight     *inFlight
+	// Buffers that flush uses again.
+	frame, spareDeliveries, spareResults []byte
 
 	mu      sync.Mutex
 	results []byte // fields of the DeliverResponse to send next
-	ready   int    // results in it
-	open    int    // settlements without a result that was sent
 }
 
 func init() {
@@ -50,33 +44,27 @@ func init() {
 		on(core.Consume, core.Subscriptions, (*edriv1.DeliverRequest).GetSubscription))
 }
 
-func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[deliverFrame, deliveredFrame]) error {
-	first, err := receiveDeliver(stream)
+func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[deliverFrame, deliveredFrame]) (err error) {
+	frame, err := receiveFrame(stream)
 	if err != nil {
 		return noFirstFrame(err)
+	}
+	first := new(wire.DeliverRequest)
+	if err := first.Decode(frame); err != nil {
+		return invalid(err)
 	}
 	if err := s.cfg.Node.Paused(); err != nil {
 		return err
 	}
-	d := &deliverStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, subscription: first.Subscription, settled: make(chan struct{}, 1), room: make(chan struct{}, 1)}
+	d := &deliverStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, subscription: first.Subscription, inFlight: newInFlight(maxSettlements)}
 	if d.member, err = s.cfg.Router.Join(joinOf(first)); err != nil {
 		return err
 	}
-	graceful := false
-	defer func() { d.member.Leave(graceful) }()
-	if err := d.take(first); err != nil {
+	defer func() { d.member.Leave(err == nil) }()
+	if err := d.take(ctx, first); err != nil {
 		return err
 	}
-	received := make(chan error, 1)
-	stop := make(chan struct{})
-	go func() { received <- d.receive(ctx, stop, stream) }()
-	graceful, ended, err := d.send(ctx, stream, received)
-	if !ended {
-		close(stop)
-		stopReading(ctx)
-		<-received
-	}
-	return err
+	return serveDuplex(ctx, s, stream, duplex{inFlight: d.inFlight, handle: d.handle, flush: d.flush, pushed: d.member.Ready(), leave: d.member.Leave})
 }
 
 func joinOf(r *wire.DeliverRequest) router.Join {
@@ -102,61 +90,27 @@ func heldOf(list []wire.Held) []router.Held {
 	return held
 }
 
-func receiveDeliver(stream *connect.BidiStream[deliverFrame, deliveredFrame]) (*wire.DeliverRequest, error) {
-	frame, err := stream.Receive()
-	if err != nil {
-		return nil, err
-	}
-	if frame.Err != nil {
-		return nil, invalid(frame.Err)
-	}
+// handle takes a frame after the first.
+func (d *deliverStream) handle(ctx context.Context, frame []byte) error {
 	r := new(wire.DeliverRequest)
-	if err := r.Decode(frame.Bytes); err != nil {
-		return nil, invalid(err)
+	if err := r.Decode(frame); err != nil {
+		return invalid(err)
 	}
-	return r, nil
-}
-
-// receive takes frames in until the member ends its side.
-func (d *deliverStream) receive(ctx context.Context, stop <-chan struct{}, stream *connect.BidiStream[deliverFrame, deliveredFrame]) error {
-	for {
-		r, err := receiveDeliver(stream)
-		switch {
-		case errors.Is(err, io.EOF):
-			return awaitReset(ctx)
-		case err != nil:
-			return err
-		case r.Subscription != "" && r.Subscription != d.subscription || len(r.Held) > 0:
-			return event.Errorf(event.CodeInvalid, "only a stream's first frame may have the fields subscription and held")
-		}
-		if err := d.take(r); err != nil {
-			return err
-		}
-		for !d.hasRoom() {
-			select {
-			case <-d.room:
-			case <-stop:
-				return nil
-			}
-		}
+	if r.Subscription != "" && r.Subscription != d.subscription || len(r.Held) > 0 {
+		return event.Errorf(event.CodeInvalid, "only a stream's first frame may have the fields subscription and held")
 	}
-}
-
-func (d *deliverStream) hasRoom() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.open < maxSettlements
+	return d.take(ctx, r)
 }
 
 // take carries out a frame's requests.
-func (d *deliverStream) take(r *wire.DeliverRequest) error {
+func (d *deliverStream) take(ctx context.Context, r *wire.DeliverRequest) error {
 	if len(r.Extend) > 0 {
 		d.member.Extend(heldOf(r.Extend))
 	}
 	if len(r.GiveBack) > 0 {
 		d.member.GiveBack(heldOf(r.GiveBack))
 	}
-	if err := d.settle(r.Settlements); err != nil {
+	if err := d.settle(ctx, r.Settlements); err != nil {
 		return err
 	}
 	if r.Credits > 0 {
@@ -167,9 +121,12 @@ func (d *deliverStream) take(r *wire.DeliverRequest) error {
 
 // settle submits settlements, each as a commit of its own: the delivery first, then
 // its effects.
-func (d *deliverStream) settle(list []wire.Settling) error {
+func (d *deliverStream) settle(ctx context.Context, list []wire.Settling) error {
 	if len(list) == 0 {
 		return nil
+	}
+	if err := d.inFlight.admit(ctx, len(list)); err != nil {
+		return err
 	}
 	name := wire.AppendMessage(nil, 1, []byte(d.subscription))
 	commits := make([][]byte, 0, len(list))
@@ -191,9 +148,6 @@ func (d *deliverStream) settle(list []wire.Settling) error {
 	if len(commits) == 0 {
 		return nil
 	}
-	d.mu.Lock()
-	d.open += len(commits)
-	d.mu.Unlock()
 	d.service.metrics.commits.Add(float64(len(commits)))
 	d.service.cfg.Node.SubmitAs(d.caller, commits, func(i int, result []byte, err *event.Error) {
 		d.refused(err)
@@ -202,7 +156,7 @@ func (d *deliverStream) settle(list []wire.Settling) error {
 	return nil
 }
 
-// done takes one result in. It may be called by the goroutine that applies.
+// done queues a result. It may be called by the goroutine that applies.
 func (d *deliverStream) done(id uint64, result []byte, err *event.Error) {
 	var failure []byte
 	if err != nil {
@@ -210,82 +164,25 @@ func (d *deliverStream) done(id uint64, result []byte, err *event.Error) {
 	}
 	d.mu.Lock()
 	d.results = wire.AppendSettled(d.results, id, result, failure)
-	d.ready++
 	d.mu.Unlock()
-	signal(d.settled)
+	d.inFlight.finish()
 }
 
-// send writes deliveries and results as they get ready, until the stream ends. graceful
-// says that the member ended its side and has all its results, ended that receive has
-// returned.
-func (d *deliverStream) send(ctx context.Context, stream *connect.BidiStream[deliverFrame, deliveredFrame], received chan error) (graceful, ended bool, err error) {
-	var frame, spareOut, spareResults []byte
-	for {
-		runtime.Gosched() // so that more gets ready for the same frame
-		out, lost, err := d.member.Take(spareOut[:0])
-		results, sent := d.takeResults(spareResults[:0])
-		frame = append(append(frame[:0], out...), results...)
-		for _, h := range lost {
-			frame = wire.AppendLost(frame, uint64(h.Position), h.Token)
-		}
-		spareOut, spareResults = bounded(out), bounded(results)
-		if len(frame) > 0 {
-			if err := stream.Send(&deliveredFrame{Bytes: frame}); err != nil {
-				return false, ended, err
-			}
-			d.sent(sent)
-			frame = bounded(frame)
-			continue
-		}
-		if err != nil {
-			return false, ended, err
-		}
-		if ended && d.idle() {
-			return true, ended, nil
-		}
-		select {
-		case <-d.member.Ready():
-		case <-d.settled:
-		case err := <-received:
-			ended, received = true, nil
-			if err != nil {
-				return false, ended, err
-			}
-			d.member.Leave(true)
-		case <-d.service.cfg.Lifetime.Done():
-			return false, ended, event.Errorf(event.CodeUnavailable, "the node is stopping")
-		case <-ctx.Done():
-			return false, ended, ctx.Err()
-		}
-	}
-}
-
-// bounded returns memory to use again, unless it is too much to keep.
-func bounded(b []byte) []byte {
-	if cap(b) > maxSpare {
-		return nil
-	}
-	return b
-}
-
-func (d *deliverStream) takeResults(spare []byte) ([]byte, int) {
+// flush sends deliveries, results and lost leases in one frame. If the router has ended the member,
+// flush returns the reason once nothing is left to send.
+func (d *deliverStream) flush(send func([]byte) error) error {
+	deliveries, lost, ended := d.member.Take(d.spareDeliveries)
 	d.mu.Lock()
-	defer d.mu.Unlock()
-	results, n := d.results, d.ready
-	d.results, d.ready = spare, 0
-	return results, n
-}
-
-func (d *deliverStream) sent(n int) {
-	d.mu.Lock()
-	d.open -= n
+	results := d.results
+	d.results = d.spareResults
 	d.mu.Unlock()
-	signal(d.room)
-}
-
-// idle reports whether every settlement's result was sent.
-func (d *deliverStream) idle() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.open == 0
+	d.frame = append(append(reuse(d.frame), deliveries...), results...)
+	for _, h := range lost {
+		d.frame = wire.AppendLost(d.frame, uint64(h.Position), h.Token)
+	}
+	d.spareDeliveries, d.spareResults = reuse(deliveries), reuse(results)
+	if len(d.frame) == 0 {
+		return ended
+	}
+	return send(d.frame)
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"io"
 
 	"connectrpc.com/connect"
 
@@ -40,31 +39,21 @@ func (s *service) getManyKeys(ctx context.Context, f *getManyFrame) (*foundFrame
 	return &foundFrame{Bytes: found}, err
 }
 
-// getKeyStream answers one request after the other. Those that come while one is
-// answered wait in the connection.
+// getKeyStream answers one request after the other; later requests wait in the connection. The
+// receiving goroutine sends each answer itself, so nothing is ever queued.
 func (s *service) getKeyStream(ctx context.Context, stream *connect.BidiStream[getManyFrame, foundFrame]) error {
-	defer s.stopReadingWithNode(ctx)()
 	var g getMany
-	for {
-		f, err := stream.Receive()
-		switch {
-		case s.cfg.Lifetime.Err() != nil:
-			return s.whyEnded(s.cfg.Lifetime.Err())
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		case f.Err != nil:
-			return invalid(f.Err)
-		}
-		found, err := g.answer(ctx, s, f.Bytes)
-		if err != nil {
-			return err
-		}
-		if err := stream.Send(&foundFrame{Bytes: found}); err != nil {
-			return err
-		}
-	}
+	return serveDuplex(ctx, s, stream, duplex{
+		inFlight: new(inFlight),
+		flush:    func(func([]byte) error) error { return nil },
+		handle: func(ctx context.Context, request []byte) error {
+			found, err := g.answer(ctx, s, request)
+			if err != nil {
+				return err
+			}
+			return stream.Send(&foundFrame{Bytes: found})
+		},
+	})
 }
 
 // getMany answers GetMany. It may be used again, for one at a time.

@@ -19,14 +19,12 @@ func (d *durations) Observe(seconds float64) { d.count, d.sum = d.count+1, d.sum
 
 func TestCommitsOfAStreamAreTimedOnceWithoutAllocation(t *testing.T) {
 	var seen durations
-	c := &commitStream{service: &service{metrics: &metrics{streamed: &seen}}}
+	c := &commitStream{service: &service{metrics: &metrics{streamed: &seen}}, inFlight: newInFlight(maxStreamCommits)}
 	arrived := time.Now().Add(-time.Hour)
-	var spare []byte
 	allocations := testing.AllocsPerRun(99, func() {
 		c.done(identity{}, arrived, nil, nil)
 		c.done(identity{}, arrived, nil, nil)
-		spare = c.take(spare[:0])
-		c.observe()
+		_ = c.flush(func([]byte) error { return nil })
 	})
 	if hours := int(seen.sum/200) / 3600; allocations != 0 || seen.count != 200 || hours != 1 {
 		t.Errorf("%v allocations, %d commits of %d h; want 0, 200 of 1 h", allocations, seen.count, hours)

@@ -2,11 +2,7 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"runtime"
-	"sync"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -28,21 +24,19 @@ type (
 	workedFrame = wire.Frame[edriv1.WorkResponse]
 )
 
-// maxAdvances is how many advances of a stream may be without a result; then nothing more
-// is read from it.
+// maxAdvances bounds the requests in flight on a Work stream.
 const maxAdvances = 4096
 
-// workStream moves runs to a worker, its advances to the node, and their results back, as
-// they come; items that are ready together share frames of up to 1 MiB.
+// workStream moves runs to a worker, its advances to the node, and their results back.
 type workStream struct {
-	service *service
-	caller  consensus.Caller
-	refused func(*event.Error) // see caller.refused
-	session *engine.Session
-	room    chan struct{} // has a token when an advance has its result
-
-	mu   sync.Mutex
-	open int // advances without a result
+	service  *service
+	caller   consensus.Caller
+	refused  func(*event.Error) // see caller.refused
+	session  *engine.Session
+	inFlight *inFlight
+	// Buffers that flush uses again.
+	frame []byte
+	spare []workflows.Message
 }
 
 func init() {
@@ -60,7 +54,7 @@ func rightsToWork(request proto.Message) (rights []core.Right) {
 	return rights
 }
 
-func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame, workedFrame]) error {
+func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame, workedFrame]) (err error) {
 	first, err := stream.Receive()
 	if err != nil {
 		return noFirstFrame(err)
@@ -72,25 +66,15 @@ func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame
 	if err := s.cfg.Node.Paused(); err != nil {
 		return err
 	}
-	w := &workStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, room: make(chan struct{}, 1)}
+	w := &workStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, inFlight: newInFlight(maxAdvances)}
 	if err := addHeader(hello, stream.RequestHeader().Get(wire.WorkerHeader)); err != nil {
 		return invalid(err)
 	}
 	if w.session, err = s.cfg.Workflows.Join(runwire.WorkerOf(hello)); err != nil {
 		return err
 	}
-	graceful := false
-	defer func() { w.session.Leave(graceful) }()
-	received := make(chan error, 1)
-	stop := make(chan struct{})
-	go func() { received <- w.receive(ctx, stop, stream) }()
-	graceful, ended, err := w.send(ctx, stream, received)
-	if !ended {
-		close(stop)
-		stopReading(ctx)
-		<-received
-	}
-	return err
+	defer func() { w.session.Leave(err == nil) }()
+	return serveDuplex(ctx, s, stream, duplex{inFlight: w.inFlight, handle: w.handle, flush: w.flush, pushed: w.session.Ready(), leave: w.session.Leave})
 }
 
 // addHeader adds to a worker's first frame the fields that come in the header.
@@ -110,39 +94,8 @@ func addHeader(hello *edriv1.WorkRequest, header string) error {
 	return nil
 }
 
-// receive takes frames in until the worker ends its side.
-func (w *workStream) receive(ctx context.Context, stop <-chan struct{}, stream *connect.BidiStream[workFrame, workedFrame]) error {
-	for {
-		frame, err := stream.Receive()
-		switch {
-		case errors.Is(err, io.EOF):
-			return awaitReset(ctx)
-		case err != nil:
-			return err
-		case frame.Err != nil:
-			return invalid(frame.Err)
-		}
-		if err := w.take(frame.Bytes); err != nil {
-			return err
-		}
-		for !w.hasRoom() {
-			select {
-			case <-w.room:
-			case <-stop:
-				return nil
-			}
-		}
-	}
-}
-
-func (w *workStream) hasRoom() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.open < maxAdvances
-}
-
-// take carries out a frame's requests.
-func (w *workStream) take(frame []byte) error {
+// handle carries out the requests of a frame after the first.
+func (w *workStream) handle(ctx context.Context, frame []byte) error {
 	var credits uint64
 	var advances [][]byte
 	f := intwire.Walk(frame)
@@ -176,7 +129,7 @@ func (w *workStream) take(frame []byte) error {
 		return invalid(err)
 	}
 	w.session.Heard(int(min(credits, 1<<20)))
-	return w.submit(advances)
+	return w.submit(ctx, advances)
 }
 
 // eachNumber calls do for each number of a repeated field, packed or not.
@@ -226,7 +179,7 @@ func (w *workStream) answer(b []byte) error {
 
 // submit proposes advances, each as a commit of its own: the advance first, then the
 // effects.
-func (w *workStream) submit(list [][]byte) error {
+func (w *workStream) submit(ctx context.Context, list [][]byte) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -238,9 +191,9 @@ func (w *workStream) submit(list [][]byte) error {
 			return invalid(err)
 		}
 	}
-	w.mu.Lock()
-	w.open += len(list)
-	w.mu.Unlock()
+	if err := w.inFlight.admit(ctx, len(list)); err != nil {
+		return err
+	}
 	w.service.metrics.commits.Add(float64(len(commits)))
 	w.service.cfg.Node.SubmitAs(w.caller, commits, func(i int, result []byte, err *event.Error) {
 		w.refused(err)
@@ -249,61 +202,23 @@ func (w *workStream) submit(list [][]byte) error {
 	return nil
 }
 
-// done takes one result in. It may be called by the goroutine that applies.
+// done queues a result. It may be called by the goroutine that applies.
 func (w *workStream) done(of workflows.Advanced, result []byte, err *event.Error) {
 	runwire.SetOutcome(&of, result, err)
 	w.session.Advanced(of)
-	w.mu.Lock()
-	w.open--
-	w.mu.Unlock()
-	signal(w.room)
+	w.inFlight.finish()
 }
 
-func (w *workStream) idle() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.open == 0
-}
-
-// send writes messages as they get ready, until the stream ends. graceful says that the
-// worker ended its side and has all its results, ended that receive has returned.
-func (w *workStream) send(ctx context.Context, stream *connect.BidiStream[workFrame, workedFrame], received chan error) (graceful, ended bool, err error) {
-	var frame []byte
-	var spare []workflows.Message
-	for {
-		runtime.Gosched() // so that more gets ready for the same frame
-		// Asked before Take, which then returns the last result.
-		over := ended && w.idle()
-		messages, err := w.session.Take(spare)
-		spare = messages // the session has the old slice now
-		if len(messages) > 0 {
-			send := func(frame []byte) error { return stream.Send(&workedFrame{Bytes: frame}) }
-			if frame, err = runwire.Frames(frame, messages, w.service.cfg.Node.Now(), send); err != nil {
-				return false, ended, err
-			}
-			frame = bounded(frame)
-			clear(messages)
-			continue
-		}
-		if err != nil {
-			return false, ended, err
-		}
-		if over {
-			return true, ended, nil
-		}
-		select {
-		case <-w.session.Ready():
-		case err := <-received:
-			ended, received = true, nil
-			if err != nil {
-				return false, ended, err
-			}
-			w.session.Leave(true)
-		case <-w.room:
-		case <-w.service.cfg.Lifetime.Done():
-			return false, ended, event.Errorf(event.CodeUnavailable, "the node is stopping")
-		case <-ctx.Done():
-			return false, ended, ctx.Err()
-		}
+// flush sends the session's messages in frames of up to 1 MiB. If the leader has ended the session,
+// flush returns the reason once nothing is left to send.
+func (w *workStream) flush(send func([]byte) error) error {
+	messages, ended := w.session.Take(w.spare)
+	w.spare = messages // the session has the old slice now
+	if len(messages) == 0 {
+		return ended
 	}
+	frame, err := runwire.Frames(w.frame, messages, w.service.cfg.Node.Now(), send)
+	w.frame = reuse(frame)
+	clear(messages)
+	return err
 }

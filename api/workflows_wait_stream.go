@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
 	"sync"
 
 	"connectrpc.com/connect"
@@ -23,73 +21,50 @@ type (
 )
 
 const (
-	// maxWaits is how many runs one stream may wait for at a time; then nothing more is read from it.
+	// maxWaits bounds the requests in flight on a WaitMany stream.
 	maxWaits = 10_000
-	// maxOutcomesBytes bounds a frame; the outcome with which it is reached still comes.
+	// maxOutcomesBytes bounds a frame. The last outcome in a frame may exceed it.
 	maxOutcomesBytes = 1 << 20
 )
 
 // waitStream waits for many runs for one caller. Each wait has a goroutine of its own.
 type waitStream struct {
-	service *service
-	// slots has a token for each wait whose outcome was not taken yet.
-	slots    chan struct{}
-	outcomes chan *edriv1.RunOutcome
+	service  *service
+	inFlight *inFlight
 	waits    sync.WaitGroup
+
+	mu       sync.Mutex
+	outcomes []*edriv1.RunOutcome // to send next
 }
 
 func init() {
 	twoWayStream(edriv1connect.WorkflowsWaitManyProcedure, (*service).waitMany, inHandler) // the request does not name the run's workflow
 }
 
-// waitMany answers for each run once it has ended. If the caller ends its side, the stream ends after
-// the last answer.
+// waitMany answers for each run once it has ended.
 func (s *service) waitMany(ctx context.Context, stream *connect.BidiStream[waitsFrame, outcomesFrame]) error {
-	ctx, cancel := s.untilStop(ctx)
-	defer cancel()
-	w := &waitStream{service: s, slots: make(chan struct{}, maxWaits), outcomes: make(chan *edriv1.RunOutcome)}
-	received := make(chan error, 1)
-	go func() { received <- w.receive(ctx, stream) }()
-	ended, err := w.send(ctx, stream, received)
-	cancel()
-	if !ended {
-		stopReading(ctx)
-		<-received
-	}
-	w.waits.Wait()
-	return s.whyEnded(err)
+	w := &waitStream{service: s, inFlight: newInFlight(maxWaits)}
+	defer w.waits.Wait()
+	return serveDuplex(ctx, s, stream, duplex{inFlight: w.inFlight, handle: w.handle, flush: w.flush})
 }
 
-// receive begins waits until the stream ends. nil: the caller has ended its side, and send has taken
-// all outcomes.
-func (w *waitStream) receive(ctx context.Context, stream *connect.BidiStream[waitsFrame, outcomesFrame]) error {
-	for {
-		f, err := stream.Receive()
-		if errors.Is(err, io.EOF) {
-			w.waits.Wait()
-			return ctx.Err()
-		}
-		if err != nil {
+// handle begins the waits of a frame.
+func (w *waitStream) handle(ctx context.Context, frame []byte) error {
+	m, err := (&waitsFrame{Bytes: frame}).Message()
+	if err != nil {
+		return invalid(err)
+	}
+	for _, run := range m.Runs {
+		if err := w.inFlight.admit(ctx, 1); err != nil {
 			return err
 		}
-		m, err := f.Message()
-		if err != nil {
-			return invalid(err)
-		}
-		for _, run := range m.Runs {
-			select {
-			case w.slots <- struct{}{}:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-			w.waits.Go(func() { w.answer(ctx, run) })
-		}
+		w.waits.Go(func() { w.answer(ctx, run) })
 	}
+	return nil
 }
 
-// answer waits for a run and hands its outcome to send.
+// answer waits for a run and queues its outcome.
 func (w *waitStream) answer(ctx context.Context, run *edriv1.WaitRunRequest) {
-	defer func() { <-w.slots }()
 	o, err := w.service.knownOutcomeOf(ctx, run)
 	if ctx.Err() != nil {
 		return
@@ -97,52 +72,35 @@ func (w *waitStream) answer(ctx context.Context, run *edriv1.WaitRunRequest) {
 	if err != nil { // as the outcome of this run alone
 		o = &edriv1.RunOutcome{Tag: run.Tag, Error: waitFailure(w.service.failures.public(ctx, err))}
 	}
-	select {
-	case w.outcomes <- o:
-	case <-ctx.Done():
-	}
+	w.mu.Lock()
+	w.outcomes = append(w.outcomes, o)
+	w.mu.Unlock()
+	w.inFlight.finish()
 }
 
-// send writes outcomes until the stream ends. ended says that receive has returned.
-func (w *waitStream) send(ctx context.Context, stream *connect.BidiStream[waitsFrame, outcomesFrame], received <-chan error) (ended bool, err error) {
-	for {
-		select {
-		case first := <-w.outcomes:
-			frame, err := w.frameWith(first)
-			if err == nil {
-				err = stream.Send(frame)
-			}
-			if err != nil {
-				return false, err
-			}
-		case err := <-received:
-			return true, err
-		case <-ctx.Done():
-			return false, ctx.Err()
-		}
-	}
-}
-
-// frameWith returns the frame of an outcome and of the others that are ready.
-func (w *waitStream) frameWith(o *edriv1.RunOutcome) (*outcomesFrame, error) {
-	frame := new(outcomesFrame)
-	for {
+func (w *waitStream) flush(send func([]byte) error) error {
+	w.mu.Lock()
+	outcomes := w.outcomes
+	w.outcomes = nil
+	w.mu.Unlock()
+	var frame []byte
+	for i, o := range outcomes {
 		b, err := proto.Marshal(o)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if frame.Bytes = wire.AppendMessage(frame.Bytes, 1, b); len(frame.Bytes) >= maxOutcomesBytes {
-			return frame, nil
+		if frame = wire.AppendMessage(frame, 1, b); len(frame) < maxOutcomesBytes && i < len(outcomes)-1 {
+			continue
 		}
-		select {
-		case o = <-w.outcomes:
-		default:
-			return frame, nil
+		if err := send(frame); err != nil {
+			return err
 		}
+		frame = frame[:0]
 	}
+	return nil
 }
 
-// waitFailure is the error of a wait as that of a run.
+// waitFailure encodes the error of a wait in the form of a run's error.
 func waitFailure(err *event.Error) string {
 	b, _ := json.Marshal(workflows.Error{Type: "edri." + string(err.Code), Message: err.Error()}) // two texts
 	return string(b)

@@ -7,18 +7,66 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/dynamicpb"
+
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
+
+// streamCase says in JSON how to use a two-way procedure.
+type streamCase struct {
+	first string // the first frame, if the procedure needs one
+	list  string // the field of a frame that has the requests
+	// Each request gets one result, which has the text want once.
+	request, want string
+}
+
+// streamCases has a case for each two-way procedure of the schema.
+var streamCases = map[string]streamCase{
+	"Events/CommitStream":   {"", "commits", `{"session":1000000,"sequence":1}`, "session_expired"},
+	"Requests/CallStream":   {"", "calls", `{"id":1,"request":{}}`, "invalid"},
+	"Keys/GetStream":        {"", "keys", `{"bucket":"none","key":"k"}`, "not_found"},
+	"Workflows/WaitMany":    {"", "runs", `{"id":"ended"}`, "it was enough"},
+	"Workflows/Work":        {`{"workflows":[{"type":"idle","version":1}],"credits":1}`, "advances", `{"advance":{"number":1000000,"advance":1}}`, "invalid"},
+	"Subscriptions/Deliver": {`{"subscription":"s"}`, "settlements", `{"id":1,"settle":{"position":1,"token":"AA=="}}`, "invalid"},
+}
+
+func (c streamCase) requests(n int) string {
+	return fmt.Sprintf(`{%q:[%s]}`, c.list, strings.Join(slices.Repeat([]string{c.request}, n), ","))
+}
+
+// twoWayProcedures returns the request type of each two-way procedure of the schema.
+func twoWayProcedures() map[string]protoreflect.MessageDescriptor {
+	requests := map[string]protoreflect.MessageDescriptor{}
+	protoregistry.GlobalFiles.RangeFilesByPackage("edri.v1", func(file protoreflect.FileDescriptor) bool {
+		for i := range file.Services().Len() {
+			service := file.Services().Get(i)
+			for j := range service.Methods().Len() {
+				if m := service.Methods().Get(j); m.IsStreamingClient() && m.IsStreamingServer() {
+					requests[fmt.Sprint(service.Name(), "/", m.Name())] = m.Input()
+				}
+			}
+		}
+		return true
+	})
+	return requests
+}
 
 // rawStreams opens two-way streams at a node by hand, in one codec of the Connect protocol.
 type rawStreams struct {
@@ -30,7 +78,7 @@ type rawStreams struct {
 func (f *flowTest) rawStreams(url, codec string) rawStreams {
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
-	transport := &http.Transport{Protocols: protocols}
+	transport := &http.Transport{Protocols: protocols, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10}}
 	f.Cleanup(transport.CloseIdleConnections)
 	return rawStreams{f, &http.Client{Transport: transport}, url, codec}
 }
@@ -39,6 +87,18 @@ func (f *flowTest) rawStreams(url, codec string) rawStreams {
 func (s rawStreams) frame(inJSON, inProto string) []byte {
 	message := map[string]string{"json": inJSON, "proto": inProto}[s.codec]
 	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
+}
+
+// encode returns the frame of a procedure's request, which is given in JSON. It returns nil for "".
+func (s rawStreams) encode(procedure, inJSON string) []byte {
+	if inJSON == "" {
+		return nil
+	}
+	m := dynamicpb.NewMessage(twoWayProcedures()[procedure])
+	must(s.T, protojson.Unmarshal([]byte(inJSON), m))
+	inProto, err := proto.Marshal(m)
+	must(s.T, err)
+	return s.frame(inJSON, string(inProto))
 }
 
 // field encodes a short field of protobuf that has bytes.
@@ -66,14 +126,23 @@ func (s rawStreams) exchange(procedure string, frames ...[]byte) (messages []byt
 	// Of unknown length, as a stream is.
 	body, err := s.open(s.ctx, procedure, io.MultiReader(bytes.NewReader(slices.Concat(frames...))))
 	must(s.T, err)
+	return readToEnd(body)
+}
+
+// readToEnd returns the messages of a stream's answer, and the code of its error.
+func readToEnd(body io.ReadCloser) (messages []byte, code string) {
 	defer body.Close()
 	answer, err := io.ReadAll(body)
-	must(s.T, err)
+	if err != nil {
+		return nil, err.Error()
+	}
 	for len(answer) >= 5 {
 		message := answer[5 : 5+binary.BigEndian.Uint32(answer[1:])]
 		if answer[0] != 0 {
 			var end struct{ Error struct{ Code string } }
-			must(s.T, json.Unmarshal(message, &end))
+			if err := json.Unmarshal(message, &end); err != nil {
+				return messages, err.Error()
+			}
 			return messages, end.Error.Code
 		}
 		messages, answer = append(messages, message...), answer[5+len(message):]
@@ -81,21 +150,40 @@ func (s rawStreams) exchange(procedure string, frames ...[]byte) (messages []byt
 	return messages, "no end"
 }
 
+// begin opens a stream and sends one request. It returns when the node begins to answer. Closing more
+// ends the caller's side.
+func (s rawStreams) begin(ctx context.Context, procedure string) (more io.WriteCloser, body io.ReadCloser) {
+	c := streamCases[procedure]
+	first := slices.Concat(s.encode(procedure, c.first), s.encode(procedure, c.requests(1)))
+	request, more := io.Pipe()
+	context.AfterFunc(ctx, func() { _ = request.CloseWithError(ctx.Err()) })
+	go func() { _, _ = more.Write(first) }()
+	body, err := s.open(ctx, procedure, request)
+	must(s.T, err)
+	return more, body
+}
+
 func (s rawStreams) worker(workflow string) []byte {
 	return s.frame(fmt.Sprintf(`{"workflows":[{"type":%q,"version":1}],"credits":1}`, workflow), field(2, field(1, workflow)+"\x10\x01")+"\x20\x01")
 }
 
+// Every two-way stream behaves alike after a bad frame, a half-close and an abort, with a slow reader,
+// and when its node stops. None leaves a goroutine behind.
 func TestHowTwoWayStreamsEnd(t *testing.T) {
 	t.Parallel()
+	if got, want := slices.Sorted(maps.Keys(streamCases)), slices.Sorted(maps.Keys(twoWayProcedures())); !slices.Equal(got, want) {
+		t.Fatalf("streamCases has %v, but the schema's two-way procedures are %v", got, want)
+	}
 	f := newFlowTest(t, 3)
 	_, err := f.api.CreateSubscription(f.ctx, event.Subscription{Name: "s"}, managers.Start{})
 	must(t, err)
 	must(t, f.api.Define(f.ctx, workflows.Definition{Name: "idle", Version: 1}))
 	must(t, f.api.TerminateRun(f.ctx, f.run("idle", "ended", nil), "it was enough"))
 	lead := leader(t, f.c)
+	follower := f.c.Followers(lead)[0]
 	var aborts sync.WaitGroup
 	defer aborts.Wait()
-	for node, url := range map[string]string{"leader": lead.URL(), "follower": f.c.Followers(lead)[0].URL()} {
+	for node, url := range map[string]string{"leader": lead.URL(), "follower": follower.URL()} {
 		for _, codec := range []string{"json", "proto"} {
 			s := f.rawStreams(url, codec)
 			s.refusesBadFrames()
@@ -106,17 +194,20 @@ func TestHowTwoWayStreamsEnd(t *testing.T) {
 			}
 		}
 	}
+	aborts.Wait()
+	f.rawStreams(lead.URL(), "json").holdsBackSlowReaders()
+	must(t, f.api.Close()) // it has a commit stream
+	for _, n := range f.c.Nodes() {
+		f.rawStreams(n.URL(), "json").leavesNoGoroutine()
+	}
+	for _, n := range []*cluster.Node{follower, lead} {
+		f.rawStreams(n.URL(), "json").endsWhenTheNodeStops(n)
+	}
 }
 
 func (s rawStreams) refusesBadFrames() {
-	for procedure, first := range map[string][]byte{
-		"Events/CommitStream":   nil,
-		"Requests/CallStream":   nil,
-		"Keys/GetStream":        nil,
-		"Workflows/WaitMany":    nil,
-		"Workflows/Work":        s.worker("idle"),
-		"Subscriptions/Deliver": s.frame(`{"subscription":"s"}`, field(1, "s")),
-	} {
+	for procedure, use := range streamCases {
+		first := s.encode(procedure, use.first)
 		garbage := s.frame(`{"`, "\xff\xff")
 		for name, c := range map[string]struct {
 			frame []byte
@@ -138,19 +229,108 @@ func (s rawStreams) refusesBadFrames() {
 }
 
 func (s rawStreams) answersAfterAHalfClose() {
-	for _, c := range []struct {
-		procedure string
-		frame     []byte
-		want      string
-	}{
-		{"Workflows/WaitMany", s.frame(`{"runs":[{"id":"ended"}]}`, field(1, field(1, "ended"))), "it was enough"},
-		{"Workflows/WaitMany", s.frame(`{"runs":[{"id":"none"}]}`, field(1, field(1, "none"))), "there is no run none"},
-		{"Keys/GetStream", s.frame(`{"keys":[{"bucket":"none","key":"k"}]}`, field(1, field(1, "none")+field(2, "k"))), "not_found"},
-		{"Requests/CallStream", s.frame(`{"calls":[{"id":1,"request":{}}]}`, field(1, "\x08\x01"+field(2, ""))), "invalid"},
-		{"Events/CommitStream", s.frame(`{"commits":[{"session":127,"sequence":1}]}`, field(1, "\x10\x7f\x20\x01")), "session"},
-	} {
-		if got, code := s.exchange(c.procedure, c.frame); code != "" || !strings.Contains(string(got), c.want) {
-			s.Errorf("%s in %s at %s: answers %q and ends with %q, want %q", c.procedure, s.codec, s.url, got, code, c.want)
+	answers := func(procedure string, c streamCase) {
+		got, code := s.exchange(procedure, s.encode(procedure, c.first), s.encode(procedure, c.requests(3)))
+		if code != "" || bytes.Count(got, []byte(c.want)) != 3 {
+			s.Errorf("%s in %s at %s: answers %q and ends with %q, want %q three times", procedure, s.codec, s.url, got, code, c.want)
+		}
+	}
+	for procedure, c := range streamCases {
+		answers(procedure, c)
+	}
+	answers("Workflows/WaitMany", streamCase{"", "runs", `{"id":"none"}`, "there is no run none"})
+}
+
+// holdsBackSlowReaders sends requests without reading results, until the node takes no more. One caller
+// then reads, and gets every result. Another aborts its stream.
+func (s rawStreams) holdsBackSlowReaders() {
+	var callers sync.WaitGroup
+	defer callers.Wait()
+	for procedure, c := range streamCases {
+		// The spaces fill the buffers of HTTP/2 with few requests.
+		frame := s.frame(c.requests(floodBatch)+strings.Repeat(" ", 256<<10), "")
+		for _, reads := range []bool{true, false} {
+			ctx, abort := context.WithCancel(s.ctx)
+			// Stalled streams fill their connection, so each gets its own.
+			more, body := s.rawStreams(s.url, s.codec).begin(ctx, procedure)
+			callers.Go(func() {
+				defer body.Close() // a context alone does not reset a stream whose write has stalled
+				defer abort()
+				frames, stalled := flood(more, frame)
+				if !stalled {
+					s.Errorf("%s took %d requests from a caller that reads nothing", procedure, frames*floodBatch)
+				} else if reads {
+					got, code := readToEnd(body)
+					if n, want := bytes.Count(got, []byte(c.want)), 1+frames*floodBatch; code != "" || n != want {
+						s.Errorf("%s: a slow reader gets %d of %d results, and the stream ends with %q", procedure, n, want, code)
+					}
+				}
+			})
+		}
+	}
+}
+
+// A flood has frames of floodBatch requests. floodFrames of them are more than any stream may take.
+const floodBatch, floodFrames = 250, 160
+
+// flood writes a frame again and again until a write stalls. It closes w when that write has ended.
+func flood(w io.WriteCloser, frame []byte) (frames int, stalled bool) {
+	for frames < floodFrames {
+		frames++
+		written := make(chan struct{})
+		go func() {
+			defer close(written)
+			_, _ = w.Write(frame) // the reader of the answer learns of a failure
+		}()
+		select {
+		case <-written:
+		case <-time.After(time.Second):
+			go func() { <-written; _ = w.Close() }()
+			return frames, true
+		}
+	}
+	return frames, false
+}
+
+// streamCode matches the functions of package api that serve two-way streams, in a stack trace.
+var streamCode = regexp.MustCompile(`edri/api\.\S*(Stream|[dD]uplex|streamAtLeader|passRe)\S*`)
+
+// streamGoroutines returns the functions for two-way streams that the node's goroutines run.
+func (s rawStreams) streamGoroutines() []string {
+	response, err := s.http.Get(s.url + "/debug/pprof/goroutine?debug=1")
+	must(s.T, err)
+	defer response.Body.Close()
+	stacks, err := io.ReadAll(response.Body)
+	must(s.T, err)
+	return streamCode.FindAllString(string(stacks), -1)
+}
+
+func (s rawStreams) leavesNoGoroutine() {
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		left := s.streamGoroutines()
+		if len(left) == 0 {
+			return
+		}
+		if time.Now().After(deadline) {
+			s.Fatalf("all streams at %s have ended, but goroutines still run %v", s.url, left)
+		}
+	}
+}
+
+func (s rawStreams) endsWhenTheNodeStops(n *cluster.Node) {
+	bodies := map[string]io.ReadCloser{}
+	for procedure := range streamCases {
+		_, bodies[procedure] = s.begin(s.ctx, procedure)
+	}
+	if running := s.streamGoroutines(); len(running) < len(streamCases) {
+		s.Errorf("streamCode finds only %v while all streams are open, so it would miss leaks", running)
+	}
+	if code, err := n.Terminate(s.ctx); code != 0 || err != nil {
+		s.Errorf("the node at %s exits with %d, %v", s.url, code, err)
+	}
+	for procedure, body := range bodies {
+		if _, code := readToEnd(body); code != "unavailable" {
+			s.Errorf("%s at %s: the stream ends with %q when the node stops", procedure, s.url, code)
 		}
 	}
 }
