@@ -90,7 +90,7 @@ func (n *Node) HangTransfer() {
 // ProposeIn proposes a commit in a term, whichever this node leads in, and returns the refusal.
 func (n *Node) ProposeIn(term uint64, commit []byte) *event.Error {
 	entry := core.EncodeEntry(n.stamp(), [][]byte{commit})
-	return refusalOf(await(n.raft.Load().ApplyLog(inTerm(entry, term), enqueueTimeout), n.dead))
+	return refusalOf(await(n.raft.Load().ApplyLog(inTerm(entry, term), enqueueTimeout), n.raftStopped))
 }
 
 // LogRange returns the first and the last index of the raft log.

@@ -23,7 +23,7 @@ import (
 // Locks are taken in the order flushing, applying, current.replacing.
 type files struct {
 	shared
-	peers givers
+	peers filesNetwork
 	cfg   filesConfig
 
 	results     results
@@ -43,7 +43,7 @@ type files struct {
 	resync  atomic.Pointer[resyncState] // nil: the state is whole
 }
 
-func newFiles(s shared, cfg Config, peers givers, results results, succession *succession) *files {
+func newFiles(s shared, cfg Config, peers filesNetwork, results results, succession *succession) *files {
 	return &files{
 		shared: s, peers: peers,
 		cfg: filesConfig{
@@ -77,8 +77,8 @@ type truncation struct {
 	compacted atomic.Uint64 // index of the last truncation
 }
 
-// givers is the part of the Network that files use.
-type givers interface {
+// filesNetwork is the part of the Network that files use.
+type filesNetwork interface {
 	Transport() raft.Transport
 	FetchSegment(ctx context.Context, peer raft.ServerID, address raft.ServerAddress, s transport.Segment, w io.Writer) (int64, error)
 	FetchImage(ctx context.Context, peer raft.ServerID, address string, w io.Writer) error

@@ -12,7 +12,7 @@ const (
 	flushBytes = 8 << 20
 	// While nothing is applied, only files that retention has ended may be left to delete, once
 	// nobody reads them any more.
-	flushRest = time.Second
+	flushIdle = time.Second
 	// A snapshot, and with it truncation of the raft log, is due after this much
 	// log, and this much is kept for followers that were away for a while.
 	snapshotLogBytes = 64 << 20
@@ -39,24 +39,24 @@ func (f *files) flushLoop() {
 			f.fail(err)
 			return
 		}
-		if !more && f.rest(applied) {
+		if !more && f.awaitApplied(applied) {
 			ticker.Reset(f.cfg.flushInterval)
 		}
 	}
 }
 
-// rest waits until something is applied, at most for flushRest, and reports whether it had to wait.
-func (f *files) rest(applied <-chan struct{}) bool {
+// awaitApplied waits until something is applied, at most for flushIdle, and reports whether it had to wait.
+func (f *files) awaitApplied(applied <-chan struct{}) bool {
 	select {
 	case <-applied:
 		return false
 	default:
 	}
-	rest := time.NewTimer(flushRest)
-	defer rest.Stop()
+	idle := time.NewTimer(flushIdle)
+	defer idle.Stop()
 	select {
 	case <-applied:
-	case <-rest.C:
+	case <-idle.C:
 	case <-f.closing:
 	}
 	return true

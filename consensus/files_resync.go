@@ -55,7 +55,7 @@ func (f *files) openState(hasPeers bool) (generation string, state *core.State, 
 	if full := f.gens.refuseMore(); full != nil {
 		return "", nil, fmt.Errorf("open state: %w: %w", full, err)
 	}
-	if marking := f.condemnAtOpen(generation, err); marking != nil {
+	if marking := f.markDamagedAtOpen(generation, err); marking != nil {
 		return "", nil, errors.Join(fmt.Errorf("open state: %w", err), marking)
 	}
 	f.logger.Error("state or journal is damaged, and is fetched from another node", "error", err)
@@ -83,8 +83,8 @@ func (f *files) openGeneration(generation string) (*core.State, error) {
 	return state, nil
 }
 
-// condemnAtOpen marks the damaged generation; all, where it is not known which.
-func (f *files) condemnAtOpen(generation string, why error) error {
+// markDamagedAtOpen marks the damaged generation; all, where it is not known which.
+func (f *files) markDamagedAtOpen(generation string, why error) error {
 	if generation == "" {
 		return f.gens.markAll(why)
 	}

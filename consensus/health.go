@@ -15,56 +15,56 @@ import (
 // feature level, whose state differs, and the alarms.
 type health struct {
 	shared
-	peers   pulsed
+	peers   healthNetwork
 	level   uint32 // newest feature level that this binary applies
 	disk    *disk
 	reports *reports
 
-	stalled func() time.Duration // for how long a write of the raft log has gone on
-	logHeld func() bool          // the raft log waits for a snapshot that is on its way
-	writes  restricted
-	office  office
+	stalled  func() time.Duration // for how long a write of the raft log has gone on
+	logHeld  func() bool          // the raft log waits for a snapshot that is on its way
+	writes   healthWrites
+	handover handover
 
-	pulseNow chan struct{}
-	diverged atomic.Bool
-	judged   judged
+	pulseNow  chan struct{}
+	diverged  atomic.Bool
+	lastCheck lastCheck
 }
 
-// judged is what run keeps from one judgement to the next.
-type judged struct {
+// lastCheck is what run keeps from one check to the next.
+type lastCheck struct {
 	followers    followers // of the leader
 	disagreement disagreement
 	raised       time.Time // when a feature level was last proposed
 	offered      time.Time // when the leadership was last offered for want of space
 }
 
-// pulsed is the part of the Network that health uses.
-type pulsed interface {
+// healthNetwork is the part of the Network that health uses.
+type healthNetwork interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 	LastAck(id raft.ServerID) time.Time
 	Match(id raft.ServerID) uint64
 }
 
-// restricted takes commits, and refuses those that store while there is no space; see writes.
-type restricted interface {
+// healthWrites takes commits, and refuses those that store while there is no space; see writes.
+type healthWrites interface {
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 	refuseStoring(why *event.Error)
 }
 
-// office is the leadership, which a node with a full disk offers to others; see succession.
-type office interface {
+// handover lets a leader with a full disk offer the leadership to others; see succession.
+type handover interface {
 	mayOffer(to []raft.Server) bool
 	offerSoon(to []raft.Server)
 }
 
-func newHealth(s shared, cfg Config, peers pulsed, files *files, writes restricted, office office) *health {
+func newHealth(s shared, cfg Config, peers healthNetwork, files *files, writes healthWrites, handover handover) *health {
 	return &health{
 		shared: s, peers: peers, level: cfg.FeatureLevel, reports: newReports(),
 		disk:     newDisk(cfg.DiskSpace, cfg.DiskReserve, s.alarms),
 		stalled:  func() time.Duration { return files.log.Stalled() }, // the log opens later
 		logHeld:  files.logHeld,
 		writes:   writes,
-		office:   office,
+		handover: handover,
 		pulseNow: make(chan struct{}, 1),
 	}
 }
@@ -86,19 +86,19 @@ func (h *health) run() {
 		news := h.reports.watch()
 		select {
 		case <-ticker.C:
-			h.beat()
+			h.askAll()
 		case <-h.pulseNow:
-			h.beat()
+			h.askAll()
 		case <-news:
 		case <-h.closing:
 			return
 		}
-		h.judge()
+		h.check()
 	}
 }
 
-// beat asks everybody.
-func (h *health) beat() {
+// askAll asks each member for its pulse.
+func (h *health) askAll() {
 	h.disk.measure(h.serverID)
 	r := h.raft.Load()
 	if r == nil {
@@ -110,19 +110,19 @@ func (h *health) beat() {
 	}
 }
 
-// judge draws the conclusions from the members' reports.
-func (h *health) judge() {
+// check draws the conclusions from the members' reports.
+func (h *health) check() {
 	r := h.raft.Load()
 	if r == nil {
 		return
 	}
 	servers := r.GetConfiguration().Configuration().Servers
 	reports := h.reports.all()
-	h.judgeClocks(servers, reports)
-	h.judgeSpace(servers, reports)
-	h.judgeFeature(servers, reports)
-	h.judgeHashes(servers, reports)
-	h.judgeReplication(r, servers)
+	h.checkClocks(servers, reports)
+	h.checkSpace(servers, reports)
+	h.checkFeatureLevel(servers, reports)
+	h.checkHashes(servers, reports)
+	h.checkReplication(r, servers)
 }
 
 // askPulse asks one member. Half of the time until the answer is taken as its way

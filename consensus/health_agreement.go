@@ -27,21 +27,21 @@ type vote struct {
 	all     int                        // number of voters
 }
 
-// judgeHashes compares the state's hashes. If they differ, a person must look. If a
+// checkHashes compares the state's hashes. If they differ, a person must look. If a
 // majority of the voters agrees on another hash than this node's, this node stops:
 // the majority's state is the right one. With no majority, as one to one, nobody can
 // tell who is right, and nobody stops.
-func (h *health) judgeHashes(servers []raft.Server, reports map[raft.ServerID]report) {
+func (h *health) checkHashes(servers []raft.Server, reports map[raft.ServerID]report) {
 	for _, own := range h.core.Load().Checkpoints() { // oldest first: the newest decides
 		v := h.countVotes(own, servers, reports)
 		if v.against(own.Hash) {
 			h.stopDiverged(own, v, servers)
 			return
 		}
-		h.judged.disagreement.update(own, v)
+		h.lastCheck.disagreement.update(own, v)
 	}
-	latest := h.judged.disagreement.latest(servers)
-	if err := h.judged.disagreement.save(h.gens); err != nil {
+	latest := h.lastCheck.disagreement.latest(servers)
+	if err := h.lastCheck.disagreement.save(h.gens); err != nil {
 		h.fail(err)
 		return
 	}

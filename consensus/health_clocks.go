@@ -67,9 +67,9 @@ func median(list []int64) int64 {
 	return list[(len(list)-1)/2]
 }
 
-// judgeClocks takes the voters' clocks over and raises an alarm for each that is
+// checkClocks takes the voters' clocks over and raises an alarm for each that is
 // wrong, this node's included.
-func (h *health) judgeClocks(servers []raft.Server, reports map[raft.ServerID]report) {
+func (h *health) checkClocks(servers []raft.Server, reports map[raft.ServerID]report) {
 	now := time.Now()
 	var anchors []int64
 	for _, s := range servers {
@@ -132,7 +132,7 @@ func (h *health) awaitClocks(r *raft.Raft) {
 				patience = 0
 			}
 		}
-		h.judgeClocks(servers, reports)
+		h.checkClocks(servers, reports)
 		left := patience - time.Since(began)
 		if left <= 0 {
 			h.logger.Info("leading with clocks", "known", known, "voters", voters)

@@ -28,7 +28,7 @@ type disagreement struct {
 
 // loadDisagreement reads the disagreement from the data directory.
 func (h *health) loadDisagreement() (err error) {
-	d, rows := &h.judged.disagreement, map[raft.ServerID]voteRow{}
+	d, rows := &h.lastCheck.disagreement, map[raft.ServerID]voteRow{}
 	if d.saved, err = h.loadNote(disagreementFile, &rows); err != nil {
 		return err
 	}

@@ -15,17 +15,17 @@ import (
 // applies more. So no node meets a command that it does not know, in whatever order nodes
 // are upgraded; and a binary that is older than the level does not start.
 
-// judgeFeature raises the cluster's level when all members can apply more. A
+// checkFeatureLevel raises the cluster's level when all members can apply more. A
 // member that is silent holds it where it is.
-func (h *health) judgeFeature(servers []raft.Server, reports map[raft.ServerID]report) {
-	if !h.leads() || time.Since(h.judged.raised) < pulseInterval {
+func (h *health) checkFeatureLevel(servers []raft.Server, reports map[raft.ServerID]report) {
+	if !h.leads() || time.Since(h.lastCheck.raised) < pulseInterval {
 		return
 	}
 	level := h.commonLevel(servers, reports)
 	if level <= h.core.Load().FeatureLevel() || h.isChanging() {
 		return
 	}
-	h.judged.raised = time.Now()
+	h.lastCheck.raised = time.Now()
 	h.logger.Info("raising the cluster's feature level", "level", level)
 	h.writes.submitInternal(func(waiter uint64) []byte { return core.FeatureCommit(level, waiter) }, logRefusal(h.logger, "raise the feature level"))
 }

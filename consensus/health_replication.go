@@ -28,11 +28,11 @@ type matched struct {
 
 const replicationAlarm = "replication to " // and a server id
 
-// judgeReplication raises an alarm for each member that answers and yet does not
+// checkReplication raises an alarm for each member that answers and yet does not
 // get the log. A member that does not answer is down, which is no such riddle.
-func (h *health) judgeReplication(r *raft.Raft, servers []raft.Server) {
+func (h *health) checkReplication(r *raft.Raft, servers []raft.Server) {
 	if r.State() != raft.Leader {
-		h.judged.followers.byMember = nil
+		h.lastCheck.followers.byMember = nil
 		h.alarms.clearOthers(replicationAlarm, nil)
 		return
 	}
@@ -45,7 +45,7 @@ func (h *health) judgeReplication(r *raft.Raft, servers []raft.Server) {
 		if s.ID == h.serverID {
 			continue
 		}
-		m, known := h.judged.followers.byMember[s.ID]
+		m, known := h.lastCheck.followers.byMember[s.ID]
 		match := h.peers.Match(s.ID)
 		if !known || waits || match != m.match || match >= m.behind {
 			m = matched{match, commit, now}
@@ -60,6 +60,6 @@ func (h *health) judgeReplication(r *raft.Raft, servers []raft.Server) {
 		h.alarms.raise(subject, fmt.Sprintf("%s answers heartbeats, but its log has been stuck at entry %d of %d for %v",
 			s.ID, match, commit, now.Sub(m.since).Round(time.Second)))
 	}
-	h.judged.followers.byMember = members
+	h.lastCheck.followers.byMember = members
 	h.alarms.clearOthers(replicationAlarm, stuck)
 }

@@ -22,7 +22,7 @@ type spaceOf struct {
 	asked   bool          // one of the others will tell in a moment how its disk is now
 }
 
-// judgeSpace decides whether writes are admitted here. A full disk stops a node
+// checkSpace decides whether writes are admitted here. A full disk stops a node
 // for good, and with a majority of them the cluster; so writes end while fewer
 // than a majority of the voters, the leader among them, keep their reserve. The
 // reserve lets truncation of the log, snapshots, retention and the cluster's own
@@ -33,7 +33,7 @@ type spaceOf struct {
 //
 // While answers are on their way, the last decision holds: this node knows at once that
 // its own disk is full, but of the others only their state of a second ago.
-func (h *health) judgeSpace(servers []raft.Server, reports map[raft.ServerID]report) {
+func (h *health) checkSpace(servers []raft.Server, reports map[raft.ServerID]report) {
 	space := h.space(servers, reports)
 	if len(space.low) > 0 && space.asked {
 		return
@@ -41,11 +41,11 @@ func (h *health) judgeSpace(servers []raft.Server, reports map[raft.ServerID]rep
 	switch {
 	case len(space.low) == 0, space.self && space.enough():
 		h.writes.refuseStoring(nil)
-	case !space.self && space.enough() && h.office.mayOffer(space.keeping):
+	case !space.self && space.enough() && h.handover.mayOffer(space.keeping):
 		h.writes.refuseStoring(event.Errorf(event.CodeUnavailable, "the leader hands over to a node with free disk space: %s", space))
-		if h.leads() && time.Since(h.judged.offered) >= pulseInterval {
-			h.office.offerSoon(space.keeping)
-			h.judged.offered = time.Now()
+		if h.leads() && time.Since(h.lastCheck.offered) >= pulseInterval {
+			h.handover.offerSoon(space.keeping)
+			h.lastCheck.offered = time.Now()
 		}
 	default:
 		h.writes.refuseStoring(event.Errorf(event.CodeNoSpace, "too little disk space, writes are refused until there is more: %s", space))

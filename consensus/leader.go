@@ -24,26 +24,26 @@ type leader struct {
 	settings   [][]byte                      // commits with which a cluster begins
 	epoch      event.Epoch                   // of the cluster, should this be its first leader
 	loops      []func(context.Context) error // see Config.Leading
-	health     advisor
-	writes     taker
-	// For keepHouse alone.
+	health     leaderHealth
+	writes     leaderWrites
+	// For maintain alone.
 	old   oldStreams
 	looks ruleLooks
 }
 
-func newLeader(s shared, cfg Config, writes taker, health advisor) *leader {
+func newLeader(s shared, cfg Config, writes leaderWrites, health leaderHealth) *leader {
 	return &leader{shared: s, sessionTTL: cfg.SessionTTL, settings: cfg.firstSettings(), health: health, writes: writes}
 }
 
-// advisor tells a leader the time and the level of its cluster; see health.
-type advisor interface {
+// leaderHealth tells a leader the time and the level of its cluster; see health.
+type leaderHealth interface {
 	Now() int64
 	awaitClocks(r *raft.Raft)
 	firstLevel(r *raft.Raft) []byte
 }
 
-// taker takes the leader's commits; see writes.
-type taker interface {
+// leaderWrites takes the leader's commits; see writes.
+type leaderWrites interface {
 	proposeIn(term uint64)
 	stamp() core.EntryHeader
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
@@ -112,7 +112,7 @@ func (l *leader) establish(r *raft.Raft) bool {
 			}
 		}
 		term := r.CurrentTerm()
-		err := await(r.ApplyLog(inTerm(core.EncodeEntry(header, commits), term), enqueueTimeout), l.dead)
+		err := await(r.ApplyLog(inTerm(core.EncodeEntry(header, commits), term), enqueueTimeout), l.raftStopped)
 		if err == nil {
 			l.writes.proposeIn(term)
 			return true

@@ -15,7 +15,7 @@ import (
 // is one: by joining, by replacement and by removal.
 type members struct {
 	shared
-	peers  met
+	peers  membersNetwork
 	self   self
 	writes executor
 
@@ -30,7 +30,7 @@ type members struct {
 	introductions map[string]Introduction // of findCluster
 }
 
-func newMembers(s shared, cfg Config, peers met, files *files, writes executor, succession *succession) *members {
+func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes executor, succession *succession) *members {
 	principal := ""
 	if cfg.Security != nil {
 		principal = "node/" + cfg.Name
@@ -69,8 +69,8 @@ type self struct {
 	election      time.Duration // timeout
 }
 
-// met is the part of the Network that members use.
-type met interface {
+// membersNetwork is the part of the Network that members use.
+type membersNetwork interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 	Introduce(ctx context.Context, address string, own Introduction) (Introduction, error)
 	LastAck(id raft.ServerID) time.Time

@@ -70,8 +70,8 @@ func (a *addresses) heard(id raft.ServerID, address string) {
 	}
 }
 
-// hearsay records where another server says that these are.
-func (a *addresses) hearsay(members []IntroducedMember) {
+// toldOf records the addresses that another server reports for the members.
+func (a *addresses) toldOf(members []IntroducedMember) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, m := range members {

@@ -109,7 +109,7 @@ func (ms *members) decide() (d decision, why string, err error) {
 // may not have applied all acknowledged entries yet.
 func (ms *members) decideAmong(in Introduction) (d decision, why string, err error) {
 	if in.Leader != in.ServerID && !in.knows(ms.serverID) && !in.Expected {
-		if in, why = ms.meetLeader(in); why != "" {
+		if in, why = ms.introduceToLeader(in); why != "" {
 			return keepWaiting, why, nil
 		}
 	}
@@ -128,9 +128,9 @@ func (ms *members) decideAmong(in Introduction) (d decision, why string, err err
 	return keepWaiting, "", fmt.Errorf("%w: %s has no member %q; start it with --join and the API URL of a member", ErrNotMember, in.ServerID, ms.self.name)
 }
 
-// meetLeader exchanges introductions with the leader that another node names. If that
+// introduceToLeader exchanges introductions with the leader that another node names. If that
 // fails, why is the reason.
-func (ms *members) meetLeader(by Introduction) (leader Introduction, why string) {
+func (ms *members) introduceToLeader(by Introduction) (leader Introduction, why string) {
 	unknown := by.ServerID + " does not know this disk, and the cluster has no leader that could take it in"
 	i := slices.IndexFunc(by.Members, func(m IntroducedMember) bool { return m.ServerID == by.Leader })
 	if i < 0 {

@@ -170,7 +170,7 @@ func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 }
 
 func (d *driver) configure(future raft.IndexFuture) error {
-	if err := await(future, d.members.dead); err != nil && !errors.Is(err, raft.ErrNotLeader) {
+	if err := await(future, d.members.raftStopped); err != nil && !errors.Is(err, raft.ErrNotLeader) {
 		return fmt.Errorf("change configuration: %w", err)
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	meetInterval = 200 * time.Millisecond // while no leader is known
+	introduceInterval = 200 * time.Millisecond // while no leader is known
 	// How often a node looks whether it still knows a leader, and a leader whether a member does
 	// not answer; and how long a node without a leader waits before it asks where else its peers
 	// may be.
@@ -23,17 +23,17 @@ const (
 // comes back: the data directory is to be deleted, and may then join anew.
 var ErrRemoved = errors.New("this node was removed from the cluster")
 
-// meetPeers introduces this node to the others while it knows no leader, and to
+// discoverPeers introduces this node to the others while it knows no leader, and to
 // silent members while it leads: after a change of addresses this is how nodes
 // find each other again. It ends the node when one of them says that it was
 // removed.
-func (ms *members) meetPeers() {
+func (ms *members) discoverPeers() {
 	defer ms.tasks.Done()
 	var alone time.Time  // since when no leader is known; zero: one is
 	sought := time.Now() // when seeds were asked, or silent members looked for
 	for pause := time.Duration(0); ms.pause(pause); {
-		pause = meetInterval
-		if ids, leaderless := ms.strangers(); leaderless {
+		pause = introduceInterval
+		if ids, leaderless := ms.unreached(); leaderless {
 			if alone.IsZero() {
 				alone = time.Now()
 			}
@@ -41,7 +41,7 @@ func (ms *members) meetPeers() {
 			if seek {
 				sought = time.Now()
 			}
-			ms.meet(ids, seek)
+			ms.introduceTo(ids, seek)
 		} else {
 			alone = time.Time{}
 			if ms.raft.Load() != nil {
@@ -49,15 +49,15 @@ func (ms *members) meetPeers() {
 			}
 			if len(ids) > 0 && time.Since(sought) > seekInterval {
 				sought = time.Now()
-				ms.meet(ids, false)
+				ms.introduceTo(ids, false)
 			}
 		}
 	}
 }
 
-// strangers returns the servers that this node should be in touch with and is
+// unreached returns the servers that this node should be in touch with and is
 // not.
-func (ms *members) strangers() (ids []raft.ServerID, leaderless bool) {
+func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 	r := ms.raft.Load()
 	if r == nil {
 		return nil, false // the search for the cluster is under way
@@ -79,16 +79,16 @@ func (ms *members) strangers() (ids []raft.ServerID, leaderless bool) {
 	return ids, false
 }
 
-// meet exchanges introductions with whoever is at the addresses where these
+// introduceTo exchanges introductions with whoever is at the addresses where these
 // servers may be.
-func (ms *members) meet(ids []raft.ServerID, seek bool) {
+func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 	targets := ms.addresses.all(ids)
 	if seek && ms.self.seeds != nil {
 		targets = append(targets, ms.self.seeds(ms.lifetime)...)
 	}
-	var meeting sync.WaitGroup
+	var calls sync.WaitGroup
 	for _, address := range targets {
-		meeting.Go(func() {
+		calls.Go(func() {
 			in, err := ms.introduceAt(address)
 			if err == nil && in.Removed {
 				ms.failWith(ExitRemoved, fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory and start it with --join",
@@ -96,7 +96,7 @@ func (ms *members) meet(ids []raft.ServerID, seek bool) {
 			}
 		})
 	}
-	meeting.Wait()
+	calls.Wait()
 }
 
 // introduceAt exchanges introductions with the node at an address.
@@ -113,7 +113,7 @@ func (ms *members) introduceAt(address string) (Introduction, error) {
 	}
 	if in.ServerID != string(ms.serverID) {
 		ms.addresses.heard(raft.ServerID(in.ServerID), address)
-		ms.addresses.hearsay(in.Members)
+		ms.addresses.toldOf(in.Members)
 	}
 	return in, nil
 }

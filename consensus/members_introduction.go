@@ -60,17 +60,17 @@ func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 		return Introduction{}, err
 	}
 	if in.Removed, in.Expected = row.Removed, old != ""; !in.Removed {
-		ms.findUsurpation(caller)
+		ms.detectEmptiedDisk(caller)
 	}
 	return in, nil
 }
 
-// findUsurpation ends this node if the caller's cluster knows another disk under
+// detectEmptiedDisk ends this node if the caller's cluster knows another disk under
 // this node's name and address. The first node of a cluster of one, with its disk
 // emptied, makes a cluster of one again, since nothing tells it of the nodes that
-// have joined since. They look for it here. Who was removed here has no say, such as a
+// have joined since. They look for it here. A removed caller is ignored, such as a
 // member of the cluster whose backup this one was restored from.
-func (ms *members) findUsurpation(caller Introduction) {
+func (ms *members) detectEmptiedDisk(caller Introduction) {
 	if caller.knows(ms.serverID) {
 		return
 	}

@@ -53,7 +53,7 @@ func Open(cfg Config) (*Node, error) {
 	go n.health.run()
 	go n.files.flushLoop()
 	go n.files.compactLoop()
-	go n.keepHouse()
+	go n.maintain()
 	go n.repair.scrubLoop()
 	go n.packing.run()
 	go n.start()
@@ -80,7 +80,7 @@ func newNode(cfg Config) *Node {
 		succession: succession, writes: writes, files: files, reads: reads,
 		members: members, health: health, repair: repair, packing: packing, leader: leader,
 	}
-	s.condemn = repair.condemn
+	s.markDamaged = repair.markDamaged
 	for _, run := range cfg.Leading {
 		n.loops = append(n.loops, func(ctx context.Context) error { return run(ctx, n) })
 	}
@@ -156,7 +156,7 @@ func (n *Node) halt() {
 			n.logger.Warn("raft did not shut down", "error", err)
 		}
 	}
-	close(n.dead)
+	close(n.raftStopped)
 	if n.writes.proposer != nil {
 		n.writes.proposer.close()
 	}

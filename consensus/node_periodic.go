@@ -13,10 +13,10 @@ const (
 	retentionInterval = time.Second
 )
 
-// keepHouse does the periodic work: it gives up submissions that nobody will answer,
+// maintain does the periodic work: it gives up submissions that nobody will answer,
 // tells the cluster this node's addresses, and on the leader ends idle sessions and
 // applies retention.
-func (n *Node) keepHouse() {
+func (n *Node) maintain() {
 	defer n.tasks.Done()
 	addresses := time.NewTicker(advertiseInterval)
 	defer addresses.Stop()

@@ -51,7 +51,7 @@ func (n *Node) startRaft() error {
 	go n.leader.watchLeadership(r)
 	go n.succession.watchLeader(r)
 	go n.succession.paceElections(r)
-	go n.members.meetPeers()
+	go n.members.discoverPeers()
 	go n.members.driveChanges()
 	return nil
 }

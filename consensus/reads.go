@@ -14,19 +14,19 @@ import (
 // reads is the part of a node that knows from when on it may answer a read.
 type reads struct {
 	shared
-	peers     asked
+	peers     readsNetwork
 	resyncing func() bool  // the state is damaged and not fetched yet
 	joins     bool         // the cluster is older than this node
 	indexes   *readIndexes // set before raft
 }
 
-// asked is the part of the Network that reads use.
-type asked interface {
+// readsNetwork is the part of the Network that reads use.
+type readsNetwork interface {
 	rounds
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 }
 
-func newReads(s shared, cfg Config, peers asked, files *files) *reads {
+func newReads(s shared, cfg Config, peers readsNetwork, files *files) *reads {
 	return &reads{shared: s, peers: peers, resyncing: files.resyncing, joins: cfg.Seeds != nil}
 }
 

@@ -22,7 +22,7 @@ type repair struct {
 	level         uint32 // newest feature level that this binary applies
 	scrubRate     int64
 	scrubInterval time.Duration
-	members       guide
+	members       peerFinder
 
 	resyncing      func() bool // the state is damaged and not fetched yet
 	flush          func() error
@@ -35,7 +35,7 @@ type repair struct {
 	backingUp atomic.Bool // a backup is being made
 }
 
-func newRepair(s shared, cfg Config, files *files, reads *reads, members guide, disk *disk) *repair {
+func newRepair(s shared, cfg Config, files *files, reads *reads, members peerFinder, disk *disk) *repair {
 	return &repair{
 		shared: s, members: members,
 		level: cfg.FeatureLevel, scrubRate: cfg.ScrubRate, scrubInterval: cfg.ScrubInterval,
@@ -48,18 +48,18 @@ func newRepair(s shared, cfg Config, files *files, reads *reads, members guide, 
 	}
 }
 
-// guide finds the nodes that may have what this one has lost; see members.
-type guide interface {
+// peerFinder finds the nodes that may have what this one has lost; see members.
+type peerFinder interface {
 	hasPeers() bool
 	seeds() []string
 	introduceAt(address string) (Introduction, error)
 	PeerAddress(id raft.ServerID) string
 }
 
-// condemn is told of damage before the node ends. It marks a damaged generation, so
-// that the next start does not rely on meeting the damage again. The error says
+// markDamaged is called before damage ends the node. It marks the generation, so that
+// the next start need not find the damage again. The error says
 // whether that start repairs it.
-func (rp *repair) condemn(err error) error {
+func (rp *repair) markDamaged(err error) error {
 	inLog := errors.Is(err, raftlog.ErrCorrupt) // which is looked at at every start, see salvageLog
 	switch {
 	case rp.resyncing() || !inLog && !rp.members.hasPeers():

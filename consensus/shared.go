@@ -11,7 +11,7 @@ import (
 
 // shared is what all parts of a node have. None of it knows a part.
 type shared struct {
-	*life
+	*lifecycle
 	*failstop
 	*role
 	core   *current
@@ -23,14 +23,14 @@ type shared struct {
 
 func newShared(cfg Config) shared {
 	return shared{
-		life:     newLife(),
-		failstop: &failstop{fatal: cfg.Fatal},
-		role:     &role{apiURL: cfg.APIURL, dead: make(chan struct{})},
-		core:     &current{},
-		gens:     generations{cfg.Dir, cfg.Seam},
-		clocks:   newClocks(cfg.Clock),
-		alarms:   newAlarms(cfg.Logger),
-		logger:   cfg.Logger,
+		lifecycle: newLifecycle(),
+		failstop:  &failstop{fatal: cfg.Fatal},
+		role:      &role{apiURL: cfg.APIURL, raftStopped: make(chan struct{})},
+		core:      &current{},
+		gens:      generations{cfg.Dir, cfg.Seam},
+		clocks:    newClocks(cfg.Clock),
+		alarms:    newAlarms(cfg.Logger),
+		logger:    cfg.Logger,
 	}
 }
 

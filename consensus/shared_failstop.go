@@ -12,8 +12,8 @@ import (
 // failstop ends the process once. After a failed write the page cache may lie,
 // and after damage nothing that is read can be trusted: there is no going on.
 type failstop struct {
-	fatal   func(code int, err error) // ends the process
-	condemn func(error) error         // is told of damage before
+	fatal       func(code int, err error) // ends the process
+	markDamaged func(error) error         // called on damage, before fatal
 
 	mu     sync.Mutex
 	failed bool
@@ -28,7 +28,7 @@ func (f *failstop) failWith(code int, err error) {
 	f.failed = true
 	f.mu.Unlock()
 	if first && code == ExitCorruption {
-		err = f.condemn(err)
+		err = f.markDamaged(err)
 	}
 	if first {
 		f.fatal(code, err)

@@ -6,31 +6,31 @@ import (
 	"time"
 )
 
-// life is how long a node runs, and the tasks for which it waits at its end.
-type life struct {
+// lifecycle has the node's lifetime, and the tasks that Close waits for.
+type lifecycle struct {
 	lifetime context.Context // ends with the node
 	end      context.CancelFunc
 	closing  <-chan struct{} // closed when lifetime ends
 	tasks    sync.WaitGroup
-	ending   sync.Mutex // held while a task of others begins, and to end that
+	ending   sync.Mutex // orders beginTask and stop
 }
 
-func newLife() *life {
-	l := &life{}
+func newLifecycle() *lifecycle {
+	l := &lifecycle{}
 	l.lifetime, l.end = context.WithCancel(context.Background()) // the node's own life, ended by Close
 	l.closing = l.lifetime.Done()
 	return l
 }
 
-// stop ends the lifetime. No task of others begins afterwards.
-func (l *life) stop() {
+// stop ends the lifetime. Afterwards beginTask returns false.
+func (l *lifecycle) stop() {
 	l.ending.Lock()
 	defer l.ending.Unlock()
 	l.end()
 }
 
-// beginTask adds a task that others asked for, false once the node is ending.
-func (l *life) beginTask() bool {
+// beginTask adds a task for an outside caller. It returns false once the node is stopping.
+func (l *lifecycle) beginTask() bool {
 	l.ending.Lock()
 	defer l.ending.Unlock()
 	if l.lifetime.Err() != nil {
@@ -40,8 +40,8 @@ func (l *life) beginTask() bool {
 	return true
 }
 
-// pause reports whether the node still runs after it.
-func (l *life) pause(d time.Duration) bool {
+// pause sleeps for d. It returns false if the node stops meanwhile.
+func (l *lifecycle) pause(d time.Duration) bool {
 	select {
 	case <-time.After(d):
 		return true

@@ -11,12 +11,12 @@ import (
 
 // role is this node's place in the cluster, by its own Raft.
 type role struct {
-	serverID raft.ServerID
-	apiURL   string                    // for clients; empty: none
-	raft     atomic.Pointer[raft.Raft] // nil until the node has found its cluster
-	progress *progress
-	dead     chan struct{}          // closed when Raft has shut down
-	waiting  atomic.Pointer[string] // the reason, before Raft runs
+	serverID    raft.ServerID
+	apiURL      string                    // for clients; empty: none
+	raft        atomic.Pointer[raft.Raft] // nil until the node has found its cluster
+	progress    *progress
+	raftStopped chan struct{}          // closed when Raft has shut down
+	waiting     atomic.Pointer[string] // the reason, before Raft runs
 
 	reloading sync.Mutex // held while Raft's settings are read and changed
 }

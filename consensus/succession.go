@@ -7,29 +7,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// succession is the part of a node that changes who leads. A leader offers its office to other
+// succession is the part of a node that changes who leads. A leader offers the leadership to other
 // voters (succession_transfer.go). A follower stands for election if the leader's process has ended
 // (succession_early.go). Elections that fail get more time (succession_timeout.go).
 type succession struct {
 	shared
-	peers    rivals
-	patience time.Duration // after which a silent voter is the last to get an offer
-	election time.Duration // the configured election timeout
-	offers   offers
-	hungUp   chan struct{}           // has a token when a connection of another node has ended
-	vacancy  atomic.Pointer[vacancy] // nil: this node does not see that its leader has ended
+	peers      successionNetwork
+	patience   time.Duration // after which a silent voter is the last to get an offer
+	election   time.Duration // the configured election timeout
+	offers     offers
+	hungUp     chan struct{}              // has a token when a connection of another node has ended
+	lostLeader atomic.Pointer[lostLeader] // nil: this node does not see that its leader has ended
 }
 
-// rivals is the part of the Network that succession uses.
-type rivals interface {
-	caller
+// successionNetwork is the part of the Network that succession uses.
+type successionNetwork interface {
+	requester
 	Transport() raft.Transport
 	LastAck(id raft.ServerID) time.Time
 	Match(id raft.ServerID) uint64
 	Gone(peer raft.ServerID) bool
 }
 
-func newSuccession(s shared, cfg Config, peers rivals) *succession {
+func newSuccession(s shared, cfg Config, peers successionNetwork) *succession {
 	return &succession{
 		shared: s, peers: peers, patience: 2 * cfg.HeartbeatTimeout, election: cfg.ElectionTimeout,
 		hungUp: make(chan struct{}, 1),

@@ -18,29 +18,29 @@ import (
 // ends by a fault of the network, and a port is refused before its node has started.
 //
 // A firewall can show both to one follower. And an early election skips Raft's pre-vote, which
-// voters refuse until their own timeout. So the follower holds a pre-vote of its own (kindVacancy):
+// voters refuse until their own timeout. So the follower holds a pre-vote of its own (kindPreVote):
 // it stands only if a majority has lost the leader too, and has no longer log. Members of feature
 // level 3 or below do not know the question; then Raft's timeouts decide.
 //
-// The followers ask one after the other, in the order of their ids. A follower that has backed
-// another does not stand itself: if both stood, each could get one vote.
+// The followers ask one after the other, in the order of their ids. A follower that has granted
+// a pre-vote does not stand itself: if both stood, each could get one vote.
 const (
 	// The port is closed a moment after the connections, or before them.
 	goneChecks = 6
 	goneEvery  = 20 * time.Millisecond
-	// successorTurn is the time in which a follower asks for backing.
+	// successorTurn is the time in which a follower asks for pre-votes.
 	successorTurn = 80 * time.Millisecond
-	backingEvery  = 10 * time.Millisecond
+	preVoteEvery  = 10 * time.Millisecond
 )
 
-// vacancy is a follower's finding that its leader's process has ended.
-type vacancy struct {
+// lostLeader is a follower's finding that its leader's process has ended.
+type lostLeader struct {
 	leader  raft.ServerID
-	yielded atomic.Bool // it has backed another follower
+	yielded atomic.Bool // it has granted another follower its pre-vote
 }
 
-// stander is a transport of Raft that can have Raft stand for election.
-type stander interface{ Stand() }
+// earlyElector is a transport of Raft that can have Raft stand for election.
+type earlyElector interface{ Stand() }
 
 // HungUp is told by the network that another node has ended a connection on which its Raft
 // called this one.
@@ -51,23 +51,23 @@ func (sc *succession) HungUp() {
 	}
 }
 
-// watchLeader looks after the leader whenever a connection has ended.
+// watchLeader checks the leader whenever a connection has ended.
 func (sc *succession) watchLeader(r *raft.Raft) {
 	defer sc.tasks.Done()
 	for {
 		select {
 		case <-sc.hungUp:
-			sc.succeed(r)
+			sc.electEarly(r)
 		case <-sc.lifetime.Done():
 			return
 		}
 	}
 }
 
-// succeed stands for election if the leader's process has ended.
-func (sc *succession) succeed(r *raft.Raft) {
+// electEarly stands for election if the leader's process has ended.
+func (sc *succession) electEarly(r *raft.Raft) {
 	_, leader := r.LeaderWithID()
-	transport, able := sc.peers.Transport().(stander)
+	transport, able := sc.peers.Transport().(earlyElector)
 	if !able || leader == "" || leader == sc.serverID || !sc.votes() {
 		return
 	}
@@ -76,19 +76,19 @@ func (sc *succession) succeed(r *raft.Raft) {
 			return
 		}
 	}
-	v := &vacancy{leader: leader}
-	sc.vacancy.Store(v)
-	defer sc.vacancy.Store(nil)
+	v := &lostLeader{leader: leader}
+	sc.lostLeader.Store(v)
+	defer sc.lostLeader.Store(nil)
 
 	voters := votersOf(r)
 	followers := slices.DeleteFunc(slices.Clone(voters), func(id raft.ServerID) bool { return id == leader })
 	allAsked := time.Now().Add(time.Duration(len(followers)) * successorTurn)
 	rank := max(0, slices.Index(followers, sc.serverID))
-	if sc.pause(time.Duration(rank)*successorTurn) && sc.awaitBacking(r, v, followers, len(voters)/2+1) {
+	if sc.pause(time.Duration(rank)*successorTurn) && sc.awaitPreVotes(r, v, followers, len(voters)/2+1) {
 		sc.logger.Info("the leader's process has ended, so this node stands for election", "leader", leader)
 		transport.Stand()
 	}
-	sc.pause(time.Until(allAsked)) // later followers may need this node's backing
+	sc.pause(time.Until(allAsked)) // later followers may need this node's pre-vote
 }
 
 // votersOf returns the ids of the voters in their order.
@@ -102,60 +102,60 @@ func votersOf(r *raft.Raft) (voters []raft.ServerID) {
 	return voters
 }
 
-// awaitBacking reports whether a quorum, this node included, backs it within its turn. It asks
-// again and again, since the others may notice the leader's end a moment later.
-func (sc *succession) awaitBacking(r *raft.Raft, v *vacancy, followers []raft.ServerID, quorum int) bool {
+// awaitPreVotes reports whether a quorum, this node included, grants pre-votes within its turn.
+// It asks repeatedly, since the others may notice the leader's end a moment later.
+func (sc *succession) awaitPreVotes(r *raft.Raft, v *lostLeader, followers []raft.ServerID, quorum int) bool {
 	term := r.CurrentTerm()
-	vacant := func() bool {
+	leaderless := func() bool {
 		_, leader := r.LeaderWithID()
 		return (leader == "" || leader == v.leader) && r.State() == raft.Follower && r.CurrentTerm() == term
 	}
-	backers := map[raft.ServerID]bool{sc.serverID: true}
-	backed := make(chan raft.ServerID, len(followers))
+	granted := map[raft.ServerID]bool{sc.serverID: true}
+	grants := make(chan raft.ServerID, len(followers))
 	turn, again := time.After(successorTurn), time.After(0)
-	for len(backers) < quorum {
+	for len(granted) < quorum {
 		select {
 		case <-again:
-			if v.yielded.Load() || !vacant() {
+			if v.yielded.Load() || !leaderless() {
 				return false
 			}
 			for _, id := range followers {
-				if !backers[id] {
-					sc.askBacking(id, v.leader, r.LastIndex(), backed)
+				if !granted[id] {
+					sc.askPreVote(id, v.leader, r.LastIndex(), grants)
 				}
 			}
-			again = time.After(backingEvery)
-		case id := <-backed:
-			backers[id] = true
+			again = time.After(preVoteEvery)
+		case id := <-grants:
+			granted[id] = true
 		case <-turn:
 			return false
 		case <-sc.closing:
 			return false
 		}
 	}
-	return vacant()
+	return leaderless()
 }
 
-// askBacking asks one voter, and sends its id to the channel if it agrees.
-func (sc *succession) askBacking(voter, leader raft.ServerID, lastIndex uint64, backed chan<- raft.ServerID) {
+// askPreVote asks one voter, and sends its id to the channel if it agrees.
+func (sc *succession) askPreVote(voter, leader raft.ServerID, lastIndex uint64, grants chan<- raft.ServerID) {
 	question := append(binary.AppendUvarint(nil, lastIndex), leader...)
-	sc.peers.Go(voter, kindVacancy, question, func(reply []byte, err error) {
+	sc.peers.Go(voter, kindPreVote, question, func(reply []byte, err error) {
 		if err == nil && slices.Equal(reply, []byte{replyOK}) {
 			select {
-			case backed <- voter:
+			case grants <- voter:
 			default: // the voter is asked again
 			}
 		}
 	})
 }
 
-// serveBacking answers a follower that wants to stand early.
-func (sc *succession) serveBacking(question []byte) (reply []byte) {
+// servePreVote answers a follower that wants to stand early.
+func (sc *succession) servePreVote(question []byte) (reply []byte) {
 	lastIndex, size := binary.Uvarint(question)
 	if size <= 0 {
 		return errorReply(event.Errorf(event.CodeInvalid, "the question lacks the last index"))
 	}
-	r, v := sc.raft.Load(), sc.vacancy.Load()
+	r, v := sc.raft.Load(), sc.lostLeader.Load()
 	_, leader := r.LeaderWithID()
 	lost := leader == "" || v != nil && v.leader == leader && string(leader) == string(question[size:])
 	if !lost || r.State() != raft.Follower || r.LastIndex() > lastIndex {

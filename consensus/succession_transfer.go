@@ -79,7 +79,7 @@ func (sc *succession) offer(r *raft.Raft, servers []raft.Server) error {
 	if err != nil {
 		return err
 	}
-	err = await(r.LeadershipTransferToServer(to.ID, to.Address), sc.dead)
+	err = await(r.LeadershipTransferToServer(to.ID, to.Address), sc.raftStopped)
 	refused := errors.Is(err, raft.ErrLeadershipTransferInProgress) || errors.Is(err, raft.ErrEnqueueTimeout)
 	sc.offers.close(to.ID, !refused, r.CurrentTerm())
 	if err != nil {
@@ -146,7 +146,7 @@ func (sc *succession) successors(r *raft.Raft) []raft.Server {
 }
 
 // replaceable reports whether this node leads and a quorum has answered it
-// lately: another could lead in its place. Raft keeps a leader in office whose
+// lately: another could lead in its place. Raft keeps a leader whose
 // disk stalls, since its heartbeats do not pass the disk.
 func (sc *succession) replaceable() bool {
 	r := sc.raft.Load()

@@ -18,7 +18,7 @@ type writes struct {
 	machines *core.Mux
 	limits   event.Limits
 	level    uint32 // newest feature level that this binary applies
-	peers    caller
+	peers    requester
 	waiters  *waiters
 	proposer *proposer                   // set before raft
 	catchUp  func(context.Context) error // applies all that was acknowledged before the call
@@ -29,20 +29,20 @@ type writes struct {
 	lastStamp atomic.Int64
 }
 
-func newWrites(s shared, cfg Config, peers caller) *writes {
+func newWrites(s shared, cfg Config, peers requester) *writes {
 	w := &writes{shared: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
 	w.waiters = newWaiters()
 	w.waiters.sendAgain = w.sendAgain
 	return w
 }
 
-// caller is the part of the Network that writes use.
-type caller interface {
+// requester is the part of the Network that writes use.
+type requester interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 }
 
 // begin makes it ready to propose to a Raft that is about to start.
-func (w *writes) begin(own applier) { w.proposer = newProposer(own, w.dead, w.stamp) }
+func (w *writes) begin(own applier) { w.proposer = newProposer(own, w.raftStopped, w.stamp) }
 
 // refuseStoring sets the error with which commits that store are refused; nil: none.
 func (w *writes) refuseStoring(why *event.Error) { w.noSpace.Store(why) }

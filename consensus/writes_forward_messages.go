@@ -23,7 +23,7 @@ const (
 	// As kindCommits, after the uvarint term in which the leader proposes them or never.
 	kindBoundCommits byte = 6
 	// payload: uvarint last index of the asker's log, id of the leader that has ended; reply: none, or an error
-	kindVacancy byte = 7
+	kindPreVote byte = 7
 )
 
 // Replies begin with one of these.
@@ -47,7 +47,7 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		return
 	}
 	if kind == kindReadIndex || kind == kindCommits || kind == kindBoundCommits {
-		reply = n.urging(reply)
+		reply = n.withCommitNotice(reply)
 	}
 	switch kind { // a request that waits has a goroutine of its own
 	case kindReadIndex:
@@ -82,15 +82,16 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		n.health.servePulse(payload, reply)
 	case kindTerm:
 		reply(binary.AppendUvarint([]byte{replyOK}, n.raft.Load().CurrentTerm()))
-	case kindVacancy:
-		reply(n.succession.serveBacking(payload))
+	case kindPreVote:
+		reply(n.succession.servePreVote(payload))
 	default:
 		reply(errorReply(event.Errorf(event.CodeInvalid, "unknown request kind %d", kind)))
 	}
 }
 
-// urging wraps the reply to a follower that then waits until it has applied the log up to here.
-func (n *Node) urging(reply func([]byte)) func([]byte) {
+// withCommitNotice wraps a reply, so that followers learn the commit index at once. The follower
+// that gets the reply waits until it has applied the log up to here.
+func (n *Node) withCommitNotice(reply func([]byte)) func([]byte) {
 	return func(b []byte) {
 		n.files.news.Urge()
 		reply(b)

@@ -58,9 +58,9 @@ type applier interface {
 // the Raft log. One goroutine owns the filling of entries; the queue is bounded
 // and refuses further commits as overloaded.
 type proposer struct {
-	raft   applier
-	dead   <-chan struct{}         // closed when Raft has shut down
-	header func() core.EntryHeader // stamps an entry, on the proposer's goroutine
+	raft        applier
+	raftStopped <-chan struct{}         // closed when Raft has shut down
+	header      func() core.EntryHeader // stamps an entry, on the proposer's goroutine
 
 	mu      sync.Mutex
 	wake    *sync.Cond
@@ -73,8 +73,8 @@ type proposer struct {
 	running sync.WaitGroup
 }
 
-func newProposer(r applier, dead <-chan struct{}, header func() core.EntryHeader) *proposer {
-	p := &proposer{raft: r, dead: dead, header: header}
+func newProposer(r applier, raftStopped <-chan struct{}, header func() core.EntryHeader) *proposer {
+	p := &proposer{raft: r, raftStopped: raftStopped, header: header}
 	p.wake = sync.NewCond(&p.mu)
 	p.running.Add(1)
 	go p.run()
@@ -201,20 +201,20 @@ func (p *proposer) propose(items []queued, term uint64) {
 	p.running.Add(1)
 	go func() {
 		defer p.running.Done()
-		p.finish(items, await(future, p.dead))
+		p.finish(items, await(future, p.raftStopped))
 	}()
 }
 
 // await waits for a future of Raft, or for Raft's end: entries that are committed
 // but not applied when it shuts down are never answered. The goroutine that is
 // then left behind holds nothing but the future.
-func await(future raft.Future, dead <-chan struct{}) error {
+func await(future raft.Future, raftStopped <-chan struct{}) error {
 	result := make(chan error, 1)
 	go func() { result <- future.Error() }()
 	select {
 	case err := <-result:
 		return err
-	case <-dead:
+	case <-raftStopped:
 	}
 	select {
 	case err := <-result:
