@@ -2,14 +2,15 @@
 // core.
 //
 // Node checks and seals the commits that enter at it, and has the leader propose them
-// (writes_submit.go, writes_forward.go, writes_proposer.go). Raft orders them. Each node applies the committed
-// entries to its core.State (files_fsm.go) and wakes those who wait for a result (writes_waiters.go).
+// (writes_submit.go, writes_forward.go, writes_proposer.go). Raft orders them. Each node applies
+// the committed entries to its core.State (files_fsm.go) and wakes the callers that wait for a
+// result (writes_waiters.go).
 // Reads ask the leader how far they must wait (reads.go).
 //
 // # Parts
 //
 // Node opens, connects and closes nine parts. Each is a type with its own fields and locks,
-// in the file of its name. A part uses only those above it:
+// and its files begin with its name. A part uses only those above it:
 //
 //	succession  who leads next: handovers, and elections when the leader's process has ended
 //	writes      a commit's way: check, admit, forward, propose, wait for the result
@@ -23,14 +24,15 @@
 //
 // newNode makes them in this order. A part's constructor names the parts that it uses; the
 // part keeps functions and small interfaces of them, and never gets the Node. All parts share a
-// few small types that know no part (shared.go): the node's lifetime, its end after a failure,
+// few small types that know no part (shared*.go): the node's lifetime, its end after a failure,
 // its role in Raft, the state in force, the data directory, the cluster's time, the alarms.
 //
 // Node embeds the parts, so that their exported methods are its own. Calls that need several
 // parts are methods of Node itself, such as Status and PurgeStream, and so is the one loop for
-// periodic work (node_periodic.go). One duty is not where its name suggests: files decides at the start
-// whether the state is damaged, and serves a stand-in until repair has fetched another one,
-// since only who opens a generation meets its damage.
+// periodic work. They stand in node*.go.
+//
+// One duty is not where its name suggests. At the start, files decides whether the state is
+// damaged, because it opens the state. It serves a stand-in until repair has fetched another.
 //
 // # Pulses
 //

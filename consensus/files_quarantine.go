@@ -130,10 +130,6 @@ func (g generations) refuseMore() error {
 	return nil
 }
 
-// Quarantined returns the number of items in the node's quarantine. Damage restarts a node and
-// resets its counters, but these items stay until a person deletes them.
-func (n *Node) Quarantined() (int, error) { return n.gens.quarantined() }
-
 func (g generations) quarantined() (int, error) {
 	entries, err := os.ReadDir(filepath.Join(g.dir, quarantineDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

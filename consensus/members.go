@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -112,4 +113,28 @@ func (ms *members) hasVote() (bool, error) {
 	}
 	members, err := decodeServers(configuration)
 	return slices.Contains(members, InspectedMember{ServerID: string(ms.serverID), Voter: true}), err
+}
+
+// refuseRemoved refuses the calls of a node that was removed from the cluster. Only introductions
+// skip this check, so that the node learns of its removal. An unknown node is accepted: this node
+// may lag behind, and the caller may be the new leader.
+func (ms *members) refuseRemoved(from raft.ServerID) error {
+	view := ms.core.View()
+	defer view.Close()
+	row, err := view.Member(string(from))
+	if err == nil && row.Removed {
+		err = fmt.Errorf("%s was removed from the cluster", from)
+	}
+	return err
+}
+
+// has reports whether a server is in the newest configuration that this node knows. The
+// leader's is the newest of all.
+func (ms *members) has(id raft.ServerID) bool {
+	for _, s := range ms.raft.Load().GetConfiguration().Configuration().Servers {
+		if s.ID == id {
+			return true
+		}
+	}
+	return false
 }

@@ -4,11 +4,50 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 )
+
+// A listing of the folder shows the parts, and the methods of a part are in its own files.
+func TestEachFileBelongsToOnePart(t *testing.T) {
+	t.Parallel()
+	owners := []string{"node"}
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[Node]()) {
+		if field.Anonymous && len(field.Index) == 1 {
+			owners = append(owners, field.Name) // shared and the parts
+		}
+	}
+	names, err := filepath.Glob("*.go")
+	if err != nil || !slices.Contains(names, "node.go") {
+		t.Fatalf("node.go is not among the files %v: %v", names, err)
+	}
+	for _, name := range names {
+		prefix, _, _ := strings.Cut(strings.TrimSuffix(name, ".go"), "_")
+		test := strings.HasSuffix(name, "_test.go")
+		if name == "doc.go" || name == "export_test.go" || test && prefix == "sim" {
+			continue // simulations run whole clusters
+		}
+		if !slices.Contains(owners, prefix) {
+			t.Errorf("%s: the name must begin with one of %v", name, owners)
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, decl := range file.Decls {
+			if method, ok := decl.(*ast.FuncDecl); ok && method.Recv != nil && !test {
+				owner := strings.ToLower(strings.TrimPrefix(types.ExprString(method.Recv.List[0].Type), "*"))
+				if owner != prefix && slices.Contains(owners, owner) {
+					t.Errorf("%s: move the method %s to a file of %s", name, method.Name, owner)
+				}
+			}
+		}
+	}
+}
 
 // A part of the node gets functions and small interfaces, never the Node: all that it can reach
 // stands in its fields.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/transport"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 // port is the Network of production: the raft port.
@@ -34,7 +36,7 @@ func (n *Node) connect() (Network, error) {
 		Image:    n.Image,
 		HungUp:   n.HungUp,
 		Security: n.cfg.Security,
-		Admit:    n.members.admit,
+		Admit:    n.members.refuseRemoved,
 		API:      n.cfg.API,
 
 		SegmentRate: n.cfg.CatchupRate,
@@ -157,4 +159,13 @@ func (p port) Introduce(ctx context.Context, address string, own Introduction) (
 		return Introduction{}, fmt.Errorf("the node at %s: %w", address, err)
 	}
 	return in, nil
+}
+
+// ReachesAPIs reports whether DialAPI reaches every member. Members of earlier versions are
+// called at their URLs.
+func (n *Node) ReachesAPIs() bool { return n.core.Load().FeatureLevel() >= feature.APIOverRaftPort }
+
+// DialAPI opens a connection to the API of another member, over its raft port.
+func (n *Node) DialAPI(ctx context.Context, serverID string) (net.Conn, error) {
+	return n.peers.DialAPI(ctx, raft.ServerID(serverID))
 }

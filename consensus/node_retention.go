@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -116,4 +118,29 @@ func (n *Node) purgedBefore(stream string, before event.Revision) (event.Positio
 		return 0, err
 	}
 	return v.Journal().Find(stream, before-1, head.Position)
+}
+
+// Erase takes the events that no read returns any more, purged ones and those that retention has
+// ended, from the disks of all nodes, and all that the state still has of deleted keys, runs and dead
+// letters. Each node does so in the background. It is done where the Pulse of a member has
+// the position that is returned, or a later one.
+func (n *Node) Erase(ctx context.Context) (event.Position, error) {
+	id, err := uuid.NewV7()
+	if err != nil {
+		return 0, err
+	}
+	if n.core.Load().FeatureLevel() < core.ErasesSince {
+		return 0, event.Errorf(event.CodeUnavailable, "some nodes run a version that cannot erase events; upgrade all nodes first")
+	}
+	err = n.writes.execute(ctx, func(waiter uint64) []byte { return core.EraseCommit(id.String(), waiter) })
+	if err != nil {
+		return 0, err
+	}
+	if err := n.reads.Await(ctx, true, 0); err != nil { // another node may have executed it
+		return 0, err
+	}
+	v := n.View()
+	defer v.Close()
+	erasure, err := v.Erasure()
+	return erasure.Position, err
 }

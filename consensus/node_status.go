@@ -180,3 +180,17 @@ func (n *Node) Ready() error {
 // View pins the state and the journal as of one moment. It must be short-lived:
 // no network I/O while it is open.
 func (n *Node) View() *core.View { return n.core.View() }
+
+// Alarm tells people, by log and status, that something is wrong with a subject, or updates
+// the description.
+func (n *Node) Alarm(subject, what string) { n.alarms.raise(subject, what) }
+
+// ClearAlarm ends the alarm of a subject.
+func (n *Node) ClearAlarm(subject string) { n.alarms.clear(subject) }
+
+// ClearAlarms ends the alarms whose subjects begin with kind and are not in keep.
+func (n *Node) ClearAlarms(kind string, keep []string) { n.alarms.clearOthers(kind, keep) }
+
+// Quarantined returns the number of items in the node's quarantine. Damage restarts a node and
+// resets its counters, but these items stay until a person deletes them.
+func (n *Node) Quarantined() (int, error) { return n.gens.quarantined() }

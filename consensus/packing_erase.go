@@ -5,38 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
 )
-
-// Erase takes the events that no read returns any more, purged ones and those that retention has
-// ended, from the disks of all nodes, and all that the state still has of deleted keys, runs and dead
-// letters. Each node does so in the background. It is done where the Pulse of a member has
-// the position that is returned, or a later one.
-func (n *Node) Erase(ctx context.Context) (event.Position, error) {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return 0, err
-	}
-	if n.core.Load().FeatureLevel() < core.ErasesSince {
-		return 0, event.Errorf(event.CodeUnavailable, "some nodes run a version that cannot erase events; upgrade all nodes first")
-	}
-	err = n.writes.execute(ctx, func(waiter uint64) []byte { return core.EraseCommit(id.String(), waiter) })
-	if err != nil {
-		return 0, err
-	}
-	if err := n.reads.Await(ctx, true, 0); err != nil { // another node may have executed it
-		return 0, err
-	}
-	v := n.View()
-	defer v.Close()
-	erasure, err := v.Erasure()
-	return erasure.Position, err
-}
 
 // erase carries out the last erasure in this node's files, unless that was done. If a step has to
 // wait, the next call goes on. Each step may be repeated, so a node that starts does all again.

@@ -1,0 +1,69 @@
+package consensus
+
+import (
+	"encoding/binary"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/event"
+)
+
+// Serve answers another node's request; reply may be called from any goroutine. from is the
+// node's server id if its certificate proves it, else "".
+func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([]byte)) {
+	// A peer may remember this node as the leader while it starts or stops.
+	if n.raft.Load() == nil || !n.beginTask() {
+		reply(errorReply(event.Errorf(event.CodeUnavailable, "the node is starting or stopping")))
+		return
+	}
+	if kind == kindReadIndex || kind == kindCommits || kind == kindBoundCommits {
+		reply = n.withCommitNotice(reply)
+	}
+	switch kind { // a request that waits has a goroutine of its own
+	case kindReadIndex:
+		go func() {
+			defer n.tasks.Done()
+			n.reads.serveReadIndex(reply)
+		}()
+		return
+	case kindMembers:
+		go func() {
+			defer n.tasks.Done()
+			n.serveMembers(payload, reply)
+		}()
+		return
+	}
+	defer n.tasks.Done()
+	if (kind == kindCommits || kind == kindBoundCommits) && from != "" && !n.members.has(from) {
+		reply(errorReply(event.Errorf(event.CodeDenied, "%s is not a member of the cluster, so it cannot forward commits", from)))
+		return
+	}
+	switch kind {
+	case kindCommits:
+		n.writes.serve(0, payload, reply)
+	case kindBoundCommits:
+		term, size := binary.Uvarint(payload)
+		if size <= 0 || term == 0 {
+			reply(errorReply(event.Errorf(event.CodeInvalid, "forwarded commits without a term")))
+			return
+		}
+		n.writes.serve(term, payload[size:], reply)
+	case kindPulse:
+		n.health.servePulse(payload, reply)
+	case kindTerm:
+		reply(binary.AppendUvarint([]byte{replyOK}, n.raft.Load().CurrentTerm()))
+	case kindPreVote:
+		reply(n.succession.servePreVote(payload))
+	default:
+		reply(errorReply(event.Errorf(event.CodeInvalid, "unknown request kind %d", kind)))
+	}
+}
+
+// withCommitNotice wraps a reply, so that followers learn the commit index at once. The follower
+// that gets the reply waits until it has applied the log up to here.
+func (n *Node) withCommitNotice(reply func([]byte)) func([]byte) {
+	return func(b []byte) {
+		n.files.news.Urge()
+		reply(b)
+	}
+}

@@ -1,0 +1,50 @@
+package consensus
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+)
+
+// Kinds of requests between nodes. The first two go to the leader.
+const (
+	kindCommits   byte = 1 // payload: commits, each with its length; reply: refusals
+	kindReadIndex byte = 2 // payload: none; reply: uvarint index, or an error
+	kindPulse     byte = 3 // payload: none, or of one that stops a pulse; reply: a pulse
+	kindMembers   byte = 4 // payload: a memberRequest; reply: a memberReply, or an error
+	kindTerm      byte = 5 // payload: none; reply: uvarint term in which the node is, or an error
+	// As kindCommits, after the uvarint term in which the leader proposes them or never.
+	kindBoundCommits byte = 6
+	// payload: uvarint last index of the asker's log, id of the leader that has ended; reply: none, or an error
+	kindPreVote byte = 7
+)
+
+// Replies begin with one of these.
+const (
+	replyOK    byte = 0
+	replyError byte = 1 // the rest is an edri.v1.Error
+)
+
+var errBadReply = errors.New("malformed reply")
+
+func errorReply(err *event.Error) []byte { return event.AppendError([]byte{replyError}, err) }
+
+func parseNumberReply(b []byte) (uint64, error) {
+	if len(b) > 0 && b[0] == replyError {
+		refused, err := event.DecodeError(b[1:])
+		if err != nil {
+			return 0, fmt.Errorf("decode error: %w", err)
+		}
+		return 0, refused
+	}
+	if len(b) == 0 {
+		return 0, errBadReply
+	}
+	index, size := binary.Uvarint(b[1:])
+	if size <= 0 {
+		return 0, errBadReply
+	}
+	return index, nil
+}
