@@ -26,5 +26,5 @@
 //
 // Apply keeps rows. Rights are checked where commits enter, so that a later version may know
 // more verbs and objects. Each operation that takes something away begins an edition of the
-// rights, so that nothing follows it that was checked before; see package core, seal.go.
+// rights, so that nothing follows it that was checked before; see core/seal.go.
 package access

@@ -20,7 +20,7 @@ import (
 //	104 retain           2 first position, see retention.go
 //	105 purge            1 stream, 2 first revision that stays, 3 position of the
 //	                     last event that goes, see purge.go
-//	106 feature          2 the cluster's feature level, see feature.go
+//	106 feature          2 the cluster's feature level, see level.go
 //	107 begin_change     1 change, see change.go
 //	108 end_change       1 server id that is out for good, 2 number, 3 why given up
 //	109 expect           1 name of a node, 2 server id that it replaces

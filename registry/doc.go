@@ -10,7 +10,7 @@
 // which it was made.
 //
 // Each change also begins an edition of the types: a commit that was checked by an earlier one is not
-// executed but checked again (package core, seal.go). So no commit brings in an event that a type
+// executed but checked again (core/seal.go). So no commit brings in an event that a type
 // refuses behind the change that brought the type. Schedules and delayed events are checked when they
 // are made: those from before append their events all the same.
 //

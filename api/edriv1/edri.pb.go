@@ -878,7 +878,7 @@ type Op_DeleteProducer struct {
 
 type Op_CreateSubscription struct {
 	// 16-99 are other state machines', of which some are the cluster's own and
-	// refused from clients, as 100 and above are (consensus/internal.go).
+	// refused from clients, as 100 and above are (core/internal.go).
 	CreateSubscription *CreateSubscription `protobuf:"bytes,17,opt,name=create_subscription,json=createSubscription,proto3,oneof"`
 }
 

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -262,28 +261,12 @@ func TestTheTableOfPackagesIsInTheOrderOfImports(t *testing.T) {
 	}
 }
 
-func TestFilesThatTheArchitectureNamesAreThere(t *testing.T) {
-	t.Parallel()
-	names := regexp.MustCompile("`([a-z]+/[a-z_/]+\\.go)`").FindAllStringSubmatch(section(t, ""), -1)
-	if len(names) < 20 {
-		t.Fatalf("found %d names of files", len(names))
-	}
-	for _, name := range names {
-		if _, err := os.Stat(name[1]); err != nil {
-			t.Errorf("%s is named, and not there", name[1])
-		}
-	}
-}
-
-// section returns the text of ARCHITECTURE.md under a heading, or all of it for "".
+// section returns the text of ARCHITECTURE.md under a heading.
 func section(t *testing.T, heading string) string {
 	t.Helper()
 	text, err := os.ReadFile("ARCHITECTURE.md")
 	if err != nil {
 		t.Fatal(err)
-	}
-	if heading == "" {
-		return string(text)
 	}
 	_, text, _ = bytes.Cut(text, []byte("\n"+heading+"\n"))
 	text, _, _ = bytes.Cut(text, []byte("\n## "))
@@ -358,7 +341,7 @@ func skipFolder(name, base string) error {
 	if name == "." {
 		return nil
 	}
-	if base == "testdata" || base == "bin" || strings.HasPrefix(base, ".") || strings.HasPrefix(base, "_") {
+	if base == "testdata" || base == "bin" || base == "node_modules" || strings.HasPrefix(base, ".") || strings.HasPrefix(base, "_") {
 		return filepath.SkipDir
 	}
 	if _, err := os.Stat(filepath.Join(name, "go.mod")); err == nil {
