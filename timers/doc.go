@@ -32,5 +32,6 @@
 //
 // The cost of a fire depends only on the timers that are due, not on those that wait:
 // the leader remembers when the earliest is due, and looks at the table only when that
-// has changed.
+// has changed. A million waiting timers still cost appends some processor time: each flush
+// writes the state file's list of free pages, which is long after so many rows in random order.
 package timers

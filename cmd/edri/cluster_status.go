@@ -28,7 +28,17 @@ func (a *app) clusterStatusCommand() *cobra.Command {
 		Use:   "status",
 		Short: "Show the role, progress and readiness of each node",
 		Long: `Ask each node for its status: the nodes in --server and all members that they know. If a
-node does not answer, its row shows the reason. If no node answers, the exit code is 5.`,
+node does not answer, its row shows the reason. If no node answers, the exit code is 5.
+
+  ROLE           leader, follower, candidate or starting
+  TERM           grows with every election
+  APPLIED        Raft entries that the node has executed
+  DURABLE        entries whose state is on disk; it should follow APPLIED
+  LAST POSITION  the last event
+  CLOCK          offset from the cluster's time; it should be below 0.5 s
+  FREE           free disk space; it should stay well above the reserve
+  LEVEL          the cluster's feature level, and the binary's if that is newer
+  READY          whether the node should get requests, and why not`,
 		Example: `  edri cluster status
   edri cluster status --output json`,
 		Args: cobra.NoArgs,

@@ -13,9 +13,11 @@ func (a *app) retentionEraseCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "erase",
 		Short: "Erase deleted events from the disks of all nodes",
-		Long: `Erase from all disks the events that a purge or retention has deleted. The nodes rewrite
-the affected files one at a time, and slow down while the disk is busy. The command
-waits for all nodes. If you interrupt it, the nodes continue.
+		Long: `Erase from all disks the events that a purge or retention has deleted. Each node rewrites
+the affected files at 16 MiB a second, or 1 MiB while events arrive. It needs 256 MiB
+beyond its reserve, and waits while it writes a backup or sends a snapshot. A node that
+is down erases when it returns. A paused cluster may wait for 'edri cluster resume'.
+The command waits for all nodes. If you interrupt it, the nodes continue.
 
 The nodes also wipe what their state still has of deleted keys and runs, and the reasons
 of failed deliveries whose events are gone. Keys, runs and dead letters have events too:

@@ -124,7 +124,13 @@ unchanged.
         - limit: {requests: 100/s, bytes: 10MiB/s}
 
 A name matches exactly, or as a prefix if it ends in *. Anything that no grant allows is
-denied. All callers with the role share its limit, and each node counts separately.`,
+denied. All callers with the role share its limit, and each node counts separately.
+
+All limits of a principal's roles apply. Those of anonymous apply only to callers without
+a role of their own. Each message of a stream counts as a request, and so does each commit
+in it; beyond the limit, the node reads the stream later. The bytes of requests and
+answers count. A large request is accepted whole, and the next ones wait longer. Requests
+for the status do not count, since clients use them to find the leader.`,
 		Example: `  edri roles apply roles.yaml
   edri roles show billing | edri roles apply - --server https://other:7420`,
 		Args: cobra.ExactArgs(1),

@@ -16,9 +16,16 @@ func (a *app) subscriptionsListCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls",
 		Short: "List subscriptions by name",
-		Long: `List subscriptions. Each row has the cursor, the lag in positions, and the numbers of
-pending events, deliveries in flight, dead letters and members. Numbers that only the
-leader knows are 0 if the answer comes from a follower.`,
+		Long: `List subscriptions. Only the leader knows IN FLIGHT and MEMBERS, so they are 0 if the
+answer comes from a follower.
+
+  STATE      active, paused, or blocked by too many pending events
+  CURSOR     every matching event up to here is done, pending or dead
+  BEHIND     positions from the cursor to the journal's end, matching or not
+  PENDING    unfinished events up to the cursor
+  IN FLIGHT  deliveries that members hold
+  DEAD       dead letters
+  MEMBERS    connections that take deliveries`,
 		Example: `  edri subscriptions ls --prefix order`,
 		Args:    cobra.NoArgs,
 		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.listSubscriptions(ctx, prefix, actor, limit) }),
