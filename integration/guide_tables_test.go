@@ -39,19 +39,21 @@ func TestGuideHasEveryMetric(t *testing.T) {
 	told := map[string]bool{}
 	for _, table := range chapter.Tables {
 		for _, row := range table.Rows {
-			name, seldom := row[0], strings.HasSuffix(row[2], " *")
-			if told[name] {
-				t.Errorf("%s stands there twice", name)
-			}
-			told[name] = true
-			prefix, isPattern := strings.CutSuffix(name, "*")
-			switch {
-			case isPattern:
-				patterns = append(patterns, prefix)
-			case !printed[name] && !seldom:
-				t.Errorf("%s is in the guide, and no node prints it", name)
-			case !printed[name] && strings.HasPrefix(name, "raft_") && !possible[name]:
-				t.Errorf("%s is in the guide, and Raft does not have it", name)
+			seldom := strings.HasSuffix(row[1], " *")
+			for name := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {
+				if told[name] {
+					t.Errorf("%s stands there twice", name)
+				}
+				told[name] = true
+				prefix, isPattern := strings.CutSuffix(name, "*")
+				switch {
+				case isPattern:
+					patterns = append(patterns, prefix)
+				case !printed[name] && !seldom:
+					t.Errorf("%s is in the guide, and no node prints it", name)
+				case !printed[name] && strings.HasPrefix(name, "raft_") && !possible[name]:
+					t.Errorf("%s is in the guide, and Raft does not have it", name)
+				}
 			}
 		}
 	}

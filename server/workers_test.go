@@ -127,20 +127,22 @@ func TestAFileWithoutWorkersHasNone(t *testing.T) {
 	}
 }
 
-// The guide has a row for each key.
+// The manual has a row for each key: the worker's own keys, and the settings of its subscription.
 func TestTheGuideHasEveryKeyOfAWorker(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile(filepath.Join("..", "docs", "operations.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, chapter, _ := strings.Cut(string(guide), "\n### Workers from the file\n")
-	chapter, _, _ = strings.Cut(chapter, "\n### ")
 	var documented []string
-	for line := range strings.Lines(chapter) {
-		if key, ok := strings.CutPrefix(line, "| `"); ok {
-			key, _, _ = strings.Cut(key, "`")
-			documented = append(documented, key)
+	for page, title := range map[string]string{"reference.md": "Workers", "delivery.md": "Settings"} {
+		guide, err := os.ReadFile(filepath.Join("..", "docs", page))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, chapter, _ := strings.Cut(string(guide), "\n## "+title+"\n")
+		chapter, _, _ = strings.Cut(chapter, "\n## ")
+		for line := range strings.Lines(chapter) {
+			if key, ok := strings.CutPrefix(line, "| `"); ok {
+				key, _, _ = strings.Cut(key, "`")
+				documented = append(documented, key)
+			}
 		}
 	}
 	slices.Sort(documented)

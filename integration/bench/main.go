@@ -42,7 +42,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
-	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "what to measure, of "+strings.Join(names(), ","))
+	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "parts to measure, separated by commas")
 	flags.IntVar(&s.rounds, "rounds", 3, "rounds of append and read")
 	flags.DurationVar(&s.duration, "duration", 3*time.Second, "of each measurement of append")
 	flags.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
@@ -54,6 +54,14 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.nodes, "nodes", 3, "nodes of the cluster; 1 lets growth fit on a smaller disk")
 	flags.BoolVar(&s.hog, "hog", false, "take a whole processor beside the nodes during elections")
 	flags.DurationVar(&s.steady, "steady", 5*time.Minute, "of the load of elections")
+	flags.Usage = func() {
+		fmt.Fprintln(flags.Output(), "bench starts nodes on this machine and measures them.\n\nParts:")
+		for _, p := range all {
+			fmt.Fprintf(flags.Output(), "  %-14s %s\n", p.name, p.about)
+		}
+		fmt.Fprintln(flags.Output(), "\nFlags:")
+		flags.PrintDefaults()
+	}
 }
 
 // parts returns the names of the parts to measure.
@@ -112,30 +120,31 @@ func run(ctx context.Context, s settings) (err error) {
 // all are the parts, in the order in which they are measured on one cluster:
 // each finds the events that those before it have stored.
 var all = []struct {
-	name string
-	run  func(*bench, context.Context) error
+	name  string
+	run   func(*bench, context.Context) error
+	about string
 }{
-	{"idle", (*bench).idle},
-	{"append", (*bench).append},
-	{"read", (*bench).read},
-	{"restart", (*bench).restart},
-	{"memory", (*bench).fullMemory},
-	{"failover", (*bench).failover},
-	{"elections", (*bench).elections},
-	{"growth", (*bench).growth},
-	{"backup", (*bench).backup},
-	{"scrub", (*bench).scrub},
-	{"replacement", (*bench).replacement},
-	{"subscriptions", (*bench).subscriptions},
-	{"schedules", (*bench).schedules},
-	{"timers", (*bench).timers},
-	{"sleeping", (*bench).sleeping},
-	{"peers", (*bench).peers},
-	{"dbos", (*bench).dbos},
-	{"versions", (*bench).versions},
-	{"secured", (*bench).secured},
-	{"types", (*bench).types},
-	{"gateway", (*bench).gateway},
+	{"idle", (*bench).idle, "memory and processor time of idle nodes with nothing stored"},
+	{"append", (*bench).append, "durable appends, and the limit of the disk"},
+	{"read", (*bench).read, "scans of the whole history, decoded in the client"},
+	{"restart", (*bench).restart, "restart of all nodes with -full events, until all are ready"},
+	{"memory", (*bench).fullMemory, "memory with -full events stored, and then under 1,024 producers"},
+	{"failover", (*bench).failover, "time from SIGKILL of the leader to the first acknowledged write"},
+	{"elections", (*bench).elections, "elections during -steady of load by 256 producers"},
+	{"growth", (*bench).growth, "space, cold start, queries and appends at each of -sizes; the defaults need 20 GB"},
+	{"backup", (*bench).backup, "appends with and without a backup"},
+	{"scrub", (*bench).scrub, "appends with and without the scrub"},
+	{"replacement", (*bench).replacement, "a node with an empty disk fetches 2 million events under load"},
+	{"subscriptions", (*bench).subscriptions, "deliveries beside 9,999 idle subscriptions, and beside a stuck one"},
+	{"schedules", (*bench).schedules, "lateness of 10,000 schedules"},
+	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
+	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs; the replay of 10,000 steps"},
+	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
+	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
+	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
+	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},
+	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},
+	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 }
 
 // usual are the parts that are measured unasked: all but the longest.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -10,8 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/edri-io/edri/integration/guide"
 )
 
 const root = "../.."
@@ -56,7 +55,7 @@ func checkArgs(args []string) error {
 	var s settings
 	flags := quietFlags()
 	s.declare(flags)
-	if err := flags.Parse(args); err != nil {
+	if err := flags.Parse(args); err != nil && !errors.Is(err, flag.ErrHelp) {
 		return err
 	}
 	if flags.NArg() > 0 {
@@ -124,28 +123,20 @@ func benchmarksOf(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func TestPerformancePageListsEveryPart(t *testing.T) {
+func TestHelpExplainsEveryPart(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(root + "/docs/performance.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	chapter, err := guide.Find(chapters, "Measure it")
-	if err != nil || len(chapter.Tables) != 1 {
-		t.Fatalf("got %d tables, %v; want the table of parts", len(chapter.Tables), err)
+	var help strings.Builder
+	flags := quietFlags()
+	flags.SetOutput(&help)
+	new(settings).declare(flags)
+	if err := flags.Parse([]string{"-h"}); !errors.Is(err, flag.ErrHelp) {
+		t.Fatalf("got %v, want the help", err)
 	}
 	var listed []string
-	for _, row := range chapter.Tables[0].Rows {
-		for part := range strings.SplitSeq(strings.ReplaceAll(row[1], "`", ""), ", ") {
-			words := strings.Fields(part)
-			if err := checkArgs(append([]string{"-only"}, words...)); err != nil {
-				t.Fatalf("%q: %v", part, err)
-			}
-			listed = append(listed, words[0])
-		}
+	for _, row := range regexp.MustCompile(`(?m)^  (\w+) +\w.*$`).FindAllStringSubmatch(help.String(), -1) {
+		listed = append(listed, row[1])
 	}
-	slices.Sort(listed)
-	if want := slices.Sorted(slices.Values(names())); !slices.Equal(listed, want) {
-		t.Errorf("the table has %q, want each of %q once", listed, want)
+	if !slices.Equal(listed, names()) {
+		t.Errorf("the help has %q, want each of %q once", listed, names())
 	}
 }
