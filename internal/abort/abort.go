@@ -20,7 +20,12 @@ func (c Client) Do(r *http.Request) (*http.Response, error) {
 	ctx, pipe := r.Context(), r.Body
 	aborting := *r
 	aborting.Body = body{pipe, ctx, context.AfterFunc(ctx, func() { _ = pipe.Close() })} // wakes Read
-	return c.Next.Do(&aborting)
+	response, err := c.Next.Do(&aborting)
+	if err == nil { // net/http may be waiting for the server to take more of the body, and not for Read
+		answer := response.Body
+		context.AfterFunc(ctx, func() { _ = answer.Close() })
+	}
+	return response, err
 }
 
 // body fails with its context's error instead of ending.
