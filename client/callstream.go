@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"net/http/httptrace"
-	"runtime"
 	"sync"
 	"time"
 
@@ -132,18 +131,20 @@ func (c *calls) signal() {
 
 // run is the goroutine of a stream, until it breaks or there are no calls.
 func (c *calls) run() {
-	ctx, cancel := context.WithCancel(c.client.ctx)
-	defer cancel()
-	stream := requestsCallStream.open(ctx, c.server)
-	ended := make(chan error, 1)
-	var receiving sync.WaitGroup
-	receiving.Go(func() { ended <- c.receive(stream) })
-	err := c.send(ctx, stream, ended)
-	cancel()
-	_ = stream.CloseRequest()
-	_ = stream.CloseResponse() // it is over; the error is known
-	c.end(err)
-	receiving.Wait()
+	ctx, abort := context.WithCancelCause(c.client.ctx)
+	unused := newAlarm(c.signal)
+	defer unused.stop()
+	c.end(runDuplex(ctx, abort, requestsCallStream.open(ctx, c.server), duplexUser{
+		take: c.take, wake: c.wake, accept: c.accept,
+		idle: func() bool {
+			if unused.rang() && c.idle() {
+				abort(nil)
+			}
+			unused.set(callsIdle)
+			return false
+		},
+		silence: silenceWatch{server: c.server, look: c.client.silenceAfter, owes: c.owed},
+	}))
 }
 
 // end fails the calls of a stream that has ended.
@@ -168,69 +169,35 @@ func (c *calls) idle() bool {
 	return c.ending
 }
 
-// send writes calls until the stream ends; nil: receive knows why.
-func (c *calls) send(ctx context.Context, stream *connect.BidiStreamForClient[callFrame, callResultFrame], ended chan error) error {
-	var frame []byte
-	quiet := time.NewTicker(callsIdle)
-	defer quiet.Stop()
-	for {
-		runtime.Gosched() // callers that were woken together are about to call again
-		c.mu.Lock()
-		frame, c.out = c.out, frame[:0]
-		c.mu.Unlock()
-		if len(frame) > 0 {
-			if err := stream.Send(&callFrame{Bytes: frame}); err != nil {
-				return whyBroken(ended)
-			}
-			continue
-		}
-		select {
-		case <-c.wake:
-		case err := <-ended:
-			return err
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-quiet.C:
-			if c.idle() {
-				return nil
-			}
-		}
-	}
+func (c *calls) owed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.open) > 0
 }
 
-// whyBroken returns the reason of receive for a stream that cannot be written to.
-func whyBroken(ended chan error) error {
-	timeout := time.NewTimer(locateTimeout)
-	defer timeout.Stop()
-	select {
-	case err := <-ended:
-		return err
-	case <-timeout.C:
-		return event.Errorf(event.CodeUnavailable, "the stream cannot be written to")
-	}
+func (c *calls) take(dst []byte) ([]byte, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	dst, c.out = c.out, dst
+	return ifAny(dst)
 }
 
-// receive takes results until the stream ends, and returns why.
-func (c *calls) receive(stream *connect.BidiStreamForClient[callFrame, callResultFrame]) error {
-	for {
-		f, err := stream.Receive()
-		if err != nil {
-			return err
-		}
-		results, err := wire.SplitCallResults(f.Bytes)
-		if err != nil {
-			return event.Errorf(event.CodeUnavailable, "decode results of calls: %v", err)
-		}
-		c.mu.Lock()
-		c.results = true
-		for _, r := range results {
-			if result := c.open[r.ID]; result != nil {
-				delete(c.open, r.ID)
-				result <- resultOf(r)
-			}
-		}
-		c.mu.Unlock()
+// accept hands results to their callers.
+func (c *calls) accept(frame []byte) error {
+	results, err := wire.SplitCallResults(frame)
+	if err != nil {
+		return event.Errorf(event.CodeUnavailable, "decode results of calls: %v", err)
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.results = true
+	for _, r := range results {
+		if result := c.open[r.ID]; result != nil {
+			delete(c.open, r.ID)
+			result <- resultOf(r)
+		}
+	}
+	return nil
 }
 
 func resultOf(r wire.Call) callResult {

@@ -57,7 +57,7 @@ func New(cfg Config) (*Client, error) {
 	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	c.pool.client = c
-	c.reads.client, c.reads.wake = c, make(chan struct{}, 1)
+	c.reads.client, c.reads.wake, c.reads.first = c, make(chan struct{}, 1), &c.silenceAfter
 	return c, nil
 }
 

@@ -59,6 +59,13 @@
 // deliveries and resends the unanswered settlements. already_acked then means that an earlier try
 // succeeded. See member.go for the life of a delivery.
 //
+// # Silent streams
+//
+// One loop, in duplex.go, runs every two-way stream and watches it for silence. Reads of keys and
+// settlements are as patient as commits. A call, a wait for a run and a worker may get no frame for any
+// time. After 12 s without one, the client asks the node for its status. It gives the stream up if the
+// node does not answer or knows no leader, twice in a row.
+//
 // # Which servers are asked
 //
 // The configured servers identify the cluster and tell the client about its other members. A

@@ -28,6 +28,7 @@ const (
 type keyReads struct {
 	client *Client
 	wake   chan struct{} // capacity 1: there may be something to send
+	patience
 
 	mu      sync.Mutex
 	started bool
@@ -36,10 +37,7 @@ type keyReads struct {
 	waiting []*keyRead
 	sent    [][]*keyRead // without an answer, in order
 	spare   []*keyRead   // memory of an answered batch
-	// quiet: no answer since owesQuietly was last called. patience: see silence.go.
-	quiet    bool
-	patience time.Duration
-	tried    tries // since the last answer
+	tried   tries        // since the last answer
 }
 
 // keyRead is one read. Its result is set before done gets its token.
@@ -138,7 +136,8 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	batch := r.sent[0]
 	r.sent = append(r.sent[:0], r.sent[1:]...)
 	r.waiting = append(batch[len(found):len(batch):len(batch)], r.waiting...)
-	r.quiet, r.patience, r.tried = false, r.client.silenceAfter, tries{}
+	r.tried = tries{}
+	r.resetPatience()
 	r.mu.Unlock()
 	for i := range found {
 		batch[i].settle(&found[i])
@@ -167,7 +166,7 @@ func (r *keyReads) rewind() bool {
 			}
 		}
 	}
-	r.sent, r.waiting, r.quiet = nil, all, false
+	r.sent, r.waiting = nil, all
 	return len(all) > 0
 }
 
@@ -222,24 +221,9 @@ func (read *keyRead) fail(err error) {
 	read.done <- struct{}{}
 }
 
-var _ creditor = (*keyReads)(nil)
-
-func (r *keyReads) owesQuietly() bool {
+// owed reports whether a batch waits for its answer.
+func (r *keyReads) owed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	quiet := r.quiet && len(r.sent) > 0
-	r.quiet = len(r.sent) > 0
-	return quiet
-}
-
-func (r *keyReads) patienceNow() time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return max(r.patience, r.client.silenceAfter)
-}
-
-func (r *keyReads) growPatience() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.patience = min(2*max(r.patience, r.client.silenceAfter), maxPatience*r.client.silenceAfter)
+	return len(r.sent) > 0
 }

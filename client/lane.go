@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 )
@@ -38,6 +37,7 @@ type lane struct {
 	// opened is closed when a producer's session is open, gone when the lane takes
 	// no more calls.
 	opened, gone chan struct{}
+	patience
 
 	mu      sync.Mutex
 	epoch   []byte
@@ -51,15 +51,11 @@ type lane struct {
 	startAt uint64  // a producer's last sequence when it was opened
 	dead    error   // set: takes no more calls
 	server  *server // that the last stream went to
-	// quiet: no result since owesQuietly was last called. draining: nothing more is
-	// written to this stream, and run wants to know when nothing is under way.
-	quiet, draining bool
+	// draining: nothing more is written to this stream, and run wants to know when all results have come.
+	draining bool
 	// refused: this stream is given up for a commit that the server does not take.
 	refused bool
-	// patience is how long a server that does not say that it is alive may owe
-	// results; see silence.go.
-	patience time.Duration
-	tried    tries // since the last stream that had results
+	tried   tries // since the last stream that had results
 }
 
 func newLane(c *Client, producer string) *lane {
@@ -73,7 +69,7 @@ func newLane(c *Client, producer string) *lane {
 		wake:     make(chan struct{}, 1),
 		opened:   make(chan struct{}),
 		gone:     make(chan struct{}),
-		patience: c.silenceAfter,
+		patience: patience{first: &c.silenceAfter},
 	}
 }
 
@@ -119,7 +115,7 @@ func (l *lane) idle() bool {
 func (l *lane) rewind(n *server) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.server, l.sent, l.quiet, l.draining, l.refused = n, 0, false, false, false
+	l.server, l.sent, l.draining, l.refused = n, 0, false, false
 	if l.producer != "" {
 		return
 	}

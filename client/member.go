@@ -38,6 +38,7 @@ type member struct {
 	moved bool
 	// wake has a token when the stream's sender should look.
 	wake chan struct{}
+	patience
 
 	mu sync.Mutex
 	// held are the deliveries that are this member's, by position.
@@ -57,9 +58,6 @@ type member struct {
 	giveBack   []*delivery
 	ending     bool
 	late       bool // Grace is over: a handle that fails had not enough time
-	// quiet and patience are as a lane's.
-	quiet    bool
-	patience time.Duration
 }
 
 // delivery is one that the member has or had. The member's mu guards the fields, unless
@@ -90,7 +88,7 @@ func newMember(c *Client, asked, life context.Context, subscription string, k ma
 		wake:       make(chan struct{}, 1),
 		held:       make(map[event.Position]*delivery),
 		unanswered: make(map[uint64]*delivery),
-		patience:   c.silenceAfter,
+		patience:   patience{first: &c.silenceAfter},
 	}
 	m.base, m.stopHandles = context.WithCancelCause(life)
 	return m
@@ -149,7 +147,7 @@ func (m *member) join(dst []byte) []byte {
 	defer m.mu.Unlock()
 	dst = wire.AppendMember(dst, m.subscription, m.consumer.Member, m.consumer.Version)
 	dst = wire.AppendMemberAnswers(dst, m.consumer.Answers)
-	m.credits, m.quiet = 0, false
+	m.credits = 0
 	dst = m.takeCreditsLocked(dst)
 	for _, d := range m.held {
 		dst = wire.AppendMemberHeld(dst, uint64(d.Position), d.token)

@@ -2,13 +2,9 @@ package client
 
 import (
 	"context"
-	"runtime"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/event"
 )
 
 const (
@@ -16,30 +12,29 @@ const (
 	// as long each time while none can be, up to longestPause.
 	againPause   = 20 * time.Millisecond
 	longestPause = time.Second
-	// farewell bounds the end of a stream that owes nothing more.
+	// farewell is how long a member or a worker that leaves may take to end its stream.
 	farewell = 1 * time.Second
-	// longEnough is how long a stream lasts that was no failure, though nothing came.
+	// A stream that lasted longEnough was no failure, even if nothing came.
 	longEnough = 1 * time.Second
 )
 
-// memberStream is one Deliver: send runs in Consume's goroutine, receive in one of its
-// own, which serve waits for.
+// memberStream is one Deliver stream of a member.
 type memberStream struct {
 	member *member
-	conn   *connect.BidiStreamForClient[memberFrame, deliveriesFrame]
-	// ended gets the reason when receive returns.
-	ended chan *event.Error
-	// progress, and answered: the server itself ended the stream, belong to receive
-	// until ended.
-	progress, answered bool
-	// silent gets the reason when the stream owes results for too long, nil when
-	// watchSilence returns without.
-	silent chan *event.Error
+	abort  context.CancelCauseFunc
+
+	// These belong to the sender, which runs in Consume's goroutine.
+	joined        bool
+	again, leases *alarm // for settlements to write again, and for leases to renew
+
+	// These belong to accept until the stream has ended.
+	parts    wire.Deliveries
+	progress bool
 }
 
 // serve finds the leader and is a member of the subscription there until the stream
 // breaks, or the member has left. It returns why.
-func (m *member) serve() (progress bool, _ failure) {
+func (m *member) serve() (progress bool, f failure) {
 	began := time.Now()
 	n, epoch, err := m.client.locate(m.life)
 	if err != nil {
@@ -50,123 +45,56 @@ func (m *member) serve() (progress bool, _ failure) {
 		return false, failure{n, err, false}
 	}
 	copy(m.epoch[:], epoch)
-	ctx, cancel := context.WithCancel(m.life)
-	defer cancel()
-	s := &memberStream{
-		member: m, conn: subscriptionsDeliver.open(ctx, n),
-		ended: make(chan *event.Error, 1), silent: make(chan *event.Error, 1),
-	}
-	go s.receive()
-	go func() { s.silent <- watchSilence(ctx, m, n, m.client.silenceAfter) }()
-	err = s.send()
-	if err != nil || !m.left() {
-		cancel() // aborts the stream: the member has not left
-	} else {
-		// It leaves: the server ends the stream.
-		stop := time.AfterFunc(farewell, cancel)
-		defer stop.Stop()
-	}
-	_ = s.conn.CloseRequest()
-	if last := <-s.ended; err == nil {
-		err = last
-	}
-	cancel()
-	<-s.silent
-	_ = s.conn.CloseResponse() // it is over; the error is known
+	ctx, abort := context.WithCancelCause(m.life)
+	s := &memberStream{member: m, abort: abort, again: newAlarm(m.signal), leases: newAlarm(m.signal)}
+	defer s.again.stop()
+	defer s.leases.stop()
+	f = streamFailure(n, runDuplex(ctx, abort, subscriptionsDeliver.open(ctx, n), duplexUser{
+		take: s.take, wake: m.wake, idle: s.idle, accept: s.accept,
+		silence: silenceWatch{n, m.client.silenceAfter, m.owed, &m.patience},
+	}))
 	if !m.left() {
-		m.client.lost(n, err, s.answered)
+		m.client.lost(n, f.err, f.answered)
 	}
-	return s.progress || time.Since(began) > longEnough, failure{n, err, s.answered}
+	return s.progress || time.Since(began) > longEnough, f
 }
 
-// send writes all that is pending, in one frame, until the stream ends or the member has
-// left (nil), or it is silent for too long.
-func (s *memberStream) send() *event.Error {
+// take returns the frame that joins the subscription, and after it all that is pending.
+func (s *memberStream) take(dst []byte) ([]byte, bool) {
 	m := s.member
-	frame := m.join(nil)
-	again, leases := newAlarm(), newAlarm()
-	defer again.stop()
-	defer leases.stop()
-	for {
-		if len(frame) > 0 {
-			if err := s.conn.Send(&memberFrame{Bytes: frame}); err != nil {
-				return whyEnded(s.ended, m.life.Done())
-			}
-		}
-		// Handles that are about to end add theirs: let them run.
-		runtime.Gosched()
-		if !leases.armed {
-			leases.set(m.renew(time.Now()))
-		}
-		if frame = m.take(frame[:0]); len(frame) > 0 {
-			continue
-		}
-		if m.left() {
-			return nil
-		}
-		again.set(m.pause())
-		select {
-		case <-m.wake:
-		case <-again.C:
-			again.armed = false
-			m.writeAgain()
-		case <-leases.C:
-			leases.armed = false
-		case err := <-s.ended:
-			s.ended <- err
-			return nil
-		case err := <-s.silent:
-			s.silent <- err
-			return err
-		case <-m.life.Done():
-			return event.Errorf(event.CodeUnavailable, "the client ends")
-		}
+	if !s.joined {
+		s.joined = true
+		return m.join(dst), true
 	}
-}
-
-// receive takes the server's frames until the stream ends.
-func (s *memberStream) receive() {
-	var parts wire.Deliveries
-	for {
-		frame, err := s.conn.Receive()
-		if err == nil {
-			err = parts.Decode(frame.Bytes)
-		}
-		if err != nil {
-			s.answered = answered(err)
-			s.ended <- streamEnd(err)
-			return
-		}
-		progress, bad := s.member.accept(&parts)
-		s.progress = s.progress || progress
-		if bad != nil {
-			s.ended <- bad
-			return
-		}
+	if s.again.rang() {
+		m.writeAgain()
 	}
-}
-
-// alarm is a timer that goes on while it is armed.
-type alarm struct {
-	*time.Timer
-	armed bool
-}
-
-func newAlarm() *alarm {
-	t := time.NewTimer(time.Hour)
-	t.Stop()
-	return &alarm{Timer: t}
-}
-
-// set arms it unless it is, or d is 0.
-func (a *alarm) set(d time.Duration) {
-	if !a.armed && d > 0 {
-		a.Reset(d)
-		a.armed = true
+	if s.leases.rang() || !s.leases.armed {
+		s.leases.set(m.renew(time.Now()))
 	}
+	return ifAny(m.take(dst))
 }
 
-func (a *alarm) stop() { a.Stop() }
+// idle reports whether the member has left. The node then ends the stream.
+func (s *memberStream) idle() (done bool) {
+	if s.member.left() {
+		time.AfterFunc(farewell, func() { s.abort(nil) })
+		return true
+	}
+	s.again.set(s.member.pause())
+	return false
+}
+
+func (s *memberStream) accept(frame []byte) error {
+	if err := s.parts.Decode(frame); err != nil {
+		return err
+	}
+	progress, bad := s.member.accept(&s.parts)
+	if s.progress = s.progress || progress; bad != nil {
+		return bad
+	}
+	return nil
+}
 
 // pause is how long the settlements wait that are to be written again; 0: there are none.
 func (m *member) pause() time.Duration {

@@ -81,7 +81,7 @@ func renews(code event.Code) bool {
 
 // serve finds the leader, opens the session if there is none, and moves commits
 // and results over one stream until it breaks. It always returns why.
-func (l *lane) serve(ctx context.Context) (progress bool, _ failure) {
+func (l *lane) serve(ctx context.Context) (progress bool, f failure) {
 	n, epoch, err := l.client.locate(ctx)
 	if err != nil {
 		return false, failure{n, err, false}
@@ -92,33 +92,9 @@ func (l *lane) serve(ctx context.Context) (progress bool, _ failure) {
 		return false, failure{n, e, answered(err)}
 	}
 	l.rewind(n)
-
-	streamCtx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	callCtx, unsent := l.client.watchConnection(streamCtx)
-	s := &stream{
-		lane: l, conn: eventsCommitStream.open(callCtx, n),
-		ended: make(chan *event.Error, 1), moved: make(chan string, 1), silent: make(chan *event.Error, 1),
-	}
-	go s.receive()
-	go func() { s.moved <- l.watch(streamCtx, n) }()
-	go func() { s.silent <- watchSilence(streamCtx, l, n, l.client.silenceAfter) }()
-	err = s.send(ctx)
-	cancel()
-	_ = s.conn.CloseRequest() // if nothing was sent, receive waits for the request to begin
-	if last := <-s.ended; err == nil {
-		err = last
-	}
-	if s.moved != nil {
-		<-s.moved
-	}
-	<-s.silent
-	_ = s.conn.CloseResponse() // it is cancelled; the error is known
-	if unsent() {
-		l.unsent()
-	}
-	l.client.lost(n, err, s.answered)
-	return s.progress, failure{n, err, s.answered}
+	progress, f = l.stream(ctx, n)
+	l.client.lost(n, f.err, f.answered)
+	return progress, f
 }
 
 // open makes sure that the lane has a session.

@@ -3,14 +3,21 @@ package client
 import (
 	"context"
 	"errors"
-	"runtime"
+	"fmt"
 	"sync"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+type (
+	waitsFrame    = wire.Frame[edriv1.WaitRunsRequest]
+	outcomesFrame = wire.Frame[edriv1.RunOutcomes]
 )
 
 // RunWaiter waits for many runs over one stream. That is cheaper than WaitRun, which makes one
@@ -25,17 +32,14 @@ type RunWaiter struct {
 
 // waitStream is one WaitMany.
 type waitStream struct {
-	conn   *connect.BidiStreamForClient[edriv1.WaitRunsRequest, edriv1.RunOutcomes]
-	server *server
-	cancel context.CancelFunc
-	life   context.Context
-	wake   chan struct{} // has a token when there is something to send
+	abort context.CancelCauseFunc
+	wake  chan struct{} // has a token when there is something to send
 
 	mu    sync.Mutex
 	tags  uint64
-	queue []*edriv1.WaitRunRequest // to be sent
-	waits map[uint64]chan waited   // each has room for one
-	err   *event.Error             // why it has ended
+	out   []byte                 // the WaitRunsRequest to send next
+	waits map[uint64]chan waited // each has room for one
+	err   *event.Error           // why it has ended
 }
 
 type waited struct {
@@ -69,7 +73,7 @@ func (w *RunWaiter) Close() {
 	defer w.mu.Unlock()
 	w.closed = true
 	if w.stream != nil {
-		w.stream.cancel()
+		w.stream.abort(nil)
 	}
 }
 
@@ -83,12 +87,15 @@ func (w *RunWaiter) open(n *server) (*waitStream, error) {
 	if w.stream != nil && !w.stream.ended() {
 		return w.stream, nil
 	}
-	ctx, cancel := context.WithCancel(w.client.ctx)
-	s := &waitStream{server: n, life: ctx, cancel: cancel, wake: make(chan struct{}, 1), waits: map[uint64]chan waited{}}
-	s.conn = workflowsWaitMany.open(ctx, n)
+	ctx, abort := context.WithCancelCause(w.client.ctx)
+	s := &waitStream{abort: abort, wake: make(chan struct{}, 1), waits: map[uint64]chan waited{}}
 	w.stream = s
-	go s.send()
-	go s.receive()
+	go func() {
+		s.end(runDuplex(ctx, abort, workflowsWaitMany.open(ctx, n), duplexUser{
+			take: s.take, wake: s.wake, accept: s.accept,
+			silence: silenceWatch{server: n, look: w.client.silenceAfter, owes: s.owed},
+		}))
+	}()
 	return s, nil
 }
 
@@ -107,8 +114,13 @@ func (s *waitStream) wait(ctx context.Context, run RunID) (*edriv1.RunOutcome, e
 	}
 	s.tags++
 	tag := s.tags
+	request, err := wire.Binary{}.Marshal(&edriv1.WaitRunRequest{Id: run.ID, Number: run.Number, Tag: tag})
+	if err != nil {
+		s.mu.Unlock()
+		return nil, connect.NewError(connect.CodeInternal, fmt.Errorf("marshal message: %w", err)) // as for WaitRun
+	}
 	s.waits[tag] = done
-	s.queue = append(s.queue, &edriv1.WaitRunRequest{Id: run.ID, Number: run.Number, Tag: tag})
+	s.out = wire.AppendMessage(s.out, 1, request)
 	s.mu.Unlock()
 	select {
 	case s.wake <- struct{}{}:
@@ -131,24 +143,17 @@ func (s *waitStream) wait(ctx context.Context, run RunID) (*edriv1.RunOutcome, e
 	}
 }
 
-// send sends the new waits, all in one frame.
-func (s *waitStream) send() {
-	for {
-		select {
-		case <-s.wake:
-		case <-s.life.Done():
-			return
-		}
-		runtime.Gosched() // others may be about to add theirs
-		s.mu.Lock()
-		m := &edriv1.WaitRunsRequest{Runs: s.queue}
-		s.queue = nil
-		s.mu.Unlock()
-		if s.conn.Send(m) != nil {
-			s.cancel() // receive says why
-			return
-		}
-	}
+func (s *waitStream) owed() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.waits) > 0
+}
+
+func (s *waitStream) take(dst []byte) ([]byte, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	dst, s.out = s.out, dst
+	return ifAny(dst)
 }
 
 // waitError is why the cluster cannot wait for a run.
@@ -160,31 +165,30 @@ func waitError(m *edriv1.RunOutcome) error {
 	return event.Errorf(event.Code(e.Type[len("edri."):]), "%s", e.Message)
 }
 
-// receive takes outcomes until the stream ends.
-func (s *waitStream) receive() {
-	var failed *event.Error
-	for {
-		m, err := s.conn.Receive()
-		if err != nil {
-			failed = fromRPC(err)
-			break
-		}
-		s.mu.Lock()
-		for _, o := range m.Outcomes {
-			if done := s.waits[o.Tag]; done != nil {
-				delete(s.waits, o.Tag)
-				done <- waited{outcome: o}
-			}
-		}
-		s.mu.Unlock()
+// accept hands outcomes to their waits.
+func (s *waitStream) accept(frame []byte) error {
+	var m edriv1.RunOutcomes
+	if err := proto.Unmarshal(frame, &m); err != nil {
+		return err
 	}
-	s.cancel()
-	_ = s.conn.CloseRequest() // it is over
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.err = failed
-	for tag, done := range s.waits {
-		delete(s.waits, tag)
-		done <- waited{err: failed}
+	for _, o := range m.Outcomes {
+		if done := s.waits[o.Tag]; done != nil {
+			delete(s.waits, o.Tag)
+			done <- waited{outcome: o}
+		}
 	}
+	return nil
+}
+
+// end fails the waits of a stream that has ended.
+func (s *waitStream) end(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.err = fromRPC(err)
+	for _, done := range s.waits {
+		done <- waited{err: s.err}
+	}
+	clear(s.waits)
 }

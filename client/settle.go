@@ -13,7 +13,6 @@ import (
 // stream; progress says that some result was final.
 func (l *lane) resolve(results [][]byte, r *wire.CommitResult) (progress bool, err *event.Error) {
 	l.mu.Lock()
-	l.quiet = false
 	before := len(l.queue)
 	for _, b := range results {
 		if bad := r.Decode(b); bad != nil {
@@ -25,12 +24,13 @@ func (l *lane) resolve(results [][]byte, r *wire.CommitResult) (progress bool, e
 			continue
 		}
 		final, again := l.resolveLocked(i, r)
-		if final {
-			progress, l.patience = true, l.client.silenceAfter
-		}
+		progress = progress || final
 		if err == nil {
 			err = again
 		}
+	}
+	if progress {
+		l.resetPatience()
 	}
 	l.dropLocked()
 	room := len(l.queue) < before // a session that ends makes room too

@@ -77,7 +77,6 @@ func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error
 		return false, bad
 	}
 	m.mu.Lock()
-	m.quiet = false
 	bad = m.loseLocked(frame.Lost)
 	refused, progress, worse := m.resolveLocked(frame.Results)
 	for _, d := range deliveries {
@@ -202,23 +201,9 @@ func (m *member) doneLocked(d *delivery) {
 	}
 }
 
-// owesQuietly, patienceNow and growPatience are as a lane's.
-func (m *member) owesQuietly() bool {
+// owed reports whether a settlement waits for its result.
+func (m *member) owed() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	quiet := m.quiet && len(m.unanswered) > 0
-	m.quiet = len(m.unanswered) > 0
-	return quiet
-}
-
-func (m *member) patienceNow() time.Duration {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.patience
-}
-
-func (m *member) growPatience() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.patience = min(2*m.patience, maxPatience*m.client.silenceAfter)
+	return len(m.unanswered) > 0
 }

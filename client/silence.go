@@ -2,74 +2,70 @@ package client
 
 import (
 	"context"
+	"fmt"
+	"sync/atomic"
 	"time"
-
-	"github.com/edri-io/edri/event"
 )
 
-// A lane's patience with a stream that owes results and gives none.
-//
-// To send everything again elsewhere helps if the node is cut off from its cluster or
-// stands still. It harms if the cluster is only slow: the same commits are then in its log
-// once more for each try, and make it slower. So the lane asks the node before it gives
-// the stream up, and stays while the node answers that it knows a leader, up to
-// maxPatience times the first look. A node that lives answers every commit within that,
-// were it by outcome_unknown.
-//
-// A node that does not even say so may be too busy to: each time that a stream
-// was given up, the next one has twice the time.
 const (
-	// firstPatience is how often the lane looks; silence is noticed after one to
-	// two times this.
+	// firstPatience is how often the client looks at a stream. It notices silence after one to two looks.
 	firstPatience = 3 * time.Second
-	maxPatience   = 4 // times firstPatience: more than a node's 10 s for an outcome
+	// maxPatience is a number of looks. They take longer than the 10 s in which a node answers a commit.
+	maxPatience = 4
 )
 
-// creditor is who waits for results: a lane, or a member.
-type creditor interface {
-	// owesQuietly reports whether the stream has owed results since the last call and
-	// given none.
-	owesQuietly() bool
-	patienceNow() time.Duration
-	growPatience()
+// silenceWatch decides when to give up a stream that owes results and brings no frames.
+//
+// Sending everything again elsewhere helps if the node is cut off from its cluster or stands still. It
+// harms if the cluster is only slow: each try puts the same commits into the log once more. So the
+// client first asks the node for its status, and stays while the node knows a leader.
+type silenceWatch struct {
+	server *server
+	look   time.Duration // see firstPatience
+	// owes reports whether anybody waits for a frame.
+	owes func() bool
+	// patience is set if a working node answers within maxPatience looks, if only with outcome_unknown.
+	// The stream is given up after that time, whatever the node says.
+	//
+	// It is nil if a frame may take any time, as the end of a run does. The client then asks the node once
+	// in maxPatience looks, and gives up if it gets no good answer at two looks in a row.
+	patience *patience
 }
 
-// watchSilence returns why l's stream to n is to be given up, nil when ctx ends. It
-// looks so often.
-func watchSilence(ctx context.Context, l creditor, n *server, look time.Duration) *event.Error {
-	tick := time.NewTicker(look)
+// watch returns why the stream must be given up, or nil when ctx ends. The receiver sets heard for
+// each frame.
+func (w silenceWatch) watch(ctx context.Context, heard *atomic.Bool) error {
+	tick := time.NewTicker(w.look)
 	defer tick.Stop()
-	silence := time.Duration(0)
-	for {
+	for owes, looks := false, time.Duration(0); ; {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
 		}
-		if !l.owesQuietly() {
-			silence = 0
+		owed := owes
+		if owes = w.owes(); heard.Swap(false) || !owed || !owes {
+			looks = 0
 			continue
 		}
-		silence += look
-		if silence < maxPatience*look && (silence < l.patienceNow() || n.knowsLeader(ctx)) {
-			continue
+		looks++
+		giveUp := false
+		switch {
+		case w.patience != nil:
+			giveUp = looks >= maxPatience || looks*w.look >= w.patience.patienceNow() && !w.server.knowsLeader(ctx)
+		case looks < maxPatience:
+		case w.server.knowsLeader(ctx):
+			looks = 0
+		default:
+			giveUp = looks > maxPatience
 		}
-		if ctx.Err() != nil {
-			return nil
+		if giveUp && ctx.Err() == nil {
+			if w.patience != nil {
+				w.patience.growPatience()
+			}
+			return fmt.Errorf("no result within %v", looks*w.look)
 		}
-		l.growPatience()
-		return event.Errorf(event.CodeUnavailable, "no result within %v", silence)
 	}
-}
-
-// owesQuietly reports whether the stream has owed results since the last call
-// and given none.
-func (l *lane) owesQuietly() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	quiet := l.quiet && l.sent > 0
-	l.quiet = l.sent > 0
-	return quiet
 }
 
 // knowsLeader reports whether the node answers and belongs to a cluster that works.
@@ -78,16 +74,19 @@ func (n *server) knowsLeader(ctx context.Context) bool {
 	return err == nil && status.LeaderId != ""
 }
 
-func (l *lane) patienceNow() time.Duration {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.patience
+// patience is how long a stream may be silent before its node is asked for its status. A node may be too
+// busy to answer even that. So the patience doubles with each stream that is given up.
+type patience struct {
+	first     *time.Duration // Client.silenceAfter
+	doublings atomic.Int32
 }
 
-// growPatience is for a try that ended without any result; one result brings the
-// first patience back.
-func (l *lane) growPatience() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.patience = min(2*l.patience, maxPatience*l.client.silenceAfter)
+func (p *patience) patienceNow() time.Duration {
+	return *p.first * min(time.Duration(1)<<p.doublings.Load(), maxPatience)
 }
+
+// growPatience is for a try that ended without any result.
+func (p *patience) growPatience() { p.doublings.Store(min(p.doublings.Load()+1, maxPatience)) }
+
+// resetPatience is for a result.
+func (p *patience) resetPatience() { p.doublings.Store(0) }

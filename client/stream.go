@@ -2,113 +2,77 @@ package client
 
 import (
 	"context"
-	"runtime"
-	"time"
-
-	"connectrpc.com/connect"
+	"sync"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 )
 
-// stream is one CommitStream: send runs in the lane's goroutine, receive in one
-// of its own, which serve waits for.
+// stream is one CommitStream of a lane.
 type stream struct {
-	lane *lane
-	conn *connect.BidiStreamForClient[commitsFrame, resultsFrame]
-	// ended gets the reason when receive returns.
-	ended chan *event.Error
-	// progress, and answered: a result ended the stream, belong to receive until
-	// ended.
-	progress, answered bool
-	// moved gets the leader's URL when another leads, empty when watch returns
-	// without; nil when that was taken.
-	moved chan string
-	// silent gets the reason when the stream owes results for too long, nil when
-	// watchSilence returns without.
-	silent chan *event.Error
+	lane  *lane
+	abort context.CancelCauseFunc
+	// moved gets the leader's URL when another node leads. leader keeps it for the sender.
+	moved  chan string
+	leader string
+
+	// These belong to accept until the stream has ended.
+	results  [][]byte
+	scratch  wire.CommitResult
+	progress bool         // a result was final
+	refusal  *event.Error // the first result that asks for another stream
 }
 
-// send writes all pending calls in one frame, until the stream ends (nil: receive knows
-// why) or is silent for too long.
-func (s *stream) send(ctx context.Context) *event.Error {
-	var frame []byte
-	leader := ""
-	for {
-		// Callers that were woken together are about to add theirs: let them run.
-		runtime.Gosched()
-		if frame = s.lane.take(frame[:0]); len(frame) > 0 {
-			if err := s.conn.Send(&commitsFrame{Bytes: frame}); err != nil {
-				return whyEnded(s.ended, nil)
-			}
-			continue
-		}
-		if leader != "" && s.lane.drained() {
-			return event.Errorf(event.CodeUnavailable, "%s leads now", leader)
-		}
-		select {
-		case <-s.lane.wake:
-		case leader = <-s.moved:
-			s.moved = nil
-			if leader != "" {
-				s.lane.drain()
-			}
-		case err := <-s.ended:
-			s.ended <- err
-			return nil
-		case <-ctx.Done():
-			return event.Errorf(event.CodeUnavailable, "client is closing")
-		case err := <-s.silent:
-			s.silent <- err
-			return err
-		}
+// stream moves commits and results over one stream to n until it ends. It always returns why.
+func (l *lane) stream(ctx context.Context, n *server) (progress bool, _ failure) {
+	ctx, abort := context.WithCancelCause(ctx)
+	s := &stream{lane: l, abort: abort, moved: make(chan string, 1)}
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		s.moved <- l.watch(ctx, n)
+		l.signal()
+	})
+	callCtx, unsent := l.client.watchConnection(ctx)
+	err := runDuplex(ctx, abort, eventsCommitStream.open(callCtx, n), duplexUser{
+		take: func(dst []byte) ([]byte, bool) { return ifAny(l.take(dst)) },
+		wake: l.wake, idle: s.followLeader, accept: s.accept,
+		silence: silenceWatch{n, l.client.silenceAfter, func() bool { return !l.drained() }, &l.patience},
+	})
+	watching.Wait()
+	if unsent() {
+		l.unsent()
 	}
+	if s.refusal != nil {
+		return s.progress, failure{n, s.refusal, true}
+	}
+	return s.progress, failure{n, streamEnd(err), false}
 }
 
-// whyEnded waits for receive to learn why a stream cannot be written to. It returns nil if
-// ended has the reason, which stays there. life ends the client, or is nil.
-func whyEnded(ended chan *event.Error, life <-chan struct{}) *event.Error {
-	timeout := time.NewTimer(locateTimeout)
-	defer timeout.Stop()
+// followLeader aborts the stream if another node leads, once all results have come.
+func (s *stream) followLeader() (done bool) {
 	select {
-	case err := <-ended:
-		ended <- err
-		return nil
-	case <-life:
-		return event.Errorf(event.CodeUnavailable, "the client ends")
-	case <-timeout.C:
-		return event.Errorf(event.CodeUnavailable, "the stream cannot be written to")
+	case s.leader = <-s.moved:
+		s.lane.drain()
+	default:
 	}
+	if s.leader != "" && s.lane.drained() {
+		s.abort(event.Errorf(event.CodeUnavailable, "%s leads now", s.leader))
+	}
+	return false
 }
 
-// receive settles commits by their results until the stream ends.
-func (s *stream) receive() {
-	var results [][]byte
-	var scratch wire.CommitResult
-	var given *event.Error // why the stream is given up, by a result
-	for {
-		frame, err := s.conn.Receive()
-		if err != nil {
-			if given == nil {
-				given = streamEnd(err)
-			}
-			s.ended <- given
-			return
-		}
-		results, err = wire.SplitResults(results[:0], frame.Bytes)
-		if err != nil {
-			s.ended <- event.Errorf(event.CodeUnavailable, "decode results: %v", err)
-			return
-		}
-		progress, again := s.lane.resolve(results, &scratch)
-		s.progress = s.progress || progress
-		if given == nil && again != nil {
-			s.answered = true
-			given = again
-		}
-		if given != nil && !s.lane.hearsOut() {
-			s.ended <- given
-			return
-		}
+// accept settles commits by their results.
+func (s *stream) accept(frame []byte) (err error) {
+	if s.results, err = wire.SplitResults(s.results[:0], frame); err != nil {
+		return event.Errorf(event.CodeUnavailable, "decode results: %v", err)
 	}
+	progress, again := s.lane.resolve(s.results, &s.scratch)
+	s.progress = s.progress || progress
+	if s.refusal == nil {
+		s.refusal = again
+	}
+	if s.refusal != nil && !s.lane.hearsOut() {
+		return s.refusal
+	}
+	return nil
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"runtime"
 	"sync"
 	"time"
 
@@ -15,17 +14,14 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// workSession is a worker's stream to the leader. Send queues a reply, and one goroutine
+// workSession is a worker's stream to the leader. Send queues a reply, and the stream's sender
 // writes the queue in frames of maxFrame. A larger reply travels alone, and Send refuses one
 // that no commit has room for. So the node can read each frame.
 type workSession struct {
 	client *Client
-	server *server
-	conn   *connect.BidiStreamForClient[workFrame, workedFrame]
 	life   context.Context
-	cancel context.CancelFunc
+	abort  context.CancelCauseFunc
 	wake   chan struct{}
-	sent   chan struct{} // closed when the sender has ended
 	// received has the leader's messages, and refusals of replies that could not be sent.
 	received chan []workflows.Message
 	ended    chan error // has room for one: why nothing more is received
@@ -34,6 +30,7 @@ type workSession struct {
 	queue   [][]byte // each some encoded fields of a WorkRequest, to be in one frame
 	alive   bool
 	closing bool
+	late    *time.Timer // aborts a graceful end if the queue cannot be written in time
 }
 
 // Work implements workflows.Cluster.
@@ -45,54 +42,47 @@ func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Sessio
 	if failed != nil {
 		return nil, failed
 	}
-	life, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(c.ctx, cancel)
-	s := &workSession{
-		client: c, server: n, conn: workflowsWork.open(life, n),
-		cancel: func() { stop(); cancel() }, wake: make(chan struct{}, 1), sent: make(chan struct{}),
-		received: make(chan []workflows.Message), ended: make(chan error, 1),
-	}
-	s.life = life
 	hello, newer, err := runwire.Hello(w)
 	if err != nil {
-		s.cancel()
 		return nil, err
 	}
-	s.conn.RequestHeader().Set(wire.WorkerHeader, connect.EncodeBinaryHeader(newer))
-	if err := s.conn.Send(&workFrame{Bytes: hello}); err != nil {
-		s.cancel()
+	life, abort := context.WithCancelCause(ctx)
+	unlink := context.AfterFunc(c.ctx, func() { abort(nil) })
+	s := &workSession{
+		client: c, life: life, abort: abort, wake: make(chan struct{}, 1),
+		received: make(chan []workflows.Message), ended: make(chan error, 1),
+	}
+	end := func(err error) error {
+		unlink()
+		abort(nil)
 		failed := fromRPC(err)
 		c.lost(n, failed, answered(err))
-		return nil, failed
+		return failed
 	}
-	go s.write()
-	go s.read()
+	conn := workflowsWork.open(life, n)
+	conn.RequestHeader().Set(wire.WorkerHeader, connect.EncodeBinaryHeader(newer))
+	if err := conn.Send(&workFrame{Bytes: hello}); err != nil {
+		return nil, end(err)
+	}
+	go func() {
+		s.ended <- end(runDuplex(life, abort, conn, duplexUser{
+			take: s.take, wake: s.wake, idle: s.drained, accept: s.accept,
+			// A worker always waits for runs.
+			silence: silenceWatch{server: n, look: c.silenceAfter, owes: func() bool { return true }},
+		}))
+	}()
 	return s, nil
 }
 
-// write writes the queue until the session ends.
-func (s *workSession) write() {
-	defer close(s.sent)
-	var frame []byte
-	for range s.wake {
-		runtime.Gosched() // others may be about to add theirs
-		for more := true; more; {
-			var alive, closing bool
-			frame, alive, closing, more = s.take(frame[:0])
-			if len(frame) > 0 || alive {
-				if s.conn.Send(&workFrame{Bytes: frame}) != nil {
-					return // Receive says why
-				}
-			}
-			if closing && !more {
-				return
-			}
-		}
-	}
+// drained reports whether the worker leaves gracefully and has sent all its replies.
+func (s *workSession) drained() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.late != nil && len(s.queue) == 0 && s.late.Stop()
 }
 
-// take appends to dst the next frame. more says that replies are left.
-func (s *workSession) take(dst []byte) (frame []byte, alive, closing, more bool) {
+// take appends the next frame to dst. An empty frame tells the leader that the worker is alive.
+func (s *workSession) take(dst []byte) (frame []byte, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := 0
@@ -103,8 +93,8 @@ func (s *workSession) take(dst []byte) (frame []byte, alive, closing, more bool)
 	if s.queue = s.queue[n:]; len(s.queue) == 0 {
 		s.queue = nil
 	}
-	alive, s.alive = s.alive, false
-	return dst, alive, s.closing, len(s.queue) > 0
+	ok, s.alive = s.alive || len(dst) > 0, false
+	return dst, ok
 }
 
 func (s *workSession) signal() {
@@ -125,18 +115,16 @@ func (s *workSession) Receive() ([]workflows.Message, error) {
 	}
 }
 
-// read takes the leader's messages until the session ends.
-func (s *workSession) read() {
-	for {
-		messages, err := s.next()
-		if err == nil && len(messages) > 0 {
-			err = s.put(messages)
-		}
-		if err != nil {
-			s.ended <- err
-			return
-		}
+// accept hands the leader's messages to Receive.
+func (s *workSession) accept(frame []byte) error {
+	messages, err := runwire.Decode(frame)
+	if err != nil {
+		return event.Errorf(event.CodeUnavailable, "decode what the leader says: %v", err)
 	}
+	if len(messages) == 0 {
+		return nil
+	}
+	return s.put(messages)
 }
 
 // put gives messages to Receive.
@@ -147,20 +135,6 @@ func (s *workSession) put(messages []workflows.Message) error {
 	case <-s.life.Done():
 		return event.Errorf(event.CodeUnavailable, "the session has ended")
 	}
-}
-
-func (s *workSession) next() ([]workflows.Message, error) {
-	frame, err := s.conn.Receive()
-	if err != nil {
-		failed := fromRPC(err)
-		s.client.lost(s.server, failed, answered(err))
-		return nil, failed
-	}
-	messages, err := runwire.Decode(frame.Bytes)
-	if err != nil {
-		return nil, event.Errorf(event.CodeUnavailable, "decode what the leader says: %v", err)
-	}
-	return messages, nil
 }
 
 // Send implements workflows.Session.
@@ -197,21 +171,14 @@ func (s *workSession) refuse(r workflows.Reply, err error) {
 // Close implements workflows.Session.
 func (s *workSession) Close(graceful bool) {
 	s.mu.Lock()
-	again := s.closing
-	s.closing = true
-	s.mu.Unlock()
-	if again {
+	defer s.mu.Unlock()
+	if s.closing {
 		return
 	}
+	if s.closing = true; !graceful {
+		s.abort(nil)
+		return
+	}
+	s.late = time.AfterFunc(farewell, func() { s.abort(nil) })
 	s.signal()
-	if !graceful {
-		s.cancel()
-		return
-	}
-	go func() {
-		late := time.AfterFunc(farewell, s.cancel)
-		defer late.Stop()
-		<-s.sent
-		_ = s.conn.CloseRequest() // the leader ends the stream
-	}()
 }

@@ -3,12 +3,15 @@ package client
 import (
 	"bytes"
 	"testing"
+	"time"
 )
 
 // Queued replies go in order, in frames that a node reads, and a large one alone.
 func TestFramesOfAWorkersSessionAreBounded(t *testing.T) {
 	t.Parallel()
-	s := &workSession{wake: make(chan struct{}, 1), alive: true, closing: true}
+	s := &workSession{wake: make(chan struct{}, 1), alive: true, abort: func(error) {}}
+	s.Close(true)
+	s.late.Reset(time.Hour)
 	var want []byte
 	for i, size := range []int{3, maxFrame - 3, 1, 3 * maxFrame, 7, maxFrame / 2, maxFrame / 2, 9} {
 		part := bytes.Repeat([]byte{byte('a' + i)}, size)
@@ -17,12 +20,10 @@ func TestFramesOfAWorkersSessionAreBounded(t *testing.T) {
 	}
 	var got []byte
 	var sizes []int
-	for more := true; more; {
-		var frame []byte
-		var alive bool
-		frame, alive, _, more = s.take(nil)
-		if alive != (len(sizes) == 0) {
-			t.Errorf("frame %d: alive %v", len(sizes), alive)
+	for !s.drained() {
+		frame, ok := s.take(nil)
+		if !ok || s.alive {
+			t.Fatalf("frame %d: ok %v, and the sign of life is pending: %v", len(sizes), ok, s.alive)
 		}
 		got = append(got, frame...)
 		sizes = append(sizes, len(frame))
@@ -35,7 +36,11 @@ func TestFramesOfAWorkersSessionAreBounded(t *testing.T) {
 			t.Fatalf("frames of %v, %d of %d", sizes, i, n)
 		}
 	}
-	if frame, alive, closing, more := s.take(nil); len(frame) > 0 || alive || !closing || more {
+	if frame, ok := s.take(nil); len(frame) > 0 || ok {
 		t.Error("something is left")
+	}
+	s.alive = true
+	if frame, ok := s.take(nil); len(frame) > 0 || !ok {
+		t.Errorf("a sign of life gives the frame %q, %v; want an empty frame", frame, ok)
 	}
 }
