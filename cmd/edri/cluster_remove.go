@@ -45,9 +45,5 @@ type memberResult struct {
 }
 
 func (a *app) writeMember(id, done, sentence string) error {
-	if a.output != outputText {
-		return a.writeJSON(memberResult{ServerID: id, Done: done})
-	}
-	_, err := fmt.Fprintln(a.stdout, printable(sentence))
-	return wrapWrite(err)
+	return a.writeDone(memberResult{ServerID: id, Done: done}, "%s", printable(sentence))
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 )
@@ -25,11 +24,7 @@ counts as late, as after an outage. It is safe to repeat this command.`,
 			if err := c.ResumeCluster(ctx); err != nil {
 				return err
 			}
-			if a.output != outputText {
-				return a.writeJSON(map[string]bool{"paused": false})
-			}
-			_, err = fmt.Fprintln(a.stdout, "The cluster acts by itself.")
-			return wrapWrite(err)
+			return a.writeDone(map[string]bool{"paused": false}, "The cluster acts by itself.")
 		}),
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -85,9 +84,5 @@ func (a *app) importFile(ctx context.Context, cfg importer.Config) error {
 
 func (a *app) writeSummary(s importer.Summary, took time.Duration) error {
 	s.Seconds = took.Seconds()
-	if a.output != outputText {
-		return a.writeJSON(s)
-	}
-	_, err := fmt.Fprintln(a.stdout, s.Text(took))
-	return wrapWrite(err)
+	return a.writeDone(s, "%s", s.Text(took))
 }

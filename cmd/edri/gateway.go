@@ -34,11 +34,7 @@ is 1 if there are mistakes. No cluster is needed.`,
 			if err != nil {
 				return a.writeFaults(args[0], err)
 			}
-			if a.output != outputText {
-				return a.writeJSON(map[string]string{"site": site.Name(), "version": site.Version()})
-			}
-			_, err = fmt.Fprintf(a.stdout, "site %s has no mistakes\n", printable(site.Name()))
-			return wrapWrite(err)
+			return a.writeDone(map[string]string{"site": site.Name(), "version": site.Version()}, "site %s has no mistakes", printable(site.Name()))
 		}),
 	}
 }

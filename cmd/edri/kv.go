@@ -119,14 +119,10 @@ func (a *app) valueFrom(args []string, file string) ([]byte, error) {
 // writeRevision writes the result of a change: text for people, the revision for
 // programs.
 func (a *app) writeRevision(key string, revision event.Position, text string) error {
-	if a.output != outputText {
-		return a.writeJSON(struct {
-			Key      string         `json:"key"`
-			Revision event.Position `json:"revision,string"`
-		}{key, revision})
-	}
-	_, err := fmt.Fprintln(a.stdout, text)
-	return wrapWrite(err)
+	return a.writeDone(struct {
+		Key      string         `json:"key"`
+		Revision event.Position `json:"revision,string"`
+	}{key, revision}, "%s", text)
 }
 
 // writeEntries writes a list of entries that is not long.

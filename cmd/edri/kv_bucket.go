@@ -197,11 +197,7 @@ func newBucketJSON(b client.BucketInfo) bucketJSON {
 }
 
 func (a *app) writeBucketChanged(b client.BucketInfo, text string) error {
-	if a.output != outputText {
-		return a.writeJSON(newBucketJSON(b))
-	}
-	_, err := fmt.Fprintln(a.stdout, text)
-	return wrapWrite(err)
+	return a.writeDone(newBucketJSON(b), "%s", text)
 }
 
 func (a *app) writeBucket(b client.BucketInfo) error {

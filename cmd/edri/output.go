@@ -168,13 +168,9 @@ func shownData(data []byte) string {
 
 // writeDeleted says that a thing of a kind, such as a bucket, is deleted.
 func (a *app) writeDeleted(kind, name string) error {
-	if a.output != outputText {
-		return a.writeJSON(struct {
-			Name string `json:"name"`
-		}{name})
-	}
-	_, err := fmt.Fprintf(a.stdout, "%s %s is deleted\n", kind, printable(name))
-	return wrapWrite(err)
+	return a.writeDone(struct {
+		Name string `json:"name"`
+	}{name}, "%s %s is deleted", kind, printable(name))
 }
 
 // writeJSON writes one value: indented as json, on one line as jsonl. A slice has a line for each
@@ -197,10 +193,10 @@ func (a *app) writeJSON(v any) error {
 	return wrapWrite(encoder.Encode(v))
 }
 
-// writeDone writes that something was done: as text, or the values as JSON.
-func (a *app) writeDone(values map[string]string, format string, args ...any) error {
+// writeDone writes the result of a command: a line of text for people, or the value as JSON.
+func (a *app) writeDone(value any, format string, args ...any) error {
 	if a.output != outputText {
-		return a.writeJSON(values)
+		return a.writeJSON(value)
 	}
 	_, err := fmt.Fprintf(a.stdout, format+"\n", args...)
 	return wrapWrite(err)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -32,15 +31,11 @@ node, until one hour after the request's deadline.`,
 			if err != nil {
 				return unknownRequest(err, e)
 			}
-			if a.output != outputText {
-				return a.writeJSON(struct {
-					Request event.Position `json:"request,string"`
-					ID      string         `json:"id"`
-					Source  string         `json:"source"`
-				}{id, e.ID, e.Source})
-			}
-			_, err = fmt.Fprintln(a.stdout, id)
-			return wrapWrite(err)
+			return a.writeDone(struct {
+				Request event.Position `json:"request,string"`
+				ID      string         `json:"id"`
+				Source  string         `json:"source"`
+			}{id, e.ID, e.Source}, "%v", id)
 		})
 	})
 	return cmd

@@ -254,11 +254,7 @@ func (a *app) writeRole(r client.Role) error {
 		text.WriteString(" []")
 		entries = []map[string]any{}
 	}
-	if a.output != outputText {
-		return a.writeJSON(map[string]any{"roles": map[string]any{r.Name: entries}})
-	}
-	_, err := fmt.Fprintln(a.stdout, text.String())
-	return wrapWrite(err)
+	return a.writeDone(map[string]any{"roles": map[string]any{r.Name: entries}}, "%s", text.String())
 }
 
 // quoted writes a text, or a list or map of texts, as JSON, which is YAML too.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -178,9 +177,5 @@ func nextText(s client.Schedule) string {
 // writeScheduleChanged writes a schedule after a change: a line for people, all of it
 // for programs.
 func (a *app) writeScheduleChanged(s client.Schedule, text string) error {
-	if a.output != outputText {
-		return a.writeJSON(newScheduleJSON(s))
-	}
-	_, err := fmt.Fprintln(a.stdout, text)
-	return wrapWrite(err)
+	return a.writeDone(newScheduleJSON(s), "%s", text)
 }

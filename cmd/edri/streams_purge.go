@@ -89,9 +89,5 @@ func (a *app) purgeStreams(ctx context.Context, prefix string) error {
 }
 
 func (a *app) writePurged(streams int) error {
-	if a.output != outputText {
-		return a.writeJSON(map[string]int{"purged": streams})
-	}
-	_, err := fmt.Fprintf(a.stdout, "%s purged\n", event.FormatCount(streams, "stream"))
-	return wrapWrite(err)
+	return a.writeDone(map[string]int{"purged": streams}, "%s purged", event.FormatCount(streams, "stream"))
 }

@@ -30,11 +30,7 @@ func (a *app) subscriptionsCommand() *cobra.Command {
 // writeChanged writes a subscription after a change: a line for people, all of it for
 // programs.
 func (a *app) writeChanged(s client.SubscriptionInfo, text string) error {
-	if a.output != outputText {
-		return a.writeJSON(subscriptionJSON(s))
-	}
-	_, err := fmt.Fprintln(a.stdout, text)
-	return wrapWrite(err)
+	return a.writeDone(subscriptionJSON(s), "%s", text)
 }
 
 // placeText says which events are delivered after a cursor was set.

@@ -80,11 +80,7 @@ func notDead(subscription string, positions []event.Position, count int) error {
 }
 
 func (a *app) writeDismissed(count int) error {
-	if a.output != outputText {
-		return a.writeJSON(struct {
-			Dismissed int `json:"dismissed"`
-		}{count})
-	}
-	_, err := fmt.Fprintf(a.stdout, "dismissed %d\n", count)
-	return wrapWrite(err)
+	return a.writeDone(struct {
+		Dismissed int `json:"dismissed"`
+	}{count}, "dismissed %d", count)
 }

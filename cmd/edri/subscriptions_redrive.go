@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -61,11 +60,7 @@ func parsePositions(args []string) (positions []event.Position, err error) {
 }
 
 func (a *app) writeRedriven(count int) error {
-	if a.output != outputText {
-		return a.writeJSON(struct {
-			Redriven int `json:"redriven"`
-		}{count})
-	}
-	_, err := fmt.Fprintf(a.stdout, "redriven %d\n", count)
-	return wrapWrite(err)
+	return a.writeDone(struct {
+		Redriven int `json:"redriven"`
+	}{count}, "redriven %d", count)
 }

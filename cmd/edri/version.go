@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -17,11 +16,7 @@ func (a *app) versionCommand() *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(context.Context, []string) error {
 			build := server.ReadBuild()
-			if a.output != outputText {
-				return a.writeJSON(build)
-			}
-			_, err := fmt.Fprintln(a.stdout, "edri", build)
-			return wrapWrite(err)
+			return a.writeDone(build, "edri %v", build)
 		}),
 	}
 }
