@@ -230,7 +230,7 @@ func TestACallThatComesToAnotherClusterIsNotServed(t *testing.T) {
 	url := followerOf(t, listen(t, s.handler()))
 	const want = "unavailable: unavailable: this node belongs to another cluster than n1-1, which passed the call on"
 	stream := memberOf(t, url)
-	if err := stream.Send(&edriv1.DeliverRequest{Subscription: "s"}); err != nil {
+	if err := stream.Send(&edriv1.DeliverRequest{Subscription: "s"}); err != nil && !errors.Is(err, io.EOF) { // the refusal may come first
 		t.Fatal(err)
 	}
 	if _, err := stream.Receive(); err == nil || err.Error() != want {
