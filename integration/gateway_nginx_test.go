@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/cookiejar"
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -48,12 +50,22 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 	})
 	t.Run("rate", func(t *testing.T) {
 		home := underPath(runGateway(t, c, dir, "--rate", "2", "--trusted-proxies", "127.0.0.1"))
-		ctx := within(t, 30*time.Second)
-		for i := 0; ; i++ { // a client cannot choose its address
-			response, _ := (&visitor{t, ctx, http.DefaultClient}).load(http.MethodGet, home, "", "X-Forwarded-For", fmt.Sprintf("192.0.2.%d", i%250))
-			if response.StatusCode == http.StatusTooManyRequests {
-				return
+		if runtime.GOOS != "linux" {
+			t.Skip("the visitors need other loopback addresses than the proxy")
+		}
+		limited := func(from, claims string) bool {
+			dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
+			v := &visitor{t, within(t, 30*time.Second), &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}}
+			response, _ := v.load(http.MethodGet, home, "", "X-Forwarded-For", claims)
+			return response.StatusCode == http.StatusTooManyRequests
+		}
+		for i := 1; !limited("127.0.0.2", fmt.Sprintf("192.0.2.%d", i)); i++ {
+			if i == 100 {
+				t.Fatal("a visitor who claims a new address each time is not limited")
 			}
+		}
+		if limited("127.0.0.3", "127.0.0.2") {
+			t.Error("another visitor is limited too")
 		}
 	})
 }
