@@ -209,7 +209,7 @@ func (r *Record) size() int64 {
 
 // Clone returns a record that shares no memory with r. It is the one way to keep a record
 // that a Reader returned.
-func (r *Record) Clone() Record {
+func (r Record) Clone() Record {
 	return r.copiedBy(strings.Clone, bytes.Clone)
 }
 

@@ -125,7 +125,7 @@ func (c *Cluster) read(q log.Query) (found []event.Recorded, err error) {
 	records := v.Journal().Read(q)
 	defer records.Close()
 	for records.Next() {
-		r := records.Record()
+		r := records.Record().Clone()
 		e, err := event.DecodeEvent(r.Event)
 		if err != nil {
 			return found, err
