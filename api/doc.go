@@ -36,6 +36,12 @@
 // together from the journal's own bytes, a batch at a time, with one view of the
 // journal for each batch and none while the network is waited for.
 //
+// # Two-way streams
+//
+// One loop, serveDuplex, runs every two-way stream. It receives, applies backpressure, batches results,
+// and ends the stream after a half-close or when the node stops. A new two-way procedure also needs a
+// case in TestHowTwoWayStreamsEnd.
+//
 // # Errors
 //
 // Handlers return *event.Error, and one table (errors.go) maps it to a status. The details go
