@@ -297,7 +297,7 @@ func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 	case o.number > ops.MachineLast:
 		return opResult{}, c.applyInternal(o)
 	case o.number >= ops.MachineFirst:
-		return c.applyMachine(o, m.granted, len(m.ops) == 1 && !m.each)
+		return c.applyMachine(o, &m.granted, len(m.ops) == 1 && !m.each)
 	case o.number == ops.OpenSession:
 		return c.openSession(m.principal)
 	case o.number == ops.OpenProducer:
@@ -313,7 +313,7 @@ func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 // applyMachine executes an operation of a state machine in a layer of its own
 // over the commit's, so that a failure leaves nothing behind. alone: if it fails, its whole
 // commit does. Such a one works in the commit's layer, which then is dropped.
-func (c *State) applyMachine(o op, granted Granted, alone bool) (opResult, error) {
+func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, error) {
 	e, ok := c.mux.find(o.number)
 	if !ok {
 		return opResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.number)

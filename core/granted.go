@@ -68,11 +68,16 @@ func grantOf(r Right) [grantBytes]byte {
 }
 
 // Granted returns the deferred rights of the commit's caller.
-func (t *Tx) Granted() Granted { return t.granted }
+func (t *Tx) Granted() Granted {
+	if t.granted == nil {
+		return nil
+	}
+	return *t.granted
+}
 
 // As returns the same transaction with the rights of an earlier caller, for work on its behalf.
 func (t *Tx) As(g Granted) *Tx {
 	as := *t
-	as.granted = g
+	as.granted = &g
 	return &as
 }

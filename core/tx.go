@@ -14,7 +14,7 @@ type Tx struct {
 	tx      *store.Tx
 	machine string
 	table   store.Table
-	granted Granted
+	granted *Granted // nil: none were sealed
 }
 
 // Now is the time of the entry, by which timers are set, in nanoseconds since 1970.
