@@ -33,7 +33,8 @@
 //
 // Blocks show current data, so they need no history. A viewer gets the blocks that were rendered after its
 // place. A page notes its place before it reads its data, and a block reads its data after the change that
-// made it stale. So a repeated or skipped block does no harm.
+// made it stale. So a repeated or skipped block does no harm. A viewer's page may show newer data than its place
+// says, so the viewer gets only renderings that began after it came. Then no block goes back.
 //
 // If the tail breaks, the hub resumes after its last event. If the cluster was restored, or missed events
 // were compacted, every viewer gets a reset and every cached value becomes stale.

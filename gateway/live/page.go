@@ -57,11 +57,14 @@ type page struct {
 	current event.Position
 	running bool // show
 
-	// Under room.mu: the last rendering, messages with all its blocks and with those that differ
-	// from the one before, and where that was. A viewer who is synced has the blocks of its place.
-	at, before ID
-	blocks     map[string]string
-	all, news  []byte
+	// Under room.mu. Renderings are numbered: begun is the last one that began, shown the last one
+	// that ended well, and wanted the latest that a viewer waits for.
+	begun, shown, wanted uint32
+	// The last rendering has a place and blocks. Their version rises when they differ from those before.
+	at              ID
+	blocks          map[string]string
+	version, before uint32
+	all, news       []byte // messages with all blocks, and with the changes since the version before
 }
 
 // newPage is called with the hub's lock, for a viewer whose page was made at a place.
@@ -105,13 +108,16 @@ func (p *page) show() {
 	}
 }
 
-// due reports whether show must go on.
+// due reports whether show must go on. If so, a rendering begins.
 func (p *page) due() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.hub.mu.Lock()
 	defer p.hub.mu.Unlock()
-	p.running = len(p.viewers) > 0 && !p.at.covers(ID{p.hub.epoch, p.current})
+	p.running = len(p.viewers) > 0 && (p.shown < p.wanted || !p.at.covers(ID{p.hub.epoch, p.current}))
+	if p.running {
+		p.begun++
+	}
 	return p.running
 }
 
@@ -144,7 +150,10 @@ func (p *page) publish(at ID, blocks map[string]string, gone bool) {
 			changed[name] = html
 		}
 	}
-	p.before, p.at, p.blocks = p.at, at, blocks
+	p.shown, p.before, p.at, p.blocks = p.begun, p.version, at, blocks
+	if len(changed) > 0 {
+		p.version++
+	}
 	p.all, p.news = appendBlocks(nil, at, blocks), appendBlocks(nil, at, changed)
 	if gone {
 		p.all = sse.AppendReset(nil, sse.ID(at), event.CodeNotFound)
@@ -158,7 +167,9 @@ func (p *page) publish(at ID, blocks map[string]string, gone bool) {
 		case v.at.Epoch != at.Epoch:
 			return p.hand(v, v.reset(at))
 		case v.at.covers(at): // its page was made later
-			v.synced = false
+			return true
+		case p.shown < v.first:
+			p.wanted = max(p.wanted, v.first)
 			return true
 		}
 		return p.hand(v, p.update(v))
@@ -168,10 +179,10 @@ func (p *page) publish(at ID, blocks map[string]string, gone bool) {
 // update returns the blocks that bring a viewer to the last rendering, and moves it there.
 func (p *page) update(v *viewer) []byte {
 	b := p.all
-	if v.synced && v.at == p.before {
+	if v.version != 0 && v.version == p.before {
 		b = p.news
 	}
-	v.at, v.synced = p.at, true
+	v.at, v.version = p.at, p.version
 	return b
 }
 
@@ -196,17 +207,20 @@ func (p *page) join(v *viewer) (missed []byte, joined bool) {
 	defer p.mu.Unlock()
 	p.hub.mu.Lock()
 	defer p.hub.mu.Unlock()
+	if v.first == 0 && v.version == 0 && v.at.Position > 0 {
+		v.first = p.begun + 1 // its page may show newer data than any rendering so far
+	}
 	now := p.hub.now()
 	switch {
 	case v.at.Epoch != now.Epoch:
 		return v.reset(now), false
 	case v.at.Position >= p.current:
-	case p.at.Epoch == now.Epoch && p.at.Position > v.at.Position:
+	case p.at.Epoch == now.Epoch && p.at.Position > v.at.Position && p.shown >= v.first:
 		return p.update(v), false
 	default:
+		p.wanted = max(p.wanted, v.first)
 		p.start() // for this viewer too
 	}
-	v.synced = v.synced && v.at == p.at
 	p.add(v)
 	return nil, true
 }

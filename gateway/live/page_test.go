@@ -50,6 +50,7 @@ type stage struct {
 	hub     *Hub
 	renders atomic.Int32
 	fails   atomic.Bool
+	stored  atomic.Uint64 // a position that renderings read, if it is ahead of the hub
 }
 
 func newStage(t *testing.T) *stage {
@@ -81,7 +82,7 @@ func (s *stage) render(_ context.Context, at event.Position) (map[string]string,
 	if s.fails.Load() {
 		return nil, errors.New("no template")
 	}
-	return map[string]string{"status": at.String(), "title": "<b>"}, nil
+	return map[string]string{"status": max(at, event.Position(s.stored.Load())).String(), "title": "<b>"}, nil
 }
 
 func (s *stage) want(client *screen, want string) {
@@ -106,19 +107,44 @@ func TestPagesGetTheirChangedBlocks(t *testing.T) {
 		s.happen("order", 103)
 		s.want(a, `{"status":"103"}`)
 
-		// Clients whose pages are older get all at once, without another rendering.
+		// Clients without a page get all at once, without another rendering.
 		renders := s.renders.Load()
-		s.want(s.open(102), `{"status":"103","title":"<b>"}`)
 		s.want(s.open(0), `{"status":"103","title":"<b>"}`)
 		newer := s.open(103)
 		s.want(newer, "")
 		if got := s.renders.Load(); got != renders {
 			t.Errorf("rendered %d times for clients who came later", got-renders)
 		}
+		// Clients whose pages are older share the next rendering.
+		older, oldest := s.open(102), s.open(101)
+		time.Sleep(2 * renderPause)
+		s.want(older, `{"status":"103","title":"<b>"}`)
+		s.want(oldest, `{"status":"103","title":"<b>"}`)
+		if got := s.renders.Load(); got != renders+1 {
+			t.Errorf("rendered %d times for two clients with older pages", got-renders)
+		}
 		time.Sleep(renderPause)
 		s.happen("order", 104)
 		s.want(newer, `{"status":"104","title":"<b>"}`)
 		s.want(a, `{"status":"104"}`)
+	})
+}
+
+// A page may show newer data than its place says. The last rendering may have a later place, and older data.
+func TestBlocksNeverGoBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		defer s.hub.Close()
+		a := s.open(100)
+		s.happen("order", 101)
+		s.want(a, `{"status":"101","title":"<b>"}`)
+		s.stored.Store(102) // the hub has not heard of it yet
+		late := s.open(100) // whose page shows 102
+		time.Sleep(2 * renderPause)
+		s.want(late, `{"status":"102","title":"<b>"}`)
+		s.happen("order", 102)
+		time.Sleep(renderPause)
+		s.want(a, `{"status":"102","title":"<b>"}`) // though the block is as in the rendering before
 	})
 }
 

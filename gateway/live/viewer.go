@@ -34,8 +34,9 @@ type viewer struct {
 	at    ID
 	until time.Time // zero: no end
 	slot  int       // in room.viewers
-	// synced: the viewer has the blocks of its page as they were rendered at its place.
-	synced bool
+	// In a page: the version of the blocks that the viewer has, 0 if unknown, and the number of
+	// the first rendering that it may get.
+	version, first uint32
 }
 
 // over reports whether the client must connect again.
@@ -56,7 +57,7 @@ func (v *viewer) reset(now ID) []byte {
 	if v.at.Epoch.IsZero() {
 		why = event.CodeInvalid
 	}
-	v.at = now
+	v.at, v.version = now, 0
 	return sse.AppendReset(nil, sse.ID(now), why)
 }
 
