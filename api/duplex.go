@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/abort"
 )
 
 const (
@@ -44,7 +45,8 @@ type duplex struct {
 func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.BidiStream[wire.Frame[In], wire.Frame[Out]], d duplex) error {
 	ctx, cancel := s.untilStop(ctx)
 	received := make(chan error, 1)
-	go func() { received <- d.receive(ctx, func() ([]byte, error) { return receiveFrame(stream) }) }()
+	unsure := d.leave != nil && stream.RequestHeader().Get(abort.Header) == ""
+	go func() { received <- d.receive(ctx, unsure, func() ([]byte, error) { return receiveFrame(stream) }) }()
 	ended, err := d.send(ctx, received, func(frame []byte) error { return stream.Send(&wire.Frame[Out]{Bytes: frame}) })
 	cancel()
 	if !ended {
@@ -55,11 +57,12 @@ func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.B
 }
 
 // receive handles frames until the stream ends. It returns nil if the caller has ended its side.
-func (d *duplex) receive(ctx context.Context, next func() ([]byte, error)) error {
+// unsure says that such an end may be the first step of an abort.
+func (d *duplex) receive(ctx context.Context, unsure bool, next func() ([]byte, error)) error {
 	for {
 		frame, err := next()
 		switch {
-		case errors.Is(err, io.EOF) && d.leave != nil:
+		case errors.Is(err, io.EOF) && unsure:
 			return awaitReset(ctx)
 		case errors.Is(err, io.EOF):
 			return ctx.Err()

@@ -156,8 +156,10 @@ func streamAtLeader[M, R any](procedure string, here twoWayHandler[wire.Frame[M]
 		ctx, end := context.WithCancelCause(ctx)
 		out := connect.NewClient[wire.Frame[M], wire.Frame[R]](abort.Client{Next: s.leader}, url+procedure, leaderOptions).CallBidiStream(ctx)
 		s.passedOn(ctx, out.RequestHeader())
-		if worker := in.RequestHeader().Get(wire.WorkerHeader); worker != "" {
-			out.RequestHeader().Set(wire.WorkerHeader, worker)
+		for _, name := range []string{wire.WorkerHeader, abort.Header} {
+			if value := in.RequestHeader().Get(name); value != "" {
+				out.RequestHeader().Set(name, value)
+			}
 		}
 		requests := make(chan struct{})
 		go func() {

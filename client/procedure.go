@@ -44,7 +44,9 @@ func (p download[Req, Res]) open(ctx context.Context, n *server, request *Req) (
 
 // open returns a stream that is aborted when ctx ends.
 func (p duplex[Req, Res]) open(ctx context.Context, n *server) *connect.BidiStreamForClient[Req, Res] {
-	return clientOf[Req, Res](n, abort.Client{Next: n.http}, string(p)).CallBidiStream(ctx)
+	stream := clientOf[Req, Res](n, abort.Client{Next: n.http}, string(p)).CallBidiStream(ctx)
+	stream.RequestHeader().Set(abort.Header, "true")
+	return stream
 }
 
 // anyFrame is any encoded message, so that all unary procedures share one type of connect.Client.

@@ -6,6 +6,10 @@ import (
 	"net/http"
 )
 
+// Header is set by a caller that uses Client, and passed on by proxies that use it too. The server
+// then knows that the end of the request is regular, and need not wait for a reset.
+const Header = "Edri-Resets"
+
 // Doer sends requests, as an *http.Client does.
 type Doer interface {
 	Do(*http.Request) (*http.Response, error)
