@@ -25,6 +25,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/abort"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -73,6 +74,7 @@ type rawStreams struct {
 	*flowTest
 	http       *http.Client
 	url, codec string
+	resets     bool // it aborts as package client does, and says so
 }
 
 func (f *flowTest) rawStreams(url, codec string) rawStreams {
@@ -80,7 +82,7 @@ func (f *flowTest) rawStreams(url, codec string) rawStreams {
 	protocols.SetUnencryptedHTTP2(true)
 	transport := &http.Transport{Protocols: protocols, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10}}
 	f.Cleanup(transport.CloseIdleConnections)
-	return rawStreams{f, &http.Client{Transport: transport}, url, codec}
+	return rawStreams{f, &http.Client{Transport: transport}, url, codec, false}
 }
 
 // frame returns the frame of a message, which is given in both codecs.
@@ -112,7 +114,12 @@ func (s rawStreams) open(ctx context.Context, procedure string, body io.Reader) 
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/connect+"+s.codec)
-	response, err := s.http.Do(request)
+	var sender abort.Doer = s.http
+	if s.resets {
+		sender = abort.Client{Next: s.http}
+		request.Header.Set(abort.Header, "true")
+	}
+	response, err := sender.Do(request)
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +195,9 @@ func TestHowTwoWayStreamsEnd(t *testing.T) {
 			s := f.rawStreams(url, codec)
 			s.refusesBadFrames()
 			s.answersAfterAHalfClose()
-			for i := range 6 {
+			for i := range 8 {
+				s := s
+				s.resets = i >= 4
 				aborts.Go(func() { s.countsAnAbortedWorkerAsLost(fmt.Sprint("w", node, codec, i), i%2 == 0) })
 				aborts.Go(func() { s.countsAnAbortedMemberAsLost(fmt.Sprint("m", node, codec, i), i%2 == 0) })
 			}
@@ -250,12 +259,12 @@ func (s rawStreams) holdsBackSlowReaders() {
 		// The spaces fill the buffers of HTTP/2 with few requests.
 		frame := s.frame(c.requests(floodBatch)+strings.Repeat(" ", 256<<10), "")
 		for _, reads := range []bool{true, false} {
-			ctx, abort := context.WithCancel(s.ctx)
+			ctx, cancel := context.WithCancel(s.ctx)
 			// Stalled streams fill their connection, so each gets its own.
 			more, body := s.rawStreams(s.url, s.codec).begin(ctx, procedure)
 			callers.Go(func() {
 				defer body.Close() // a context alone does not reset a stream whose write has stalled
-				defer abort()
+				defer cancel()
 				frames, stalled := flood(more, frame)
 				if !stalled {
 					s.Errorf("%s took %d requests from a caller that reads nothing", procedure, frames*floodBatch)
