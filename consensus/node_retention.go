@@ -120,10 +120,9 @@ func (n *Node) purgedBefore(stream string, before event.Revision) (event.Positio
 	return v.Journal().Find(stream, before-1, head.Position)
 }
 
-// Erase takes the events that no read returns any more, purged ones and those that retention has
-// ended, from the disks of all nodes, and all that the state still has of deleted keys, runs and dead
-// letters. Each node does so in the background. It is done where the Pulse of a member has
-// the position that is returned, or a later one.
+// Erase removes purged and expired events from the disks of all nodes. It also removes the state's
+// remains of deleted keys, runs and dead letters. Each node works in the background. A member has
+// finished when its Pulse reports the returned position, or a later position.
 func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	id, err := uuid.NewV7()
 	if err != nil {

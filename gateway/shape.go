@@ -34,7 +34,7 @@ func (k kinds) has(one kinds) bool { return k&one != 0 }
 // they do, since package check has the last word.
 type shape struct {
 	schemas []any
-	// kinds are those of the field, and items those of an array's items. 0: the schemas name none.
+	// kinds has the field's JSON types, and items the types of an array's items. 0: the schemas name none.
 	kinds, items kinds
 	// formatted: a string has a format, such as email. The check ignores formats, but handlers do not.
 	formatted bool

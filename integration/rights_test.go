@@ -84,7 +84,7 @@ func TestANewRoleWorksAtEveryNode(t *testing.T) {
 	}
 }
 
-// A node that was away knows neither the new tokens nor the deleted ones; one that mends its state knows none.
+// A node that was away has missed new and deleted tokens. A node that mends its state knows no tokens.
 func TestANodeWithoutTheCurrentRightsIsUnavailable(t *testing.T) {
 	t.Parallel()
 	for name, damaged := range map[string]bool{"it was away": false, "it mends its state": true} {

@@ -12,8 +12,8 @@
 // # Schemas
 //
 // A schema is JSON Schema 2020-12, or of an older draft if 2020-12 can say the same (draft.go). The
-// keywords are those in keywords.go. Another one is refused, unless it begins with x-: one that is
-// misspelt would check nothing. format and content* are notes. Patterns are regular expressions of the
+// keywords are listed in keywords.go. Other keywords are refused unless they begin with x-, because a
+// misspelt keyword would check nothing. format and content* are notes. Patterns are regular expressions of the
 // syntax RE2, with the escapes of ECMA-262.
 //
 //	schema as written ──read──▶ nodes ──survey──▶ bundle ──▶ scanner or library, AsyncAPI, Type.Bundle
