@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -39,6 +40,45 @@ func (c *Client) newBackoff(max time.Duration) backoff {
 
 // succeeded starts over.
 func (b *backoff) succeeded() { b.wait, b.since, b.told = 0, time.Time{}, false }
+
+// callLength says how long a working node may hold a call.
+type callLength bool
+
+const (
+	brief   callLength = false
+	lasting callLength = true // the answer waits for other programs
+)
+
+// try makes a call. An outage is over when a node that knows a leader holds a lasting call. The
+// length of the call alone would not prove that: a node that stands still holds calls too.
+func (b *backoff) try(ctx context.Context, n *server, length callLength, call func(context.Context, *server) error) error {
+	if length == brief || b.since.IsZero() {
+		return call(ctx, n)
+	}
+	every := longEnough
+	if b.giveUp > 0 {
+		every = min(every, b.giveUp/2+1)
+	}
+	held, answered := context.WithCancel(ctx)
+	var asking sync.WaitGroup
+	asking.Go(func() {
+		for {
+			select {
+			case <-held.Done():
+				return
+			case <-time.After(every):
+			}
+			if n.knowsLeader(held) {
+				b.succeeded()
+				return
+			}
+			every = min(2*every, maxWatch)
+		}
+	})
+	defer asking.Wait()
+	defer answered()
+	return call(ctx, n)
+}
 
 // pause waits before the next try; the last failed with err, which may say how long to wait. It
 // returns false, at once, when ctx has ended or it is time to give up.

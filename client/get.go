@@ -120,6 +120,15 @@ func (c *Client) askLeader(ctx context.Context, call func(context.Context, *serv
 }
 
 func (c *Client) askFrom(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
+	return c.retry(ctx, next, brief, call)
+}
+
+// await is askFrom for a call whose answer may take any time, such as the end of a run.
+func (c *Client) await(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
+	return c.retry(ctx, next, lasting, call)
+}
+
+func (c *Client) retry(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
 	pause := c.newBackoff(maxReadWait)
 	ctx, end := c.until(ctx)
 	defer end()
@@ -132,7 +141,7 @@ func (c *Client) askFrom(ctx context.Context, next func() *server, call func(con
 		n := next()
 		e, said := c.vet(ctx, n), false
 		if e == nil {
-			err := call(ctx, n)
+			err := pause.try(ctx, n, length, call)
 			if err == nil {
 				return nil
 			}

@@ -31,7 +31,7 @@ type Handled struct {
 // or the position does not exist.
 func (c *Client) WaitHandled(ctx context.Context, subscription string, position event.Position) (h Handled, err error) {
 	request := &edriv1.WaitSubscriptionRequest{Name: subscription, Position: uint64(position)}
-	err = c.askLeader(ctx, func(ctx context.Context, n *server) error {
+	err = c.await(ctx, c.servers.towardsLeader, func(ctx context.Context, n *server) error {
 		response, err := subscriptionsWait.call(ctx, n, request)
 		if err != nil {
 			return err

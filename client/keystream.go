@@ -19,6 +19,7 @@ func (r *keyReads) run() {
 				return
 			case <-r.wake:
 			}
+			pause.succeeded() // a time without reads is no outage
 		}
 		progress, f := r.serve(ctx)
 		if ctx.Err() != nil {

@@ -45,13 +45,13 @@ func (c *Client) deleteOnce(ctx context.Context, call func(context.Context, *ser
 // but may be repeated: an outcome that is not known is found out by the next try.
 // When it gives up after such, the error is outcome_unknown.
 func (c *Client) repeat(ctx context.Context, call func(context.Context, *server) error) error {
-	return c.repeatAt(ctx, c.servers.any, call)
+	return c.repeatAt(ctx, c.servers.any, brief, call)
 }
 
 // repeatAt is repeat at the servers that next returns.
-func (c *Client) repeatAt(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
+func (c *Client) repeatAt(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
 	unknown := false
-	err := c.askFrom(ctx, next, func(ctx context.Context, n *server) error {
+	err := c.retry(ctx, next, length, func(ctx context.Context, n *server) error {
 		err := c.tellUnsent(ctx, n, call)
 		if err == nil {
 			return nil

@@ -132,7 +132,7 @@ func (c *Client) RequestOutcome(ctx context.Context, request event.Position) (Ou
 }
 
 func (c *Client) attach(ctx context.Context, request event.Position, wait time.Duration) (outcome Outcome, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+	err = c.await(ctx, c.servers.any, func(ctx context.Context, n *server) error {
 		response, err := requestsAttach.call(ctx, n, &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait)})
 		if err == nil {
 			outcome, err = newOutcome(response.Bytes)
@@ -153,7 +153,7 @@ func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallO
 	ctx, cancel := context.WithTimeout(ctx, timeout+callSlack)
 	defer cancel()
 	// The leader has the response first.
-	err = c.repeatAt(ctx, c.servers.towardsLeader, func(ctx context.Context, n *server) error {
+	err = c.repeatAt(ctx, c.servers.towardsLeader, lasting, func(ctx context.Context, n *server) error {
 		encoded, err := c.callsOf(n).call(ctx, request)
 		if err == nil {
 			outcome, err = newOutcome(encoded)

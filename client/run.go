@@ -22,6 +22,7 @@ func (l *lane) run() {
 				return
 			case <-l.wake:
 			}
+			pause.succeeded() // a time without commits is no outage
 		}
 		progress, f := l.serve(l.ctx)
 		if l.ctx.Err() != nil {

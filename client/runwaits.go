@@ -53,7 +53,7 @@ func (c *Client) RunWaiter() *RunWaiter { return &RunWaiter{client: c} }
 // Wait works like Client.WaitRun.
 func (w *RunWaiter) Wait(ctx context.Context, run RunID) (RunOutcome, error) {
 	var m *edriv1.RunOutcome
-	err := w.client.askLeader(ctx, func(ctx context.Context, n *server) error {
+	err := w.client.await(ctx, w.client.servers.towardsLeader, func(ctx context.Context, n *server) error {
 		s, err := w.open(n)
 		if err != nil {
 			return err

@@ -128,7 +128,7 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 	}
 	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input)}
 	var m *edriv1.UpdateOutcome
-	err := c.repeat(ctx, func(ctx context.Context, n *server) error {
+	err := c.repeatAt(ctx, c.servers.any, lasting, func(ctx context.Context, n *server) error {
 		response, err := workflowsUpdate.call(ctx, n, request)
 		if err == nil {
 			m = response
@@ -181,7 +181,7 @@ type RunOutcome = workflows.RunOutcome
 func (c *Client) WaitRun(ctx context.Context, run RunID) (RunOutcome, error) {
 	request := &edriv1.WaitRunRequest{Id: run.ID, Number: run.Number}
 	var m *edriv1.RunOutcome
-	err := c.askLeader(ctx, func(ctx context.Context, n *server) error {
+	err := c.await(ctx, c.servers.towardsLeader, func(ctx context.Context, n *server) error {
 		response, err := workflowsWait.call(ctx, n, request)
 		if err == nil {
 			m = response
