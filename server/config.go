@@ -45,6 +45,7 @@ type Config struct {
 
 	DedupWindow   uint64 // events
 	SegmentBytes  int64
+	RetentionAge  time.Duration // with which a new cluster begins; 0: no limit
 	FlushInterval time.Duration
 	SessionTTL    time.Duration
 

@@ -111,6 +111,24 @@ func formatLease(d time.Duration) string {
 	return event.FormatDuration(d)
 }
 
+func parseAge(s string) (time.Duration, error) {
+	if s == "off" {
+		return 0, nil
+	}
+	d, err := parseDuration(s, time.Second, 3650*24*time.Hour)
+	if err != nil {
+		return 0, fmt.Errorf("%w; off is also allowed", err)
+	}
+	return d, nil
+}
+
+func formatAge(d time.Duration) string {
+	if d == 0 {
+		return "off"
+	}
+	return event.FormatDays(d)
+}
+
 // parseBytes reads a number of bytes, with a unit or without.
 func parseBytes(s string, lo, hi int64) (int64, error) {
 	n, err := event.ParseSize(s)

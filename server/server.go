@@ -143,6 +143,9 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		op, body := access.StartClosed()
 		c.First = [][]byte{core.InternalCommit(op, body, 0)}
 	}
+	if s.cfg.RetentionAge > 0 {
+		c.First = append(c.First, core.SettingCommit(core.SettingRetentionAge, uint64(s.cfg.RetentionAge), 0))
+	}
 	c.Leading = []func(context.Context, *consensus.Node) error{
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Timers.Run(ctx, n, s.logger) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Router.Lead(ctx, n) },

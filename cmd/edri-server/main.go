@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -23,7 +24,7 @@ import (
 const exitUsage = 2
 
 func main() {
-	if len(os.Args) > 1 && (os.Args[1] == "run" || os.Args[1] == "dev") {
+	if len(os.Args) > 1 && slices.Contains([]string{"run", "dev", "switch"}, os.Args[1]) {
 		slackenTimers()
 		if os.Getenv("GOGC") == "" {
 			paceCollector()
@@ -96,7 +97,7 @@ func (p *program) root() *cobra.Command {
 	}
 	root.SetOut(p.stdout)
 	root.SetErr(p.stderr)
-	root.AddCommand(p.runCommand(), p.devCommand(), p.versionCommand())
+	root.AddCommand(p.runCommand(), p.devCommand(), p.switchCommand(), p.versionCommand())
 	root.SetFlagErrorFunc(cli.FlagError)
 	cli.Finish(root, server.ReadBuild().String())
 	return root

@@ -13,8 +13,6 @@ import (
 )
 
 func (p *program) runCommand() *cobra.Command {
-	var file string
-	var printConfig bool
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run one node of a cluster",
@@ -48,16 +46,24 @@ Exit codes:
   edri-server run --config edri.yaml --print-config`,
 		Args: cobra.NoArgs,
 	}
+	p.runsNode(cmd, server.Settings(), server.Read)
+	return cmd
+}
+
+// runsNode makes cmd run a node. It adds the settings as flags, and gets their values from read.
+func (p *program) runsNode(cmd *cobra.Command, settings []server.Setting, read func(server.Sources) (*server.Effective, error)) {
+	var file string
+	var printConfig bool
 	flags := cmd.Flags()
-	values := addSettings(flags, server.Settings())
-	flags.StringVar(&file, "config", "", "YAML file with the node's settings and workers; or set "+server.FileEnv)
+	values := addSettings(flags, settings)
+	flags.StringVar(&file, "config", "", "YAML file with the node's settings, workers and links; or set "+server.FileEnv)
 	flags.BoolVar(&printConfig, "print-config", false, "print each setting and its source, then exit; the exit code is 2 if the settings are invalid")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		p.began = true
 		for _, warning := range server.Misspelt(os.Environ()) {
 			fmt.Fprintln(p.stderr, "edri-server: warning:", warning)
 		}
-		e, err := server.Read(server.Sources{Flags: values.given(flags), LookupEnv: p.lookupEnv, File: file})
+		e, err := read(server.Sources{Flags: values.given(flags), LookupEnv: p.lookupEnv, File: file})
 		if err != nil {
 			return err
 		}
@@ -69,7 +75,6 @@ Exit codes:
 		}
 		return p.serve(cmd.Context(), e.Config, func(*server.Server) error { return nil })
 	}
-	return cmd
 }
 
 // settingFlags are the values of flags by setting.
