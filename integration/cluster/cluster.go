@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,9 @@ type Config struct {
 	Binaries string
 	// Nodes is their number. Default 3.
 	Nodes int
-	// Args are further arguments of edri-server run, the same for each node.
+	// Command of edri-server: run, the default, or switch.
+	Command string
+	// Args are further arguments of the command, the same for each node.
 	Args []string
 	// Env are further environment variables, as NAME=value.
 	Env []string
@@ -89,7 +92,7 @@ func (c *Cluster) newNode(api, raft string) *Node {
 }
 
 func (c *Cluster) arguments(n *Node, others ...string) []string {
-	args := []string{"run", "--node-id", n.Name, "--data-dir", n.DataDir, "--listen", n.API, "--raft-listen", n.Raft}
+	args := []string{cmp.Or(c.cfg.Command, "run"), "--node-id", n.Name, "--data-dir", n.DataDir, "--listen", n.API, "--raft-listen", n.Raft}
 	return slices.Concat(args, others, c.cfg.Args)
 }
 
@@ -219,13 +222,13 @@ func (c *Cluster) agreedLeader(ctx context.Context) *Node {
 		if err != nil {
 			continue
 		}
-		votes[s.LeaderURL]++
+		votes[s.LeaderID]++
 		if s.Role == "leader" {
-			leaders[n.URL()] = n
+			leaders[s.LeaderID] = n
 		}
 	}
-	for url, n := range leaders {
-		if votes[url] > len(c.nodes)/2 {
+	for id, n := range leaders {
+		if votes[id] > len(c.nodes)/2 {
 			return n
 		}
 	}
