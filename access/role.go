@@ -42,6 +42,8 @@ var verbsOf = map[core.Object][]core.Verb{
 	core.Workflows:     {core.Read, core.Define, core.Control, core.Start, core.Signal, core.Work},
 	core.Producers:     {core.Read, core.Produce},
 	core.EventTypes:    {core.Read, core.Define},
+	core.URLs:          {core.Push},
+	core.Secrets:       {core.Use},
 	core.Cluster:       {core.Read, core.Control},
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/secrets"
 	"github.com/edri-io/edri/store"
 )
 
@@ -52,13 +53,15 @@ func refuseHalfRestored(dir string) error {
 	return fmt.Errorf("look for an unfinished restore: %w", err)
 }
 
-// RestoreConfig configures Restore. All but Paused, Seam and Logger are required.
+// RestoreConfig configures Restore. All but Paused, Machines, Seam and Logger are required.
 type RestoreConfig struct {
 	Dir         string // data directory: empty, or not there
 	Name        string // node name
 	RaftAddress string // host:port where others will dial the node's raft port
 	// Paused keeps the cluster from acting by itself until Node.Resume.
 	Paused bool
+	// Machines are told of the restore, see core.StateMachine.Restored.
+	Machines *core.Mux
 	// Fill writes state.db and journal/ of the backup into a directory.
 	Fill func(ctx context.Context, seam fault.Seam, dir string) error
 
@@ -104,7 +107,7 @@ func Restore(ctx context.Context, cfg RestoreConfig) (Restored, error) {
 }
 
 // refuseContent returns ErrNotEmpty if a directory holds anything but the lock, a marker
-// that was never completed, and a file system's own lost+found.
+// that was never completed, a file system's own lost+found, and the node's secrets.
 func refuseContent(dir string) error {
 	if err := refuseHalfRestored(dir); err != nil {
 		return err
@@ -114,7 +117,7 @@ func refuseContent(dir string) error {
 		return fmt.Errorf("read data directory: %w", err)
 	}
 	for _, e := range entries {
-		if !slices.Contains([]string{store.LockName, store.TempPath(restoringFile), "lost+found"}, e.Name()) {
+		if !slices.Contains([]string{store.LockName, store.TempPath(restoringFile), "lost+found", secrets.Folder}, e.Name()) {
 			return fmt.Errorf("restore into %s: %w: it has %s", dir, ErrNotEmpty, e.Name())
 		}
 	}
@@ -160,7 +163,7 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 // begin opens the state, which cuts the journal to it, and makes it that of a new
 // cluster.
 func (cfg *RestoreConfig) begin(generation string, id raft.ServerID) (r Restored, term uint64, err error) {
-	state, err := core.Open(generation, core.Config{Seam: cfg.Seam, Logger: cfg.Logger})
+	state, err := core.Open(generation, core.Config{Machines: cfg.Machines, Seam: cfg.Seam, Logger: cfg.Logger})
 	if err != nil {
 		return r, 0, err
 	}

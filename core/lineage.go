@@ -49,9 +49,28 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	c.tx.Put(c.tables.meta, configurationKey, append(be8(c.meta.Index), l.Configuration...))
 	c.meta.Epoch, c.meta.Leader = l.Epoch, ""
 	c.meta.Incarnation += incarnationGap
+	if err := c.tellRestored(); err != nil {
+		return 0, 0, err
+	}
 	c.changed = true
 	c.Publish()
 	return ended, len(c.sessions.byID), nil
+}
+
+// tellRestored lets the state machines change their rows for the new cluster.
+func (c *State) tellRestored() error {
+	if c.mux == nil {
+		return nil
+	}
+	for _, m := range c.mux.machines {
+		if m.Restored == nil {
+			continue
+		}
+		if err := m.Restored(&Tx{core: c, tx: c.tx, machine: m.Name, table: c.tables.of(m.Name)}); err != nil {
+			return fmt.Errorf("restore %s: %w", m.Name, err)
+		}
+	}
+	return nil
 }
 
 // removeMembers marks the former servers, and all others that have a row, as out for good.

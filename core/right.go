@@ -68,6 +68,8 @@ const (
 	Start   Verb = "start"   // runs of a workflow
 	Signal  Verb = "signal"  // runs of a workflow
 	Work    Verb = "work"    // on runs of a workflow
+	Push    Verb = "push"    // events to a URL
+	Use     Verb = "use"     // a secret, by naming it in a link or a push
 )
 
 // Object is a kind of thing that rights are about.
@@ -83,6 +85,8 @@ const (
 	Workflows     Object = "workflows"
 	Producers     Object = "producers"
 	EventTypes    Object = "types"   // of events
+	URLs          Object = "urls"    // of receivers
+	Secrets       Object = "secrets" // files in the secrets directories of the nodes
 	Cluster       Object = "cluster" // one of its parts below
 )
 

@@ -17,6 +17,7 @@ var ErrConfig = errors.New("configuration")
 type Config struct {
 	NodeID  string
 	DataDir string
+	Secrets string // folder of the secrets that links and pushes name; empty: "secrets" in DataDir
 
 	Listen        string   // host:port of the API
 	RaftListen    string   // host:port

@@ -86,7 +86,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 	// One value per setting that is not its default and valid with the defaults
 	// of the others.
 	values := map[string]string{
-		"node-id": "n2", "data-dir": "/somewhere", "listen": "127.0.0.1:1", "raft-listen": "127.0.0.1:2",
+		"node-id": "n2", "data-dir": "/somewhere", "secrets": "/run/secrets", "listen": "127.0.0.1:1", "raft-listen": "127.0.0.1:2",
 		"advertise": "https://edri.example.org", "raft-advertise": "127.0.0.1:7421", "allow-hosts": "edri.example.org,dev.box",
 		"peers": "n1=127.0.0.1:7421,n2=127.0.0.1:3,n3=127.0.0.1:4", "insecure": "true",
 		"join": "http://127.0.0.1:9,https://edri.example.org", "replace": "n9",

@@ -8,8 +8,10 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/backup"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/machines"
 )
 
 // ErrNotEmpty says that the target directory of a restore is not empty.
@@ -56,9 +58,13 @@ func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 		return RestoreInfo{}, err
 	}
 	defer func() { err = errors.Join(err, chain.Close()) }()
+	mux, err := core.NewMux(machines.New(event.Limits{}, slog.New(slog.DiscardHandler)).List()...)
+	if err != nil {
+		return RestoreInfo{}, fmt.Errorf("set up state machines: %w", err)
+	}
 	written, all := int64(0), chain.Size()
 	r, err := consensus.Restore(ctx, consensus.RestoreConfig{
-		Dir: o.DataDir, Name: o.NodeID, RaftAddress: o.RaftAdvertise, Paused: o.Paused, Seam: o.Seam, Logger: o.Logger,
+		Dir: o.DataDir, Name: o.NodeID, RaftAddress: o.RaftAdvertise, Paused: o.Paused, Machines: mux, Seam: o.Seam, Logger: o.Logger,
 		Fill: func(ctx context.Context, seam fault.Seam, dir string) error {
 			return chain.Extract(ctx, seam, dir, func(n int) {
 				if written += int64(n); o.Progress != nil {

@@ -44,6 +44,8 @@ var settings = []Setting{
 	{Name: "data-dir", Value: "DIR", Doc: "folder for the node's data; created if it does not exist",
 		set: func(c *Config, s string) (err error) { c.DataDir, err = parsePath(s); return err },
 		get: func(c *Config) string { return c.DataDir }},
+	path("secrets", "DIR", "folder of the files that links and pushes name as secrets, if it is not secrets in data-dir",
+		func(c *Config) *string { return &c.Secrets }),
 	text("listen", "HOST:PORT", "127.0.0.1:7420", "address on which the API listens",
 		func(c *Config) *string { return &c.Listen }),
 	text("raft-listen", "HOST:PORT", "127.0.0.1:7421", "address on which this node listens for other nodes",

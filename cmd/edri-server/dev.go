@@ -18,7 +18,7 @@ import (
 // devSettings are the settings of a development node, and their defaults where they
 // differ.
 var devSettings = []struct{ name, preset string }{
-	{"data-dir", "edri-dev"}, {"listen", ""}, {"raft-listen", ""}, {"allow-hosts", ""}, {"log-level", "warn"}, {"log-format", ""},
+	{"data-dir", "edri-dev"}, {"secrets", ""}, {"listen", ""}, {"raft-listen", ""}, {"allow-hosts", ""}, {"log-level", "warn"}, {"log-format", ""},
 	{"site", ""}, {"gateway-listen", ""},
 }
 

@@ -1,0 +1,77 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/secrets"
+)
+
+// Links and pushes act for their makers: the principals who defined them last. They have the
+// maker's current rights, and no others. Otherwise an answer from outside could write anything.
+
+const (
+	// principalHeader and memberHost are as in package api, which believes the header of members alone.
+	principalHeader = "Edri-Principal"
+	memberHost      = ".member.invalid"
+	// memberPing is how often a silent leader is asked whether it is there, and how long it may take to answer.
+	memberPing = 2 * time.Second
+)
+
+// secretsDir returns the directory of this node's secrets.
+func (c Config) secretsDir() secrets.Dir {
+	return secrets.Dir(cmp.Or(c.Secrets, filepath.Join(c.DataDir, secrets.Folder)))
+}
+
+// clientAs returns a client of this cluster with the current rights of a maker; empty: anonymous.
+// It needs no credential, and reaches the leader as members do. Close it before the server ends.
+func (s *Server) clientAs(maker string) (*client.Client, error) {
+	protocols := new(http.Protocols)
+	protocols.SetUnencryptedHTTP2(true)
+	transport := &makerTransport{server: s, maker: cmp.Or(maker, access.Anonymous), Transport: &http.Transport{
+		Protocols: protocols, DialContext: s.dialMember, IdleConnTimeout: time.Minute,
+		HTTP2: &http.HTTP2Config{SendPingTimeout: memberPing, PingTimeout: memberPing, MaxReceiveBufferPerStream: 1 << 20},
+	}}
+	return client.New(client.Config{Servers: []string{"http://" + s.cfg.NodeID + memberHost}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger})
+}
+
+// makerTransport sends every call to the leader, whatever its URL says.
+type makerTransport struct {
+	*http.Transport
+	server *Server
+	maker  string
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t *makerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	node := t.server.node
+	id, _ := node.Leader()
+	if id == "" || !node.ReachesAPIs() {
+		id = node.ServerID()
+	}
+	r = r.Clone(r.Context())
+	r.URL.Scheme, r.URL.Host, r.Host = "http", id+memberHost, ""
+	if at := strings.LastIndex(r.URL.Path, "/edri.v1."); at > 0 { // the path of a member's advertised URL
+		r.URL.Path, r.URL.RawPath = r.URL.Path[at:], ""
+	}
+	r.Header.Set(principalHeader, t.maker)
+	return t.Transport.RoundTrip(r)
+}
+
+// dialMember connects to the API of a member, which may be this node.
+func (s *Server) dialMember(ctx context.Context, _, address string) (net.Conn, error) {
+	id, _, _ := strings.Cut(address, memberHost)
+	if id != s.node.ServerID() {
+		return s.node.DialAPI(ctx, id)
+	}
+	near, far := net.Pipe()
+	s.members.take(far)
+	return near, nil
+}
