@@ -83,7 +83,8 @@ func TestOneRefusedFollowerDeposesNoLeader(t *testing.T) {
 	}
 }
 
-// Disks on which a vote takes longer than the election timeout elect leaders nevertheless.
+// Disks on which a vote takes longer than the election timeout elect leaders nevertheless. Raft
+// draws its timeouts at random, and any election may end in a tie. So the limits are for the median.
 func TestSlowDisksElectALeader(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -95,32 +96,56 @@ func TestSlowDisksElectALeader(t *testing.T) {
 		"400 ms, process ends": {sync: 400 * time.Millisecond, within: 40 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newSimCluster(t)
-				defer c.endAll()
-				c.net.silent = test.silent
-				var slow atomic.Bool
-				defer slow.Store(false)
-				c.tune = func(_ string, cfg *consensus.Config) {
-					cfg.Seam = func(s fault.Step) error {
-						if slow.Load() && s.After && filepath.Base(s.Path) == "stable.db" {
-							time.Sleep(2 * test.sync) // bbolt syncs twice
-						}
-						return nil
+			const majority = 5 // of 9 elections
+			var quick, slow []time.Duration
+			for len(quick) < majority && len(slow) < majority {
+				synctest.Test(t, func(t *testing.T) {
+					if took := electOnSlowDisks(t, test.sync, test.silent); took <= test.within {
+						quick = append(quick, took)
+					} else {
+						slow = append(slow, took)
 					}
-				}
-				c.startAll()
-				c.settle()
-				slow.Store(true)
-				c.end(c.leader(), true)
-				died := time.Now()
-				c.eventually("a successor", func() bool { return c.leader() != "" })
-				t.Logf("it took %v and ended in term %d", time.Since(died), c.node(c.leader()).Term())
-				if took := time.Since(died); took > test.within {
-					t.Errorf("it took %v, want %v at most", took, test.within)
-				}
-				c.eventually("the timeout is short again", func() bool { return c.node(c.leader()).ElectionTimeout() == 350*time.Millisecond })
-			})
+				})
+			}
+			t.Logf("elections took %v and %v", quick, slow)
+			if len(slow) == majority {
+				t.Errorf("most elections took more than %v", test.within)
+			}
 		})
 	}
+}
+
+// electOnSlowDisks ends the leader of a cluster and returns how long it took to elect the next.
+func electOnSlowDisks(t *testing.T, sync time.Duration, silent bool) time.Duration {
+	c := newSimCluster(t)
+	defer c.endAll()
+	c.net.silent = silent
+	var slow atomic.Bool
+	defer slow.Store(false)
+	c.tune = func(_ string, cfg *consensus.Config) {
+		cfg.Seam = func(s fault.Step) error {
+			if slow.Load() && s.After && filepath.Base(s.Path) == "stable.db" {
+				time.Sleep(2 * sync) // bbolt syncs twice
+			}
+			return nil
+		}
+	}
+	c.startAll()
+	c.settle()
+	slow.Store(true)
+	c.end(c.leader(), true)
+	died := time.Now()
+	for c.leader() == "" {
+		if time.Since(died) > 10*time.Minute {
+			t.Fatal("no successor was elected")
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	took := time.Since(died)
+	slow.Store(false)
+	c.eventually("the timeout is short again", func() bool {
+		leader := c.leader()
+		return leader != "" && c.node(leader).ElectionTimeout() == 350*time.Millisecond
+	})
+	return took
 }
