@@ -55,16 +55,8 @@ your browser. Errors appear in the browser.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		p.began = true
 		flags := values.given(cmd.Flags())
-		for _, name := range []string{"listen", "raft-listen"} {
-			address, err := p.devAddress(flags, name)
-			if err != nil {
-				return err
-			}
-			if _, _, err := net.SplitHostPort(address); err == nil && !server.IsLoopback(address) {
-				return fmt.Errorf("%w: %s: %s is not on the loopback interface; to serve other machines, use 'edri-server run'",
-					server.ErrConfig, name, address)
-			}
-			preset[name] = address
+		if err := p.devAddresses(flags, preset); err != nil {
+			return err
 		}
 		preset["peers"] = "dev=" + preset["raft-listen"]
 		maps.DeleteFunc(flags, func(name, _ string) bool { return name == "listen" || name == "raft-listen" })
@@ -89,9 +81,32 @@ func (p *program) devEnv(variable string) (string, bool) {
 	return "", false
 }
 
-// devAddress is the value of an address setting. A port of 0 becomes one that is
-// free, since the cluster's own records need its number.
-func (p *program) devAddress(flags map[string]string, name string) (string, error) {
+// devAddresses puts the node's two addresses into preset. A port of 0 becomes a free port, since
+// the cluster's own records need its number.
+func (p *program) devAddresses(flags, preset map[string]string) error {
+	for _, name := range []string{"listen", "raft-listen"} {
+		address := p.devAddress(flags, name)
+		_, port, err := net.SplitHostPort(address)
+		switch {
+		case err != nil: // Load reports it
+		case !server.IsLoopback(address):
+			return fmt.Errorf("%w: %s: %s is not on the loopback interface; to serve other machines, use 'edri-server run'",
+				server.ErrConfig, name, address)
+		case port == "0":
+			l, err := net.Listen("tcp", address)
+			if err != nil {
+				return fmt.Errorf("look for a free port: %w", err)
+			}
+			defer l.Close() // not earlier, or both addresses may get the same port
+			address = l.Addr().String()
+		}
+		preset[name] = address
+	}
+	return nil
+}
+
+// devAddress is the value of an address setting.
+func (p *program) devAddress(flags map[string]string, name string) string {
 	address, ok := flags[name]
 	for _, s := range server.Settings() {
 		if ok || s.Name != name {
@@ -102,14 +117,7 @@ func (p *program) devAddress(flags map[string]string, name string) (string, erro
 			address = v
 		}
 	}
-	if _, port, err := net.SplitHostPort(address); err != nil || port != "0" {
-		return address, nil // Load reports a wrong address
-	}
-	l, err := net.Listen("tcp", address)
-	if err != nil {
-		return "", fmt.Errorf("look for a free port: %w", err)
-	}
-	return l.Addr().String(), l.Close()
+	return address
 }
 
 // printDev says where everything is.
