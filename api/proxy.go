@@ -84,6 +84,30 @@ func (s *service) leaderElsewhere(header http.Header) (url string, err error) {
 	return strings.TrimRight(url, "/"), nil
 }
 
+// A new leader takes commits, and says that it is ready, a moment before its router and its engine
+// have loaded their state.
+const (
+	loopsWithin = 2 * time.Second
+	loopsLook   = 2 * time.Millisecond
+)
+
+// awaitLoops lets a call wait for that moment, so that the leader does not answer not_leader.
+func (s *service) awaitLoops(ctx context.Context) {
+	for range loopsWithin / loopsLook {
+		if (s.cfg.Router == nil || s.cfg.Router.Leads()) && (s.cfg.Workflows == nil || s.cfg.Workflows.Leads()) {
+			return
+		}
+		if id, _ := s.cfg.Node.Leader(); id != s.cfg.Node.ServerID() || s.cfg.Node.Paused() != nil {
+			return
+		}
+		select {
+		case <-time.After(loopsLook):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // leaderless rewords not_leader if no node leads, so that a user does not try the other nodes in vain.
 func (s *service) leaderless(err error) error {
 	if event.CodeOf(err) != event.CodeNotLeader {
@@ -126,6 +150,7 @@ func atLeader[M, Res any](procedure string, here unaryHandler[wire.Frame[M], Res
 			return nil, err
 		}
 		if url == "" || f.Err != nil {
+			s.awaitLoops(ctx)
 			response, err := here(s, ctx, f)
 			return response, s.leaderless(err)
 		}
@@ -149,6 +174,7 @@ func streamAtLeader[M, R any](procedure string, here twoWayHandler[wire.Frame[M]
 			return err
 		}
 		if url == "" {
+			s.awaitLoops(ctx)
 			return s.leaderless(here(s, ctx, in))
 		}
 		ctx, release := s.untilStop(ctx)

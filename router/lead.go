@@ -69,6 +69,12 @@ func (r *Router) Lead(ctx context.Context, node Node) error {
 	return d.run(ctx)
 }
 
+// Leads reports whether Lead runs and has loaded the subscriptions.
+func (r *Router) Leads() bool {
+	d := r.leading.Load()
+	return d != nil && d.loaded.Load()
+}
+
 // StateMachine returns the machine, with the parts that the leader has in it.
 func (r *Router) StateMachine() core.StateMachine {
 	s := r.Machine.StateMachine()
@@ -94,7 +100,7 @@ type dispatcher struct {
 
 	// Set once, before the first member.
 	term   uint64
-	loaded bool
+	loaded atomic.Bool
 	// start is the journal's last position when this node began to lead: events at or
 	// below it may have been handed out before.
 	start event.Position

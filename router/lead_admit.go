@@ -18,7 +18,7 @@ func (r *Router) admit(op uint32, body []byte) *event.Error {
 	switch {
 	case d.closed:
 		return event.Errorf(event.CodeNotLeader, "this node no longer leads")
-	case !d.loaded:
+	case !d.loaded.Load():
 		return event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
 	case op == ops.SendRequest:
 		return d.admitRequest(body)

@@ -28,7 +28,8 @@ func (d *dispatcher) load() error {
 			return err
 		}
 	}
-	d.loaded, d.garbage = true, true
+	d.garbage = true
+	d.loaded.Store(true)
 	return d.loadUnanswered(v)
 }
 

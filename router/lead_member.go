@@ -112,7 +112,7 @@ func (r *Router) leader() (*dispatcher, error) {
 	case d.closed:
 		d.mu.Unlock()
 		return nil, event.Errorf(event.CodeNotLeader, "this node no longer leads")
-	case !d.loaded:
+	case !d.loaded.Load():
 		d.mu.Unlock()
 		return nil, event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
 	}

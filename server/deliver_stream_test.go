@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/consensus"
 )
 
 // Tests of a member's stream without the Go client: a peer that has misunderstood the
@@ -33,7 +34,11 @@ type desk struct {
 
 func newDesk(t *testing.T) *desk {
 	t.Helper()
-	s := start(t, single(t))
+	return deskAt(t, start(t, single(t)))
+}
+
+func deskAt(t *testing.T, s running) *desk {
+	t.Helper()
 	s.get(t, "/readyz", isOK)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
@@ -338,4 +343,27 @@ func TestAStreamThatIsNotReadHoldsNobodyUp(t *testing.T) {
 		t.Errorf("the node ended after %v", took)
 	}
 	silent.end()
+}
+
+// A leader is ready a moment before its loops have begun.
+func TestANewLeaderTakesAMemberBeforeItsRouterHasBegun(t *testing.T) {
+	t.Parallel()
+	begin := make(chan struct{})
+	d := deskAt(t, startWith(t, single(t), Options{Tune: func(c *consensus.Config) {
+		for i, run := range c.Leading {
+			c.Leading[i] = func(ctx context.Context, n *consensus.Node) error {
+				select {
+				case <-begin:
+				case <-ctx.Done():
+				}
+				return run(ctx, n)
+			}
+		}
+	}}))
+	time.AfterFunc(200*time.Millisecond, func() { close(begin) })
+	p := d.open()
+	p.send(&edriv1.DeliverRequest{Subscription: "none"})
+	if got := p.ends(); got != "not_found" {
+		t.Errorf("%s, want the router's not_found", got)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -30,8 +31,9 @@ type dispatcher struct {
 	inbox  *inbox.Inbox
 	looks  chan struct{} // has a token when runs may wait for events from before
 
-	mu             sync.Mutex
-	loaded, closed bool
+	mu     sync.Mutex
+	loaded atomic.Bool
+	closed bool
 	// tasks are the runs that need a worker or have one.
 	tasks    map[uint64]*task
 	queues   map[pool]*queue
@@ -116,7 +118,7 @@ func (d *dispatcher) load() error {
 	if err := errors.Join(it.Err(), d.versions.load(v)); err != nil {
 		return err
 	}
-	d.loaded = true
+	d.loaded.Store(true)
 	d.inbox.Begin(v.Index)
 	return nil
 }

@@ -93,6 +93,12 @@ func (e *Engine) Begin(node Node) (*Leader, error) {
 	return l, nil
 }
 
+// Leads reports whether this node leads and has loaded the runs.
+func (e *Engine) Leads() bool {
+	d := e.leading.Load()
+	return d != nil && d.loaded.Load()
+}
+
 // End ends all sessions.
 func (l *Leader) End() {
 	l.engine.leading.Store(nil)

@@ -134,5 +134,5 @@ func (e *Engine) Workers(of workflows.Workflow) (n int, known bool) {
 	if q := d.queues[pool{Workflow: of}]; q != nil {
 		n = len(q.workers)
 	}
-	return n, d.loaded
+	return n, d.loaded.Load()
 }

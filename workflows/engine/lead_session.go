@@ -53,7 +53,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 	switch {
 	case d.closed:
 		return nil, event.Errorf(event.CodeNotLeader, "this node no longer leads")
-	case !d.loaded:
+	case !d.loaded.Load():
 		return nil, event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
 	}
 	s := &Session{

@@ -38,7 +38,7 @@ func (e *Engine) leader() (*dispatcher, error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.loaded {
+	if !d.loaded.Load() {
 		return nil, event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
 	}
 	return d, nil
