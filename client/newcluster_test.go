@@ -2,12 +2,12 @@ package client_test
 
 import (
 	"context"
-	"net"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/freeport"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
@@ -17,12 +17,10 @@ import (
 // define their subscriptions and workflows again.
 func TestManagersAndWorkersDefineAgainInANewCluster(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := l.Addr().String()
-	_ = l.Close() // it is the nodes' now
 	c, err := client.New(client.Config{Servers: []string{address}})
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,6 @@ package consensus_test
 
 import (
 	"fmt"
-	"net"
 	"sort"
 	"sync"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/freeport"
 )
 
 // BenchmarkCluster appends 256-byte events on three nodes of one process, over
@@ -91,12 +91,11 @@ func benchNodes(b *testing.B) []*consensus.Node {
 	names := []string{"n1", "n2", "n3"}
 	var peers []consensus.Peer
 	for _, name := range names {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		address, err := freeport.Address()
 		if err != nil {
 			b.Fatal(err)
 		}
-		peers = append(peers, consensus.Peer{Name: name, Address: l.Addr().String()})
-		_ = l.Close()
+		peers = append(peers, consensus.Peer{Name: name, Address: address})
 	}
 	var nodes []*consensus.Node
 	for i, name := range names {

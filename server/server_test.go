@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/freeport"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
@@ -28,12 +29,11 @@ import (
 // freeAddress returns an address of this machine on which nobody listens.
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return address
 }
 
 // single returns the configuration of a cluster of one.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -11,6 +10,8 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/edri-io/edri/internal/freeport"
 )
 
 func TestMain(m *testing.M) {
@@ -64,6 +65,10 @@ func ready(ts *testscript.TestScript, neg bool, args []string) {
 			return
 		}
 	}
+	logs, _ := filepath.Glob(ts.MkAbs("log*"))
+	for _, log := range logs {
+		ts.Logf("%s:\n%s", filepath.Base(log), ts.ReadFile(log))
+	}
 	ts.Fatalf("no ready node in %s:\n%s", args[0], ts.ReadFile(args[0]))
 }
 
@@ -75,16 +80,8 @@ func free(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: free NAME...")
 	}
 	for _, name := range args {
-		address, err := freeAddress()
+		address, err := freeport.Address()
 		ts.Check(err)
 		ts.Setenv(name, address)
 	}
-}
-
-func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return l.Addr().String(), l.Close()
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/edri-io/edri/internal/freeport"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/workflows"
 )
@@ -75,12 +75,8 @@ func secureNode(ts *testscript.TestScript, neg bool, args []string) {
 
 // startNode runs a cluster of one in this process, with more settings than it needs.
 func startNode(dir string, settings map[string]string) (url string, stop func(), err error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	raft, err := freeport.Address()
 	if err != nil {
-		return "", nil, err
-	}
-	raft := l.Addr().String()
-	if err := l.Close(); err != nil {
 		return "", nil, err
 	}
 	preset := map[string]string{

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/freeport"
 )
 
 func openPort(t *testing.T, cfg Config) *Port {
@@ -172,12 +174,11 @@ func FuzzReadLine(f *testing.F) {
 // closedAddress is an address where nobody listens.
 func closedAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return address
 }
 
 // greet is the preamble of a node without an id.

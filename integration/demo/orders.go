@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"path/filepath"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/freeport"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -97,12 +97,10 @@ func (d *demo) orders(ctx context.Context, binaries, dir string) (err error) {
 }
 
 func (d *demo) openShop(ctx context.Context, binaries, dir string) (*shop, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		return nil, err
 	}
-	address := l.Addr().String()
-	_ = l.Close() // for the service
 	c, err := client.New(client.Config{Servers: d.cluster.URLs()})
 	if err != nil {
 		return nil, err

@@ -1,41 +1,70 @@
-package cluster
+package freeport
 
 import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"slices"
+	"sync"
 )
 
-// Ports are drawn below the range from which systems take the ports of outgoing
-// connections, so that a node finds its own free again when it restarts.
+// Ports are drawn below the range from which systems choose ports themselves. So a node also finds
+// its port free when it restarts.
 const (
 	firstPort = 12000
 	lastPort  = 32000
-	portTries = 1000
+	tries     = 1000
 )
 
-// FreeAddresses returns n distinct addresses of the loopback interface on which
-// nobody listens.
-func FreeAddresses(n int) ([]string, error) {
-	var addresses []string
-	for range portTries {
-		if len(addresses) == n {
-			return addresses, nil
-		}
+// reserved has UDP sockets on the latest ports that this process has drawn. They keep other
+// processes that use this package away while nobody listens on the TCP port.
+var reserved struct {
+	sync.Mutex
+	sockets [256]net.PacketConn
+	next    int
+}
+
+// Address returns an address of the loopback interface on which nobody listens.
+func Address() (string, error) {
+	var last error
+	for range tries {
 		address := fmt.Sprintf("127.0.0.1:%d", firstPort+rand.IntN(lastPort-firstPort))
-		if slices.Contains(addresses, address) {
-			continue
+		if last = reserve(address); last == nil {
+			return address, nil
 		}
-		listener, err := net.Listen("tcp", address)
-		if err != nil {
-			continue // taken
-		}
-		if err := listener.Close(); err != nil {
-			return nil, fmt.Errorf("look for free ports: %w", err)
-		}
-		addresses = append(addresses, address)
 	}
-	return nil, errors.New("look for free ports: too few are free")
+	return "", fmt.Errorf("look for a free port: %w", last)
+}
+
+// Addresses returns n different results of Address.
+func Addresses(n int) (addresses []string, err error) {
+	addresses = make([]string, n)
+	for i := range addresses {
+		if addresses[i], err = Address(); err != nil {
+			return nil, err
+		}
+	}
+	return addresses, nil
+}
+
+func reserve(address string) error {
+	socket, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp", address)
+	if err == nil {
+		err = listener.Close()
+	}
+	if err != nil {
+		return errors.Join(err, socket.Close())
+	}
+	reserved.Lock()
+	defer reserved.Unlock()
+	if oldest := reserved.sockets[reserved.next]; oldest != nil {
+		_ = oldest.Close() // nothing was sent
+	}
+	reserved.sockets[reserved.next] = socket
+	reserved.next = (reserved.next + 1) % len(reserved.sockets)
+	return nil
 }

@@ -64,14 +64,14 @@ var layers = map[string][]string{
 	"server/login":            {"event", "store"},
 	"server": {"event", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "managers", "managers/kv", "cron", "workflows", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
-	"server/servertest":     {"server"},
+	"server/servertest":     {"internal/freeport", "server"},
 	"cmd/...":               {"event", "internal/pki", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":      {"internal/spelling"},
 	"cmd/internal/certs":    {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/importer": {"event", "client", "cmd/internal/cli"},
 	".":                     {"event", "schema", "managers", "workflows", "client"},
 	"examples/...":          {"event", "schema", "managers", "workflows", "client", "server"},
-	"integration/...":       {"event", "managers", "workflows", "client", "server", "bench", "integration/..."},
+	"integration/...":       {"event", "internal/freeport", "managers", "workflows", "client", "server", "bench", "integration/..."},
 	// A node as edri-server is one, with something about it that tests need.
 	"integration/trial": {"event", "managers", "server", "core", "consensus"},
 }

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"net/http"
 	"path/filepath"
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/freeport"
 	"github.com/edri-io/edri/server"
 )
 
@@ -44,7 +44,7 @@ func Node(t testing.TB, settings map[string]string) (url string) {
 }
 
 func newServer(t testing.TB, settings map[string]string) (*server.Server, error) {
-	raft, err := freeAddress()
+	raft, err := freeport.Address()
 	if err != nil {
 		return nil, err
 	}
@@ -61,16 +61,6 @@ func newServer(t testing.TB, settings map[string]string) (*server.Server, error)
 		Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		Exit:   func(code int) { t.Errorf("the node asks for exit code %d", code) },
 	})
-}
-
-// freeAddress is one that nobody listened on a moment ago: peers have to know the Raft
-// port before there is a node.
-func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return l.Addr().String(), l.Close()
 }
 
 func awaitReady(ctx context.Context, url string) error {

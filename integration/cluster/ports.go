@@ -1,0 +1,7 @@
+package cluster
+
+import "github.com/edri-io/edri/internal/freeport"
+
+// FreeAddresses returns n distinct addresses of the loopback interface on which
+// nobody listens.
+func FreeAddresses(n int) ([]string, error) { return freeport.Addresses(n) }
