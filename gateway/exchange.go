@@ -31,6 +31,8 @@ type exchange struct {
 	user   *User  // nil: anonymous
 	fields fields
 	once   *client.Once // nil: the client sent no idempotency key
+	// uncached: the guard must be asked, even if its answer is known.
+	uncached bool
 
 	ctx    context.Context // see context
 	cancel context.CancelFunc

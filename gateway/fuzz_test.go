@@ -97,7 +97,7 @@ func FuzzSite(f *testing.F) {
 		if err != nil {
 			return
 		}
-		new(Handler).serve(site)
+		(&Handler{tasks: newTasks()}).serve(site)
 		if _, err := json.Marshal(site.openAPI()); err != nil {
 			t.Error(err)
 		}

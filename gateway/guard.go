@@ -126,7 +126,7 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 		q.User = encoded(user.fields)
 	}
 	key := sha256.Sum256(encoded([]any{t.name, q}))
-	if known := x.guards.get(key, time.Now()); known != nil {
+	if known := x.guards.get(key, time.Now()); known != nil && !x.uncached {
 		return known, true, nil
 	}
 	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, encoded(q)))

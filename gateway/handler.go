@@ -61,6 +61,9 @@ type Handler struct {
 	// mistakes replace the whole site in development mode.
 	mistakes atomic.Pointer[mistakes]
 	develops bool
+	tasks    *tasks
+	// recheckInterval is how often the guard is asked about the client of a session.
+	recheckInterval time.Duration
 
 	mu     sync.Mutex
 	hub    *live.Hub // nil: no client has needed it
@@ -73,6 +76,8 @@ type served struct {
 	*Handler
 	site   *Site
 	mux    *http.ServeMux
+	routes map[string]*route // by pattern
+	rules  rules
 	guards answers
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
 	applied    sync.Map
@@ -94,7 +99,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: rate, develops: o.Develop}
+	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: rate, develops: o.Develop, tasks: newTasks(), recheckInterval: keepAnswer}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
 		h.mistakes.Store(&mistakes{err})
@@ -109,7 +114,12 @@ func (h *Handler) Site() *Site { return h.serving.Load().site }
 // serve switches new requests to a version of the site.
 func (h *Handler) serve(site *Site) {
 	s := &served{Handler: h, site: site, mux: http.NewServeMux(), guards: newAnswers()}
+	var retire func()
+	s.rules, retire = h.rulesFor(site, h.serving.Load())
+	defer retire()
+	s.routes = map[string]*route{}
 	for _, rt := range site.routes {
+		s.routes[rt.pattern()] = rt
 		s.handle(rt.pattern(), rt.open, rt.allow, rt.isEndless, func(x *exchange) error { return x.follow(rt) })
 	}
 	for _, a := range site.assets {
@@ -153,8 +163,9 @@ func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 	x.fail(refusal{http.StatusMethodNotAllowed, "this path allows only " + strings.Join(allowed, ", ")})
 }
 
-// Close ends the streams of events that browsers have open. Other requests are served as before.
+// Close ends the event streams and WebSockets that browsers have open. Other requests are served as before.
 func (h *Handler) Close() {
+	h.tasks.close()
 	h.mu.Lock()
 	hub := h.hub
 	h.closed = true
@@ -236,13 +247,13 @@ func (s *served) admit(r *http.Request) error {
 		return event.TooLarge("body in bytes", r.ContentLength, maxBody)
 	case !s.site.origins.allow(r):
 		return originRefusal(r)
-	case isWebSocket(r):
-		return refusal{http.StatusBadRequest, "this version of edri does not support WebSocket; use an event stream"}
+	case isWebSocket(r) && !s.routeOf(r).takesWebSocket():
+		return refusal{http.StatusBadRequest, "this path takes no WebSocket: its route has neither socket nor tunnel"}
 	case !s.rate.allows(r):
 		if len(s.rate.proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
 			s.warnOnce("proxy", "all clients of a proxy share one rate: name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
 		}
-		return refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
+		return errRate
 	}
 	return nil
 }

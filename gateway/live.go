@@ -25,7 +25,7 @@ var scriptMark = "edri:" + rand.Text()
 // isEndless reports whether the answer to a request is a stream of events: of a route with events, or of
 // the live blocks of a page.
 func (rt *route) isEndless(r *http.Request) bool {
-	return rt.events != nil || rt.isLive() && isEventSource(r)
+	return rt.events != nil || rt.takesWebSocket() || rt.isLive() && isEventSource(r)
 }
 
 func isEventSource(r *http.Request) bool {
@@ -52,7 +52,7 @@ func (h *Handler) following() (*live.Hub, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
-		return nil, event.Errorf(event.CodeUnavailable, "the gateway is stopping")
+		return nil, errStopping
 	}
 	if h.hub == nil {
 		h.hub = live.New(live.Config{Client: h.client, Logger: h.logger})

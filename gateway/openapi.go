@@ -88,6 +88,13 @@ func (rt *route) describe(c components, pathNames []string) object {
 	switch {
 	case t != nil:
 		about["summary"] = t.name
+	case rt.socket != nil:
+		about["summary"] = "WebSocket for " + strings.Join(slices.Sorted(maps.Keys(rt.socket)), ", ")
+		for _, s := range rt.from {
+			if s.kind == "query" {
+				parameters = append(parameters, object{"name": s.name, "in": "query", "required": true, "schema": textSchema})
+			}
+		}
 	case rt.events != nil:
 		about["summary"] = "events"
 	}
@@ -132,6 +139,8 @@ func (rt *route) responses(c components) object {
 	problem := object{"$ref": "#/components/responses/problem"}
 	all := object{"4XX": problem, "default": problem}
 	switch {
+	case rt.socket != nil:
+		all["101"] = object{"description": "a WebSocket with messages in JSON"}
 	case rt.events != nil:
 		all["200"] = content("events as they happen", "text/event-stream", textSchema)
 	case rt.then != nil:

@@ -49,7 +49,7 @@ func (o *origins) allow(r *http.Request) bool {
 	case isWebSocket(r): // a GET, but it could write
 		write := *r
 		write.Method = http.MethodPost
-		return o.writes.Check(&write) == nil
+		r = &write
 	}
 	if o.writes.Check(r) == nil {
 		return true

@@ -47,7 +47,7 @@ func webSockets(t *testing.T, s *shop) {
 	upgrade := []string{"Connection", "Upgrade", "Upgrade", "WebSocket", "Sec-WebSocket-Version", "13"}
 	for _, path := range []string{"/news", "/me", "/assets/app.css"} {
 		s.do(t, "GET", path, "").want(t, 303) // the guard
-		s.do(t, "GET", path, "", upgrade...).want(t, 400, "does not support WebSocket")
+		s.do(t, "GET", path, "", upgrade...).want(t, 400, "takes no WebSocket")
 		s.do(t, "GET", path, "", append(upgrade, "Origin", "https://other.example", "Cookie", "session=ann")...).want(t, 403)
 	}
 }

@@ -175,6 +175,9 @@ func (s source) of(r *http.Request, user *User) (field, bool) {
 	case "header":
 		values := r.Header.Values(s.name)
 		return field{texts: values}, len(values) > 0
+	case "query": // see completeSocket
+		values := r.URL.Query()[s.name]
+		return field{texts: values, inPath: true}, len(values) == 1
 	case "cookie":
 		cookie, err := r.Cookie(s.name)
 		if err != nil {

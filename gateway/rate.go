@@ -10,6 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/remote"
 )
 
+var errRate = refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
+
 // rate counts the requests of each address within a second.
 type rate struct {
 	most    int

@@ -24,6 +24,9 @@ type route struct {
 	// One of these is set, or page alone.
 	request, notify *eventType
 	events          *blanks
+	tunnel          *eventType
+	// socket has a route for each type that the client of a WebSocket may send. events may be set too.
+	socket map[string]*route
 
 	page *page
 	with []read
@@ -75,6 +78,9 @@ func (l *loader) parseRoute(r reader, m member) *route {
 	for _, option := range options {
 		routeOptions[option.name](l, r, made, option)
 	}
+	if made.socket != nil {
+		made.completeSocket()
+	}
 	for _, text := range made.faults(options) {
 		r.fault(m.line, "%s: %s", m.name, text)
 	}
@@ -96,6 +102,7 @@ var routeOptions = map[string]func(*loader, reader, *route, member){
 	"form":    func(_ *loader, r reader, made *route, m member) { made.formAt = r.text(m) },
 	"open":    func(_ *loader, r reader, made *route, m member) { made.open = r.flag(m) },
 	"allow":   func(l *loader, r reader, made *route, m member) { made.allow = l.question(r, m.line, r.text(m)) },
+	"socket":  (*loader).parseSocket,
 	"tunnel": func(_ *loader, r reader, _ *route, m member) {
 		r.fault(m.line, "tunnel: this version of edri does not support tunnels")
 	},
@@ -125,7 +132,7 @@ func (r *route) faults(options []member) (faults []string) {
 	given := map[string]bool{}
 	for _, o := range options {
 		given[o.name] = true
-		if slices.Contains([]string{"request", "notify", "events", "tunnel"}, o.name) {
+		if slices.Contains([]string{"request", "notify", "events", "tunnel", "socket"}, o.name) && (o.name != "events" || r.socket == nil) {
 			actions = append(actions, o.name)
 		}
 	}
@@ -136,13 +143,15 @@ func (r *route) faults(options []member) (faults []string) {
 		fault("needs a page, a request, a notify or events")
 	case len(actions) == 0 && r.method != "GET":
 		fault("a page without a request needs the method GET")
+	case r.socket != nil && (r.method != "GET" || given["page"]):
+		fault("socket needs the method GET, and no page")
 	case r.events != nil && r.method != "GET":
 		fault("events needs the method GET")
 	case r.method == "GET" && r.notify != nil, r.method == "GET" && r.request != nil && !r.request.isUnrecorded():
 		fault("GET must change nothing, since other sites can make browsers send it: use POST, or a request with recorded: false")
 	}
 	for name, of := range map[string][]string{
-		"with": {"page"}, "changes": {"with"}, "stream": {"request", "notify"}, "then": {"request", "notify"}, "from": {"request", "notify", "page"},
+		"with": {"page"}, "changes": {"with"}, "stream": {"request", "notify", "socket"}, "then": {"request", "notify"}, "from": {"request", "notify", "page", "socket"},
 		"wait": {"request"}, "form": {"request", "notify"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {
@@ -161,6 +170,9 @@ func (r *route) faults(options []member) (faults []string) {
 
 // typeFaults returns where the route does not fit the types and names that it uses.
 func (r *route) typeFaults() (faults []string) {
+	if r.socket != nil {
+		return r.socketFaults()
+	}
 	t, kind := r.notify, event.KindNotification
 	if r.request != nil {
 		t, kind = r.request, event.KindRequest

@@ -31,6 +31,8 @@ func (x *exchange) follow(rt *route) error {
 		err = x.send(rt, rt.notify, wrong, x.notify)
 	case len(wrong) > 0:
 		return wrong
+	case rt.socket != nil:
+		return x.serveSocket(rt)
 	case rt.events != nil:
 		return x.sendEvents(rt)
 	case rt.isEndless(x.r):

@@ -50,6 +50,7 @@ type Site struct {
 	assets  []*assets
 	buckets []bucket
 
+	siteText  []byte   // site.yaml
 	typesText []byte   // types.yaml
 	workers   []worker // while the site is developed
 }
@@ -136,6 +137,7 @@ func (l *loader) loadSite() {
 	if !ok {
 		return
 	}
+	l.site.siteText = text
 	r := reader{siteFile, &l.faults}
 	top := map[string]*yaml.Node{}
 	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers") {

@@ -1,0 +1,195 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/ws"
+)
+
+// Reasons for which the gateway ends a connection. The client should connect again.
+var (
+	errStopping = event.Errorf(event.CodeUnavailable, "the gateway is stopping")
+	errNewRules = event.Errorf(event.CodeUnavailable, "the site has changed")
+)
+
+var errNotAdmitted = refusal{http.StatusForbidden, "the guard no longer admits this client"}
+
+// tasks is the work that outlasts an ordinary request: sockets, tunnels and the files of open requests.
+type tasks struct {
+	ctx  context.Context // ends with errStopping
+	stop context.CancelCauseFunc
+
+	mu      sync.Mutex
+	running sync.WaitGroup
+}
+
+func newTasks() *tasks {
+	t := &tasks{}
+	t.ctx, t.stop = context.WithCancelCause(context.Background())
+	return t
+}
+
+// begin counts a task, which must call done. The error is errStopping.
+func (t *tasks) begin() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.ctx.Err() == nil {
+		t.running.Add(1)
+	}
+	return context.Cause(t.ctx)
+}
+
+func (t *tasks) done() { t.running.Done() }
+
+// close ends all tasks and waits for them.
+func (t *tasks) close() {
+	t.mu.Lock()
+	t.stop(errStopping)
+	t.mu.Unlock()
+	t.running.Wait()
+}
+
+// rules lasts as long as site.yaml and types.yaml stay the same. A changed page or static file ends no session.
+type rules struct {
+	ctx context.Context // ends with errNewRules or errStopping
+	end context.CancelCauseFunc
+}
+
+// rulesFor returns the rules of a site that replaces old, which may be nil. Call retire after the switch.
+func (h *Handler) rulesFor(site *Site, old *served) (_ rules, retire func()) {
+	if old != nil && bytes.Equal(old.site.siteText, site.siteText) && bytes.Equal(old.site.typesText, site.typesText) {
+		return old.rules, func() {}
+	}
+	var r rules
+	r.ctx, r.end = context.WithCancelCause(h.tasks.ctx)
+	return r, func() {
+		if old != nil {
+			old.rules.end(errNewRules)
+		}
+	}
+}
+
+// session is a connection that lasts long. Its context ends when the client may no longer have it: the
+// gateway stops, the site's rules change, or the guard refuses.
+type session struct {
+	ctx     context.Context
+	end     context.CancelCauseFunc
+	workers sync.WaitGroup
+	tasks   *tasks
+	unlink  func() bool
+}
+
+// beginSession starts a session for the request of a route. Call close when done.
+func (x *exchange) beginSession(rt *route) (*session, error) {
+	if err := x.tasks.begin(); err != nil {
+		return nil, err
+	}
+	s := &session{tasks: x.tasks}
+	s.ctx, s.end = context.WithCancelCause(x.r.Context())
+	s.unlink = context.AfterFunc(x.rules.ctx, func() { s.end(context.Cause(x.rules.ctx)) })
+	if rt.allow != nil || x.site.guard != nil && !rt.open {
+		s.workers.Go(func() { s.end(x.keepAdmitted(s.ctx, rt)) })
+	}
+	return s, nil
+}
+
+// close ends the session and waits for its workers.
+func (s *session) close() {
+	s.end(nil)
+	s.unlink()
+	s.workers.Wait()
+	s.tasks.done()
+}
+
+// keepAdmitted asks the guard again and again, until it refuses the client or ctx ends.
+func (x *exchange) keepAdmitted(ctx context.Context, rt *route) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(x.recheckInterval):
+		}
+		again := &exchange{served: x.served, w: newRecorder(), r: x.r.WithContext(ctx), prefix: x.prefix, uncached: true}
+		passed, err := again.pass(rt.open, rt.allow)
+		again.end()
+		switch {
+		case err != nil && problemOf(err).Status >= http.StatusInternalServerError:
+			return err
+		case !passed || again.user.id() != x.user.id() || !bytes.Equal(rt.encodedOwn(again), rt.encodedOwn(x)):
+			return errNotAdmitted
+		}
+	}
+}
+
+// encodedOwn returns the values that the route takes from the user.
+func (rt *route) encodedOwn(x *exchange) []byte {
+	var b []byte
+	for _, s := range rt.from {
+		f, _ := s.of(x.r, x.user)
+		b = appendSized(b, f.value)
+	}
+	return b
+}
+
+// closeSocket tells a client why its WebSocket ends.
+func (x *exchange) closeSocket(conn *ws.Conn, cause error) {
+	var own closing
+	switch p := problemOf(cause); {
+	case errors.As(cause, &own):
+		conn.Close(own.code, own.reason)
+	case errors.Is(cause, errStopping), errors.Is(cause, errNewRules):
+		conn.Close(ws.Restart, event.AsError(cause).Message)
+	case p.Status == http.StatusInternalServerError:
+		x.logger.Error("socket failed", "request", x.id, "route", x.r.Pattern, "error", cause)
+		conn.Close(ws.Failed, p.Title)
+	case p.mayPass():
+		conn.Close(ws.TryLater, p.Title)
+	case p.Detail != "":
+		conn.Close(ws.Refused, p.Detail)
+	default:
+		conn.Close(ws.Refused, p.Title)
+	}
+}
+
+// mayPass reports whether the same request can succeed later.
+func (p problem) mayPass() bool {
+	return p.Status > http.StatusInternalServerError || p.Status == http.StatusTooManyRequests
+}
+
+// closing is the end of a WebSocket that is no fault of the site or the cluster.
+type closing struct {
+	code   ws.Code
+	reason string
+}
+
+func (c closing) Error() string { return c.reason }
+
+// errClientLeft is the cause when a WebSocket has broken, or its client has closed it.
+var errClientLeft = closing{ws.TryLater, "the connection is broken"}
+
+// recorder keeps an answer in memory.
+type recorder struct {
+	header http.Header
+	status int
+	body   []byte
+}
+
+func newRecorder() *recorder { return &recorder{header: http.Header{}, status: http.StatusOK} }
+
+// Header implements http.ResponseWriter.
+func (r *recorder) Header() http.Header { return r.header }
+
+// WriteHeader implements http.ResponseWriter.
+func (r *recorder) WriteHeader(status int) { r.status = status }
+
+// Write implements http.ResponseWriter.
+func (r *recorder) Write(p []byte) (int, error) {
+	r.body = append(r.body, p...)
+	return len(p), nil
+}
