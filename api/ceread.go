@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	origins "github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
 
@@ -170,6 +171,7 @@ func decodeRecord(r *log.Record) (event.Recorded, error) {
 	return event.Recorded{
 		Event: e, Position: r.Position, Revision: r.Revision,
 		Stream: r.Stream, Stamp: time.Unix(0, r.Stamp).UTC(), Actor: r.Actor, Cause: r.Cause,
+		Origin: origins.Text(r.Origin), Route: origins.Route(r.Origin),
 	}, nil
 }
 

@@ -109,7 +109,7 @@ func recordedMessage(v *core.View, p event.Position) (*edriv1.RecordedEvent, err
 
 // encodeRecord returns a record as an encoded RecordedEvent.
 func encodeRecord(r *log.Record) []byte {
-	traces := wire.Traces(r.Actor, uint64(r.Cause))
+	traces := traces(r)
 	b := make([]byte, 0, len(r.Stream)+len(r.Event)+len(traces)+48)
 	return wire.AppendRecorded(b, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, traces)
 }

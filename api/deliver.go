@@ -79,7 +79,7 @@ func appendDelivery(dst []byte, d *router.Delivery) []byte {
 	says := wire.Delivery{Attempt: uint32(d.Attempt), Token: d.Token, Lease: d.Lease,
 		Generation: d.Generation, Deadline: d.RequestDeadline, Last: d.Last}
 	return wire.AppendDelivery(dst, &says, uint64(d.Record.Position), uint64(d.Record.Revision), d.Record.Stream, d.Record.Stamp, d.Record.Event,
-		wire.Traces(d.Record.Actor, uint64(d.Record.Cause)))
+		traces(d.Record))
 }
 
 func heldOf(list []wire.Held) []router.Held {

@@ -36,7 +36,7 @@ func (s *service) get(ctx context.Context, f *wire.Frame[edriv1.GetRequest]) (*r
 		return nil, err
 	}
 	return &recordedFrame{
-		Bytes: wire.AppendRecorded(nil, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, wire.Traces(r.Actor, uint64(r.Cause))),
+		Bytes: wire.AppendRecorded(nil, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, traces(&r)),
 	}, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	origins "github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
 
@@ -145,7 +146,7 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 		response = response[:0]
 		events, caughtUp, err := scan.batch(func(r *log.Record) (int, error) {
 			before := len(response)
-			response = wire.AppendResponseEvent(response, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, wire.Traces(r.Actor, uint64(r.Cause)))
+			response = wire.AppendResponseEvent(response, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, traces(r))
 			return len(response) - before, nil
 		})
 		if err != nil {
@@ -175,6 +176,15 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 			}
 		}
 	}
+}
+
+// traces returns the fields of a RecordedEvent that tell where it came from.
+func traces(r *log.Record) []byte {
+	fields := wire.Traces(r.Actor, uint64(r.Cause))
+	if r.Origin == "" {
+		return fields
+	}
+	return wire.AppendOrigin(fields, origins.Text(r.Origin), origins.Route(r.Origin))
 }
 
 // follow waits for events beyond the last position that the tail has looked at. From

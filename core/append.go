@@ -84,11 +84,16 @@ func (c *State) applyAppend(body []byte, f *event.Fingerprint) (opResult, error)
 	if err != nil {
 		return opResult{}, fmt.Errorf("%w: append: %w", ErrUndecodable, err)
 	}
+	if len(c.copies.origins) > 0 {
+		return c.appendCopy(c.overlay, &a, f)
+	}
 	return c.append(nil, &a, f)
 }
 
 // append appends an event. layer is as in react.
 func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
+	from := c.origin
+	c.origin = ""
 	name := a.stream
 	if len(name) == 0 {
 		h, err := event.ScanHeader(a.event)
@@ -138,6 +143,7 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 		Event:    a.event,
 		Actor:    c.principal,
 		Cause:    c.cause,
+		Origin:   from,
 	})
 	if len(c.reactors) > 0 {
 		if err := c.react(layer, Appended{Stream: stream.name, Position: position, Event: a.event}); err != nil {

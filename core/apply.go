@@ -242,6 +242,7 @@ func (c *State) resultSince(start int) []byte {
 func (c *State) execute(m *commit, s *session) ([]byte, error) {
 	c.opResults = c.opResults[:0]
 	c.principal, c.cause, c.first = string(m.principal), 0, 0
+	c.copies.origins = nil
 	began := c.savepoint()
 	var violations []event.Violation
 	appends, executed := 0, len(m.ops)
@@ -259,6 +260,7 @@ func (c *State) execute(m *commit, s *session) ([]byte, error) {
 			r, err = c.applyAppend(o.body, &f)
 		} else {
 			r, err = c.applyOp(m, o, s)
+			c.origin = ""
 		}
 		if err != nil {
 			var failed *event.Error

@@ -86,7 +86,7 @@
 // they are written together. Tables (integers big-endian, BE8 of 8 bytes):
 //
 //	meta          "core" -> see meta.go; "configuration" -> BE8 index, Raft's bytes;
-//	              "editions" -> see seal.go
+//	              "editions" -> see seal.go; "lineage" -> see copies.go
 //	streams       name -> BE8 revision, BE8 position of its last event, and if it was
 //	              purged BE8 position up to which
 //	sessions      BE8 id -> see session_row.go

@@ -13,7 +13,16 @@ func (o *Operation[T]) Guards(passed func(tx *Tx, message T, first event.Positio
 	return o
 }
 
+// Leads makes the operation a guard that may stand alone, and that is not told of the others.
+func (o *Operation[T]) Leads() *Operation[T] {
+	o.guards, o.leads = true, true
+	return o
+}
+
 func (o *Operation[T]) passedBody(tx *Tx, body []byte, first event.Position) error {
+	if o.leads {
+		return nil
+	}
 	message, err := o.decode(body)
 	if err != nil {
 		return err
@@ -33,7 +42,7 @@ func (m *Mux) guardOf(list []op) (entry, bool) {
 // checkGuard refuses a guard that guards nothing.
 func (m *Mux) checkGuard(c *commit, i int) *event.Error {
 	e, ok := m.find(c.ops[i].number)
-	if !ok || !e.columns().guards || i == 0 && len(c.ops) > 1 && !c.each {
+	if !ok || !e.columns().guards || i == 0 && (len(c.ops) > 1 || e.columns().leads) && !c.each {
 		return nil
 	}
 	return event.Errorf(event.CodeInvalid, "%s must stand first, before other operations, in a commit without each", e.columns().name)

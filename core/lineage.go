@@ -47,6 +47,9 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	c.pause(l.Paused)
 	c.put(c.tables.members, []byte(l.Self.ServerID), l.Self.appendRow(nil))
 	c.tx.Put(c.tables.meta, configurationKey, append(be8(c.meta.Index), l.Configuration...))
+	if err := c.branch(l.Epoch); err != nil {
+		return 0, 0, err
+	}
 	c.meta.Epoch, c.meta.Leader = l.Epoch, ""
 	c.meta.Incarnation += incarnationGap
 	if err := c.tellRestored(); err != nil {

@@ -56,6 +56,7 @@ type row struct {
 	weight func(body []byte) int // nil: 1
 	spares bool
 	guards bool
+	leads  bool // a guard that may stand alone
 }
 
 func (r *row) columns() *row { return r }

@@ -67,6 +67,7 @@ const (
 	Produce Verb = "produce" // under a producer's name
 	Start   Verb = "start"   // runs of a workflow
 	Signal  Verb = "signal"  // runs of a workflow
+	Connect Verb = "connect" // be the other side of a link
 	Work    Verb = "work"    // on runs of a workflow
 	Push    Verb = "push"    // events to a URL
 	Use     Verb = "use"     // a secret, by naming it in a link or a push
@@ -83,6 +84,7 @@ const (
 	Keys          Object = "keys"
 	Schedules     Object = "schedules"
 	Workflows     Object = "workflows"
+	Links         Object = "links"
 	Producers     Object = "producers"
 	EventTypes    Object = "types"   // of events
 	URLs          Object = "urls"    // of receivers

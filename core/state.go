@@ -128,6 +128,8 @@ type State struct {
 	staged    staged
 	overlay   *store.Tx // nil until a state machine's operation needs it
 	opResults []opResult
+	origin    string // see Tx.Arrives
+	copies    copies
 	scratch   []byte
 
 	publishing sync.Mutex // held while the parts of a view change, or are taken

@@ -32,6 +32,10 @@ type Recorded struct {
 	Actor string
 	// Cause is the position of the event whose delivery was settled by the same commit; 0: none.
 	Cause Position
+	// Origin is set if the event came over a link: its first cluster's id and its position there, as
+	// CLUSTER:POSITION. Route has the ids of the clusters that it has passed, the first cluster first.
+	Origin string
+	Route  []string
 }
 
 // edri's attributes that producers may set.
@@ -44,12 +48,14 @@ const (
 	AttrTraceState   = "tracestate"
 )
 
-// edri's attributes that the server sets. It refuses them from producers, except AttrActor and
-// AttrCause: an event may have extensions with these names, but JSON does not show them.
+// edri's attributes that the server sets. It refuses them from producers, except AttrActor, AttrCause,
+// AttrOrigin and AttrRoute: an event may have extensions with these names, but JSON does not show them.
 const (
 	AttrStream   = "edristream"
 	AttrActor    = "edriactor"
 	AttrCause    = "edricause"
+	AttrOrigin   = "edriorigin"
+	AttrRoute    = "edriroute"
 	AttrPosition = "edriposition"
 	AttrRevision = "edrirevision"
 	AttrStamp    = "edristamp"
@@ -88,10 +94,10 @@ func isCoreName(name string) bool {
 }
 
 // isServerName reports whether the attribute is the server's in JSON. Producers may have
-// extensions called edriactor and edricause, since they always could: JSON does not show them.
+// extensions called edriactor, edricause, edriorigin and edriroute: JSON does not show them.
 func isServerName[T text](name T) bool {
 	switch string(name) {
-	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause:
+	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause, AttrOrigin, AttrRoute:
 		return true
 	}
 	return false

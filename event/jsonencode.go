@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -50,6 +51,10 @@ func (r *Recorded) AppendJSON(dst []byte) []byte {
 	}
 	if r.Cause != 0 {
 		dst = appendMember(dst, AttrCause, r.Cause.String())
+	}
+	if r.Origin != "" {
+		dst = appendMember(dst, AttrOrigin, r.Origin)
+		dst = appendMember(dst, AttrRoute, strings.Join(r.Route, ","))
 	}
 	return append(r.Event.appendJSONData(dst), '}')
 }

@@ -78,7 +78,7 @@ func (d *jsonDecoder) member(name string, value []byte) *Error {
 		into = &e.DataSchema
 	case attrTime:
 		return d.time(value)
-	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause:
+	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause, AttrOrigin, AttrRoute:
 		if !d.recorded || isNull(value) {
 			return nil
 		}

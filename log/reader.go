@@ -225,7 +225,7 @@ type nothing struct{}
 func (nothing) seek(event.Position) (event.Position, error) { return 0, nil }
 func (nothing) size() (uint64, error)                       { return 0, nil }
 
-// Record returns the record that Next moved to. Its Stream, Actor and Event alias the
+// Record returns the record that Next moved to. Its Stream, Actor, Origin and Event alias the
 // journal's pages and are valid until the next call of Next or Close of the
 // reader or its view; Clone the record to keep it longer. If the system evicts a page after
 // its checksum was verified, and the disk cannot read it again, the process ends, as

@@ -21,7 +21,7 @@ type Record struct {
 	// Stamp is when the event was committed, in nanoseconds since 1970.
 	Stamp int64
 	// Stream and Event, the encoded CloudEvent, must not be modified. In a
-	// record that a Reader returned they and Actor alias the file, and live as long
+	// record that a Reader returned they, Actor and Origin alias the file, and live as long
 	// as the Reader says; see Clone.
 	Stream string
 	Event  []byte
@@ -29,6 +29,8 @@ type Record struct {
 	// delivery the same commit settled. Empty and 0: nothing is known.
 	Actor string
 	Cause event.Position
+	// Origin says from which clusters the event came, see package origin. Empty: it was appended here.
+	Origin string
 	// Roll says that the record is the first of its segment. Mark.Add sets it;
 	// in a record that was read it is always false.
 	Roll bool
@@ -72,9 +74,10 @@ const (
 	fieldErased = 1 // empty
 	fieldActor  = 2 // the principal
 	fieldCause  = 4 // uvarint position
+	fieldOrigin = 6 // see package origin
 )
 
-func (r *Record) hasFields() bool { return r.Actor != "" || r.Cause != 0 }
+func (r *Record) hasFields() bool { return r.Actor != "" || r.Cause != 0 || r.Origin != "" }
 
 // fieldsSize is the length of the fields alone.
 func (r *Record) fieldsSize() (n int) {
@@ -83,6 +86,9 @@ func (r *Record) fieldsSize() (n int) {
 	}
 	if r.Cause != 0 {
 		n += 2 + uvarintSize(uint64(r.Cause))
+	}
+	if r.Origin != "" {
+		n += 1 + uvarintSize(uint64(len(r.Origin))) + len(r.Origin)
 	}
 	return n
 }
@@ -97,6 +103,10 @@ func (r *Record) appendFields(dst []byte) []byte {
 	if r.Cause != 0 {
 		dst = append(dst, fieldCause, byte(uvarintSize(uint64(r.Cause))))
 		dst = binary.AppendUvarint(dst, uint64(r.Cause))
+	}
+	if r.Origin != "" {
+		dst = binary.AppendUvarint(append(dst, fieldOrigin), uint64(len(r.Origin)))
+		dst = append(dst, r.Origin...)
 	}
 	return dst
 }
@@ -170,6 +180,8 @@ func (r *Record) decodeFields(b []byte) (revision uint64, rest []byte, err error
 				return 0, nil, errRecord
 			}
 			r.Cause = event.Position(cause)
+		case tag == fieldOrigin:
+			r.Origin = unsafe.String(unsafe.SliceData(value), len(value))
 		case tag%2 == 1:
 			return 0, nil, errField
 		}
@@ -216,7 +228,7 @@ func (r Record) Clone() Record {
 // copiedBy returns r with copies of all fields that may point into a reader's memory.
 func (r *Record) copiedBy(text func(string) string, data func([]byte) []byte) Record {
 	c := *r
-	c.Stream, c.Actor, c.Event = text(r.Stream), text(r.Actor), data(r.Event)
+	c.Stream, c.Actor, c.Origin, c.Event = text(r.Stream), text(r.Actor), text(r.Origin), data(r.Event)
 	return c
 }
 

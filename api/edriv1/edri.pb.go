@@ -129,7 +129,7 @@ func (x Settle_Verb) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Settle_Verb.Descriptor instead.
 func (Settle_Verb) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{17, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type RequestOutcome_State int32
@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -1232,6 +1232,129 @@ func (*Append_Exists) isAppend_Expected() {}
 
 func (*Append_Revision) isAppend_Expected() {}
 
+// Receive stands first in a commit whose appends are copies from another cluster. It moves the link's
+// cursor, and fails with revision_conflict unless the cursor stands at from. From feature level 4 on.
+type Receive struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Link  string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
+	// Of the source.
+	Epoch []byte `protobuf:"bytes,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	From  uint64 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
+	To    uint64 `protobuf:"varint,4,opt,name=to,proto3" json:"to,omitempty"`
+	// For each append: its position in its first cluster as a uvarint, then the 16 bytes of each
+	// cluster that it has passed.
+	Origins [][]byte `protobuf:"bytes,5,rep,name=origins,proto3" json:"origins,omitempty"`
+	// The source has lost events after from and up to here; 0: none.
+	Gap uint64 `protobuf:"varint,6,opt,name=gap,proto3" json:"gap,omitempty"`
+	// An event that the link passes, if its position is not 0.
+	SkippedPosition uint64 `protobuf:"varint,7,opt,name=skipped_position,json=skippedPosition,proto3" json:"skipped_position,omitempty"`
+	SkippedSource   string `protobuf:"bytes,8,opt,name=skipped_source,json=skippedSource,proto3" json:"skipped_source,omitempty"`
+	SkippedId       string `protobuf:"bytes,9,opt,name=skipped_id,json=skippedId,proto3" json:"skipped_id,omitempty"`
+	SkippedReason   string `protobuf:"bytes,10,opt,name=skipped_reason,json=skippedReason,proto3" json:"skipped_reason,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Receive) Reset() {
+	*x = Receive{}
+	mi := &file_edriv1_edri_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Receive) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Receive) ProtoMessage() {}
+
+func (x *Receive) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Receive.ProtoReflect.Descriptor instead.
+func (*Receive) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Receive) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+func (x *Receive) GetEpoch() []byte {
+	if x != nil {
+		return x.Epoch
+	}
+	return nil
+}
+
+func (x *Receive) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *Receive) GetTo() uint64 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
+func (x *Receive) GetOrigins() [][]byte {
+	if x != nil {
+		return x.Origins
+	}
+	return nil
+}
+
+func (x *Receive) GetGap() uint64 {
+	if x != nil {
+		return x.Gap
+	}
+	return 0
+}
+
+func (x *Receive) GetSkippedPosition() uint64 {
+	if x != nil {
+		return x.SkippedPosition
+	}
+	return 0
+}
+
+func (x *Receive) GetSkippedSource() string {
+	if x != nil {
+		return x.SkippedSource
+	}
+	return ""
+}
+
+func (x *Receive) GetSkippedId() string {
+	if x != nil {
+		return x.SkippedId
+	}
+	return ""
+}
+
+func (x *Receive) GetSkippedReason() string {
+	if x != nil {
+		return x.SkippedReason
+	}
+	return ""
+}
+
 // OpenSession issues a new session.
 type OpenSession struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1241,7 +1364,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_edriv1_edri_proto_msgTypes[3]
+	mi := &file_edriv1_edri_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1376,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[3]
+	mi := &file_edriv1_edri_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1389,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{3}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{4}
 }
 
 // OpenProducer opens the named session, or makes it: it stays until DeleteProducer.
@@ -1279,7 +1402,7 @@ type OpenProducer struct {
 
 func (x *OpenProducer) Reset() {
 	*x = OpenProducer{}
-	mi := &file_edriv1_edri_proto_msgTypes[4]
+	mi := &file_edriv1_edri_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1414,7 @@ func (x *OpenProducer) String() string {
 func (*OpenProducer) ProtoMessage() {}
 
 func (x *OpenProducer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[4]
+	mi := &file_edriv1_edri_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1427,7 @@ func (x *OpenProducer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProducer.ProtoReflect.Descriptor instead.
 func (*OpenProducer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{4}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OpenProducer) GetName() string {
@@ -1323,7 +1446,7 @@ type CloseSession struct {
 
 func (x *CloseSession) Reset() {
 	*x = CloseSession{}
-	mi := &file_edriv1_edri_proto_msgTypes[5]
+	mi := &file_edriv1_edri_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1335,7 +1458,7 @@ func (x *CloseSession) String() string {
 func (*CloseSession) ProtoMessage() {}
 
 func (x *CloseSession) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[5]
+	mi := &file_edriv1_edri_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1348,7 +1471,7 @@ func (x *CloseSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseSession.ProtoReflect.Descriptor instead.
 func (*CloseSession) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{5}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{6}
 }
 
 // DeleteProducer ends the named session for good. Who uses it is told session_expired. Who
@@ -1363,7 +1486,7 @@ type DeleteProducer struct {
 
 func (x *DeleteProducer) Reset() {
 	*x = DeleteProducer{}
-	mi := &file_edriv1_edri_proto_msgTypes[6]
+	mi := &file_edriv1_edri_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1375,7 +1498,7 @@ func (x *DeleteProducer) String() string {
 func (*DeleteProducer) ProtoMessage() {}
 
 func (x *DeleteProducer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[6]
+	mi := &file_edriv1_edri_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1388,7 +1511,7 @@ func (x *DeleteProducer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducer.ProtoReflect.Descriptor instead.
 func (*DeleteProducer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteProducer) GetName() string {
@@ -1448,7 +1571,7 @@ type SubscriptionConfig struct {
 
 func (x *SubscriptionConfig) Reset() {
 	*x = SubscriptionConfig{}
-	mi := &file_edriv1_edri_proto_msgTypes[7]
+	mi := &file_edriv1_edri_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1460,7 +1583,7 @@ func (x *SubscriptionConfig) String() string {
 func (*SubscriptionConfig) ProtoMessage() {}
 
 func (x *SubscriptionConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[7]
+	mi := &file_edriv1_edri_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1473,7 +1596,7 @@ func (x *SubscriptionConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionConfig.ProtoReflect.Descriptor instead.
 func (*SubscriptionConfig) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SubscriptionConfig) GetFilter() string {
@@ -1602,7 +1725,7 @@ type CreateSubscription struct {
 
 func (x *CreateSubscription) Reset() {
 	*x = CreateSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[8]
+	mi := &file_edriv1_edri_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1737,7 @@ func (x *CreateSubscription) String() string {
 func (*CreateSubscription) ProtoMessage() {}
 
 func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[8]
+	mi := &file_edriv1_edri_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1750,7 @@ func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSubscription.ProtoReflect.Descriptor instead.
 func (*CreateSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CreateSubscription) GetName() string {
@@ -1674,7 +1797,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_edriv1_edri_proto_msgTypes[9]
+	mi := &file_edriv1_edri_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1809,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[9]
+	mi := &file_edriv1_edri_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1822,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Start) GetStart() isStart_Start {
@@ -1793,7 +1916,7 @@ type UpdateSubscription struct {
 
 func (x *UpdateSubscription) Reset() {
 	*x = UpdateSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[10]
+	mi := &file_edriv1_edri_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1928,7 @@ func (x *UpdateSubscription) String() string {
 func (*UpdateSubscription) ProtoMessage() {}
 
 func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[10]
+	mi := &file_edriv1_edri_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1941,7 @@ func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSubscription.ProtoReflect.Descriptor instead.
 func (*UpdateSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UpdateSubscription) GetName() string {
@@ -1851,7 +1974,7 @@ type DeleteSubscription struct {
 
 func (x *DeleteSubscription) Reset() {
 	*x = DeleteSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[11]
+	mi := &file_edriv1_edri_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +1986,7 @@ func (x *DeleteSubscription) String() string {
 func (*DeleteSubscription) ProtoMessage() {}
 
 func (x *DeleteSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[11]
+	mi := &file_edriv1_edri_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +1999,7 @@ func (x *DeleteSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscription.ProtoReflect.Descriptor instead.
 func (*DeleteSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeleteSubscription) GetName() string {
@@ -1894,7 +2017,7 @@ type DeleteSubscriptionResponse struct {
 
 func (x *DeleteSubscriptionResponse) Reset() {
 	*x = DeleteSubscriptionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[12]
+	mi := &file_edriv1_edri_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +2029,7 @@ func (x *DeleteSubscriptionResponse) String() string {
 func (*DeleteSubscriptionResponse) ProtoMessage() {}
 
 func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[12]
+	mi := &file_edriv1_edri_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +2042,7 @@ func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{13}
 }
 
 // PauseSubscription stops delivery, or lets it go on.
@@ -1935,7 +2058,7 @@ type PauseSubscription struct {
 
 func (x *PauseSubscription) Reset() {
 	*x = PauseSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[13]
+	mi := &file_edriv1_edri_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2070,7 @@ func (x *PauseSubscription) String() string {
 func (*PauseSubscription) ProtoMessage() {}
 
 func (x *PauseSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[13]
+	mi := &file_edriv1_edri_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2083,7 @@ func (x *PauseSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSubscription.ProtoReflect.Descriptor instead.
 func (*PauseSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PauseSubscription) GetName() string {
@@ -1997,7 +2120,7 @@ type SeekSubscription struct {
 
 func (x *SeekSubscription) Reset() {
 	*x = SeekSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[14]
+	mi := &file_edriv1_edri_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2132,7 @@ func (x *SeekSubscription) String() string {
 func (*SeekSubscription) ProtoMessage() {}
 
 func (x *SeekSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[14]
+	mi := &file_edriv1_edri_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2145,7 @@ func (x *SeekSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeekSubscription.ProtoReflect.Descriptor instead.
 func (*SeekSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SeekSubscription) GetName() string {
@@ -2053,7 +2176,7 @@ type Dismiss struct {
 
 func (x *Dismiss) Reset() {
 	*x = Dismiss{}
-	mi := &file_edriv1_edri_proto_msgTypes[15]
+	mi := &file_edriv1_edri_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2188,7 @@ func (x *Dismiss) String() string {
 func (*Dismiss) ProtoMessage() {}
 
 func (x *Dismiss) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[15]
+	mi := &file_edriv1_edri_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2201,7 @@ func (x *Dismiss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismiss.ProtoReflect.Descriptor instead.
 func (*Dismiss) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Dismiss) GetSubscription() string {
@@ -2115,7 +2238,7 @@ type Redrive struct {
 
 func (x *Redrive) Reset() {
 	*x = Redrive{}
-	mi := &file_edriv1_edri_proto_msgTypes[16]
+	mi := &file_edriv1_edri_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2250,7 @@ func (x *Redrive) String() string {
 func (*Redrive) ProtoMessage() {}
 
 func (x *Redrive) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[16]
+	mi := &file_edriv1_edri_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2263,7 @@ func (x *Redrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redrive.ProtoReflect.Descriptor instead.
 func (*Redrive) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Redrive) GetSubscription() string {
@@ -2175,7 +2298,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_edriv1_edri_proto_msgTypes[17]
+	mi := &file_edriv1_edri_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2187,7 +2310,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[17]
+	mi := &file_edriv1_edri_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2200,7 +2323,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Settle) GetSubscription() string {
@@ -2266,7 +2389,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2278,7 +2401,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2291,7 +2414,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SendRequest) GetStream() string {
@@ -2355,7 +2478,7 @@ type Once struct {
 
 func (x *Once) Reset() {
 	*x = Once{}
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2367,7 +2490,7 @@ func (x *Once) String() string {
 func (*Once) ProtoMessage() {}
 
 func (x *Once) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2380,7 +2503,7 @@ func (x *Once) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Once.ProtoReflect.Descriptor instead.
 func (*Once) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Once) GetKey() string {
@@ -2419,7 +2542,7 @@ type Respond struct {
 
 func (x *Respond) Reset() {
 	*x = Respond{}
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2554,7 @@ func (x *Respond) String() string {
 func (*Respond) ProtoMessage() {}
 
 func (x *Respond) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2567,7 @@ func (x *Respond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Respond.ProtoReflect.Descriptor instead.
 func (*Respond) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Respond) GetRequest() uint64 {
@@ -2479,7 +2602,7 @@ type SubscriptionChanged struct {
 
 func (x *SubscriptionChanged) Reset() {
 	*x = SubscriptionChanged{}
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2614,7 @@ func (x *SubscriptionChanged) String() string {
 func (*SubscriptionChanged) ProtoMessage() {}
 
 func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2627,7 @@ func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionChanged.ProtoReflect.Descriptor instead.
 func (*SubscriptionChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SubscriptionChanged) GetGeneration() uint64 {
@@ -2530,7 +2653,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2665,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2678,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Redriven) GetCount() uint32 {
@@ -2574,7 +2697,7 @@ type Dismissed struct {
 
 func (x *Dismissed) Reset() {
 	*x = Dismissed{}
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +2709,7 @@ func (x *Dismissed) String() string {
 func (*Dismissed) ProtoMessage() {}
 
 func (x *Dismissed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2599,7 +2722,7 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
 func (*Dismissed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Dismissed) GetCount() uint32 {
@@ -2621,7 +2744,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2756,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2769,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Settled) GetPosition() uint64 {
@@ -2677,7 +2800,7 @@ type RequestSent struct {
 
 func (x *RequestSent) Reset() {
 	*x = RequestSent{}
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2689,7 +2812,7 @@ func (x *RequestSent) String() string {
 func (*RequestSent) ProtoMessage() {}
 
 func (x *RequestSent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2702,7 +2825,7 @@ func (x *RequestSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestSent.ProtoReflect.Descriptor instead.
 func (*RequestSent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RequestSent) GetPosition() uint64 {
@@ -2739,7 +2862,7 @@ type Responded struct {
 
 func (x *Responded) Reset() {
 	*x = Responded{}
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2874,7 @@ func (x *Responded) String() string {
 func (*Responded) ProtoMessage() {}
 
 func (x *Responded) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2887,7 @@ func (x *Responded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Responded.ProtoReflect.Descriptor instead.
 func (*Responded) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Responded) GetPosition() uint64 {
@@ -2805,7 +2928,7 @@ type CommitResult struct {
 
 func (x *CommitResult) Reset() {
 	*x = CommitResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2940,7 @@ func (x *CommitResult) String() string {
 func (*CommitResult) ProtoMessage() {}
 
 func (x *CommitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2953,7 @@ func (x *CommitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResult.ProtoReflect.Descriptor instead.
 func (*CommitResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CommitResult) GetSession() uint64 {
@@ -2907,7 +3030,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2919,7 +3042,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2932,7 +3055,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *OpResult) GetResult() isOpResult_Result {
@@ -3274,7 +3397,7 @@ type Appended struct {
 
 func (x *Appended) Reset() {
 	*x = Appended{}
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3286,7 +3409,7 @@ func (x *Appended) String() string {
 func (*Appended) ProtoMessage() {}
 
 func (x *Appended) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3299,7 +3422,7 @@ func (x *Appended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Appended.ProtoReflect.Descriptor instead.
 func (*Appended) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Appended) GetPosition() uint64 {
@@ -3332,7 +3455,7 @@ type SessionOpened struct {
 
 func (x *SessionOpened) Reset() {
 	*x = SessionOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3344,7 +3467,7 @@ func (x *SessionOpened) String() string {
 func (*SessionOpened) ProtoMessage() {}
 
 func (x *SessionOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3357,7 +3480,7 @@ func (x *SessionOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOpened.ProtoReflect.Descriptor instead.
 func (*SessionOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SessionOpened) GetSession() uint64 {
@@ -3378,7 +3501,7 @@ type ProducerOpened struct {
 
 func (x *ProducerOpened) Reset() {
 	*x = ProducerOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3390,7 +3513,7 @@ func (x *ProducerOpened) String() string {
 func (*ProducerOpened) ProtoMessage() {}
 
 func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3403,7 +3526,7 @@ func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerOpened.ProtoReflect.Descriptor instead.
 func (*ProducerOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ProducerOpened) GetSession() uint64 {
@@ -3429,7 +3552,7 @@ type CommitFrame struct {
 
 func (x *CommitFrame) Reset() {
 	*x = CommitFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3564,7 @@ func (x *CommitFrame) String() string {
 func (*CommitFrame) ProtoMessage() {}
 
 func (x *CommitFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3577,7 @@ func (x *CommitFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFrame.ProtoReflect.Descriptor instead.
 func (*CommitFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CommitFrame) GetCommits() []*Commit {
@@ -3473,7 +3596,7 @@ type CommitResultFrame struct {
 
 func (x *CommitResultFrame) Reset() {
 	*x = CommitResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3608,7 @@ func (x *CommitResultFrame) String() string {
 func (*CommitResultFrame) ProtoMessage() {}
 
 func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3621,7 @@ func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResultFrame.ProtoReflect.Descriptor instead.
 func (*CommitResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CommitResultFrame) GetResults() []*CommitResult {
@@ -3539,7 +3662,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3674,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3687,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Error) GetCode() string {
@@ -3662,7 +3785,7 @@ type Violation struct {
 
 func (x *Violation) Reset() {
 	*x = Violation{}
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3674,7 +3797,7 @@ func (x *Violation) String() string {
 func (*Violation) ProtoMessage() {}
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3687,7 +3810,7 @@ func (x *Violation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Violation.ProtoReflect.Descriptor instead.
 func (*Violation) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Violation) GetOp() uint32 {
@@ -3746,7 +3869,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3758,7 +3881,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3771,7 +3894,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReadRequest) GetStream() string {
@@ -3940,7 +4063,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4075,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4088,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReadResponse) GetEvents() []*RecordedEvent {
@@ -4007,14 +4130,18 @@ type RecordedEvent struct {
 	// The principal who had it appended; empty: anonymous, or the cluster itself.
 	Actor string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
 	// The position of the event whose delivery was settled by the same commit; 0: none.
-	Cause         uint64 `protobuf:"varint,7,opt,name=cause,proto3" json:"cause,omitempty"`
+	Cause uint64 `protobuf:"varint,7,opt,name=cause,proto3" json:"cause,omitempty"`
+	// Of an event that came over a link: its first cluster and its position there, as CLUSTER:POSITION.
+	Origin string `protobuf:"bytes,8,opt,name=origin,proto3" json:"origin,omitempty"`
+	// The ids of the clusters that it has passed, the first one first.
+	Route         []string `protobuf:"bytes,9,rep,name=route,proto3" json:"route,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordedEvent) Reset() {
 	*x = RecordedEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4026,7 +4153,7 @@ func (x *RecordedEvent) String() string {
 func (*RecordedEvent) ProtoMessage() {}
 
 func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4039,7 +4166,7 @@ func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedEvent.ProtoReflect.Descriptor instead.
 func (*RecordedEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RecordedEvent) GetPosition() uint64 {
@@ -4091,6 +4218,20 @@ func (x *RecordedEvent) GetCause() uint64 {
 	return 0
 }
 
+func (x *RecordedEvent) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *RecordedEvent) GetRoute() []string {
+	if x != nil {
+		return x.Route
+	}
+	return nil
+}
+
 type GetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Position      uint64                 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`
@@ -4102,7 +4243,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4255,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4127,7 +4268,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetRequest) GetPosition() uint64 {
@@ -4166,7 +4307,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4319,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4332,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListStreamsRequest) GetPrefix() string {
@@ -4240,7 +4381,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4252,7 +4393,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4265,7 +4406,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*Stream {
@@ -4294,7 +4435,7 @@ type Stream struct {
 
 func (x *Stream) Reset() {
 	*x = Stream{}
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4306,7 +4447,7 @@ func (x *Stream) String() string {
 func (*Stream) ProtoMessage() {}
 
 func (x *Stream) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4319,7 +4460,7 @@ func (x *Stream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stream.ProtoReflect.Descriptor instead.
 func (*Stream) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Stream) GetName() string {
@@ -4357,7 +4498,7 @@ type ListProducersRequest struct {
 
 func (x *ListProducersRequest) Reset() {
 	*x = ListProducersRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4369,7 +4510,7 @@ func (x *ListProducersRequest) String() string {
 func (*ListProducersRequest) ProtoMessage() {}
 
 func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4382,7 +4523,7 @@ func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersRequest.ProtoReflect.Descriptor instead.
 func (*ListProducersRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListProducersRequest) GetPrefix() string {
@@ -4424,7 +4565,7 @@ type ListProducersResponse struct {
 
 func (x *ListProducersResponse) Reset() {
 	*x = ListProducersResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4577,7 @@ func (x *ListProducersResponse) String() string {
 func (*ListProducersResponse) ProtoMessage() {}
 
 func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4590,7 @@ func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersResponse.ProtoReflect.Descriptor instead.
 func (*ListProducersResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListProducersResponse) GetProducers() []*Producer {
@@ -4479,7 +4620,7 @@ type Producer struct {
 
 func (x *Producer) Reset() {
 	*x = Producer{}
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4491,7 +4632,7 @@ func (x *Producer) String() string {
 func (*Producer) ProtoMessage() {}
 
 func (x *Producer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4504,7 +4645,7 @@ func (x *Producer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producer.ProtoReflect.Descriptor instead.
 func (*Producer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Producer) GetName() string {
@@ -4536,7 +4677,7 @@ type DeleteProducerResponse struct {
 
 func (x *DeleteProducerResponse) Reset() {
 	*x = DeleteProducerResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4548,7 +4689,7 @@ func (x *DeleteProducerResponse) String() string {
 func (*DeleteProducerResponse) ProtoMessage() {}
 
 func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4561,7 +4702,7 @@ func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteProducerResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
 }
 
 type GetRetentionRequest struct {
@@ -4575,7 +4716,7 @@ type GetRetentionRequest struct {
 
 func (x *GetRetentionRequest) Reset() {
 	*x = GetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4587,7 +4728,7 @@ func (x *GetRetentionRequest) String() string {
 func (*GetRetentionRequest) ProtoMessage() {}
 
 func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4600,7 +4741,7 @@ func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetRetentionRequest) GetConsistency() Consistency {
@@ -4634,7 +4775,7 @@ type SetRetentionRequest struct {
 
 func (x *SetRetentionRequest) Reset() {
 	*x = SetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4646,7 +4787,7 @@ func (x *SetRetentionRequest) String() string {
 func (*SetRetentionRequest) ProtoMessage() {}
 
 func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4659,7 +4800,7 @@ func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetRetentionRequest) GetAge() int64 {
@@ -4698,7 +4839,7 @@ type SetRetentionRuleRequest struct {
 
 func (x *SetRetentionRuleRequest) Reset() {
 	*x = SetRetentionRuleRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4710,7 +4851,7 @@ func (x *SetRetentionRuleRequest) String() string {
 func (*SetRetentionRuleRequest) ProtoMessage() {}
 
 func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4723,7 +4864,7 @@ func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRuleRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRuleRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetRetentionRuleRequest) GetStreamPrefix() string {
@@ -4761,7 +4902,7 @@ type RetentionRule struct {
 
 func (x *RetentionRule) Reset() {
 	*x = RetentionRule{}
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4773,7 +4914,7 @@ func (x *RetentionRule) String() string {
 func (*RetentionRule) ProtoMessage() {}
 
 func (x *RetentionRule) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4786,7 +4927,7 @@ func (x *RetentionRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionRule.ProtoReflect.Descriptor instead.
 func (*RetentionRule) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RetentionRule) GetStreamPrefix() string {
@@ -4841,7 +4982,7 @@ type RetentionResponse struct {
 
 func (x *RetentionResponse) Reset() {
 	*x = RetentionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4853,7 +4994,7 @@ func (x *RetentionResponse) String() string {
 func (*RetentionResponse) ProtoMessage() {}
 
 func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4866,7 +5007,7 @@ func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionResponse.ProtoReflect.Descriptor instead.
 func (*RetentionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RetentionResponse) GetAge() int64 {
@@ -4944,7 +5085,7 @@ type RetentionHolder struct {
 
 func (x *RetentionHolder) Reset() {
 	*x = RetentionHolder{}
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +5097,7 @@ func (x *RetentionHolder) String() string {
 func (*RetentionHolder) ProtoMessage() {}
 
 func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +5110,7 @@ func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionHolder.ProtoReflect.Descriptor instead.
 func (*RetentionHolder) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RetentionHolder) GetStreamPrefix() string {
@@ -5018,7 +5159,7 @@ type PurgeStreamRequest struct {
 
 func (x *PurgeStreamRequest) Reset() {
 	*x = PurgeStreamRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5030,7 +5171,7 @@ func (x *PurgeStreamRequest) String() string {
 func (*PurgeStreamRequest) ProtoMessage() {}
 
 func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5043,7 +5184,7 @@ func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PurgeStreamRequest) GetStream() string {
@@ -5068,7 +5209,7 @@ type PurgeStreamResponse struct {
 
 func (x *PurgeStreamResponse) Reset() {
 	*x = PurgeStreamResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5221,7 @@ func (x *PurgeStreamResponse) String() string {
 func (*PurgeStreamResponse) ProtoMessage() {}
 
 func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5234,7 @@ func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
 }
 
 type EraseRequest struct {
@@ -5104,7 +5245,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5116,7 +5257,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5129,7 +5270,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
 }
 
 type EraseResponse struct {
@@ -5142,7 +5283,7 @@ type EraseResponse struct {
 
 func (x *EraseResponse) Reset() {
 	*x = EraseResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5154,7 +5295,7 @@ func (x *EraseResponse) String() string {
 func (*EraseResponse) ProtoMessage() {}
 
 func (x *EraseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5167,7 +5308,7 @@ func (x *EraseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseResponse.ProtoReflect.Descriptor instead.
 func (*EraseResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *EraseResponse) GetPosition() uint64 {
@@ -5185,7 +5326,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5197,7 +5338,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5210,7 +5351,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
 }
 
 type StatusResponse struct {
@@ -5256,7 +5397,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5268,7 +5409,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5281,7 +5422,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -5456,7 +5597,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5468,7 +5609,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5481,7 +5622,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Member) GetServerId() string {
@@ -5557,7 +5698,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5569,7 +5710,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5582,7 +5723,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MemberChange) GetText() string {
@@ -5630,7 +5771,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5642,7 +5783,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5655,7 +5796,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -5684,7 +5825,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5696,7 +5837,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5709,7 +5850,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -5740,7 +5881,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5752,7 +5893,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5765,7 +5906,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -5797,7 +5938,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5809,7 +5950,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5822,7 +5963,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
 }
 
 type ResumeResponse struct {
@@ -5833,7 +5974,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5845,7 +5986,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5858,7 +5999,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
 }
 
 type MemberResponse struct {
@@ -5871,7 +6012,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5883,7 +6024,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5896,7 +6037,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -5938,7 +6079,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5950,7 +6091,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5963,7 +6104,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -6065,7 +6206,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6077,7 +6218,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6090,7 +6231,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -6128,7 +6269,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6140,7 +6281,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6153,7 +6294,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -6186,7 +6327,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6198,7 +6339,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6211,7 +6352,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -6235,7 +6376,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6247,7 +6388,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6260,7 +6401,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -6305,7 +6446,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6317,7 +6458,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6330,7 +6471,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -6371,7 +6512,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6383,7 +6524,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6396,7 +6537,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -6453,7 +6594,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6465,7 +6606,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6478,7 +6619,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Subscription) GetName() string {
@@ -6629,7 +6770,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6641,7 +6782,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6654,7 +6795,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -6699,7 +6840,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6711,7 +6852,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6724,7 +6865,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -6789,7 +6930,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6801,7 +6942,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6814,7 +6955,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -6856,7 +6997,7 @@ type SubscriptionHandled struct {
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6868,7 +7009,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6881,7 +7022,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -6926,7 +7067,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6938,7 +7079,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6951,7 +7092,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -6992,7 +7133,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7004,7 +7145,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7017,7 +7158,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -7048,7 +7189,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7201,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7214,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -7115,7 +7256,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7127,7 +7268,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7140,7 +7281,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -7187,7 +7328,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7199,7 +7340,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7212,7 +7353,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -7288,7 +7429,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7300,7 +7441,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7313,7 +7454,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -7346,7 +7487,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7358,7 +7499,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7371,7 +7512,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -7408,7 +7549,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7420,7 +7561,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7433,7 +7574,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -7477,7 +7618,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7489,7 +7630,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7502,7 +7643,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -7567,7 +7708,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7579,7 +7720,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7592,7 +7733,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -7634,7 +7775,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7646,7 +7787,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7659,7 +7800,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -7700,7 +7841,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7712,7 +7853,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7725,7 +7866,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -7749,7 +7890,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7761,7 +7902,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7774,7 +7915,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -7810,7 +7951,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7822,7 +7963,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7835,7 +7976,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -7864,7 +8005,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7876,7 +8017,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7889,7 +8030,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -7918,7 +8059,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7930,7 +8071,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7943,7 +8084,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -7971,7 +8112,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7983,7 +8124,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7996,7 +8137,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -8022,7 +8163,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8034,7 +8175,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8047,7 +8188,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -8069,7 +8210,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8081,7 +8222,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8094,7 +8235,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -8133,7 +8274,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8145,7 +8286,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8158,7 +8299,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -8278,7 +8419,20 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\brevision\x18\x03 \x01(\x04H\x00R\brevision\x12)\n" +
 	"\x05event\x18\x04 \x01(\v2\x13.edri.v1.CloudEventR\x05eventB\n" +
 	"\n" +
-	"\bexpected\"\r\n" +
+	"\bexpected\"\x9b\x02\n" +
+	"\aReceive\x12\x12\n" +
+	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\fR\x05epoch\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x0e\n" +
+	"\x02to\x18\x04 \x01(\x04R\x02to\x12\x18\n" +
+	"\aorigins\x18\x05 \x03(\fR\aorigins\x12\x10\n" +
+	"\x03gap\x18\x06 \x01(\x04R\x03gap\x12)\n" +
+	"\x10skipped_position\x18\a \x01(\x04R\x0fskippedPosition\x12%\n" +
+	"\x0eskipped_source\x18\b \x01(\tR\rskippedSource\x12\x1d\n" +
+	"\n" +
+	"skipped_id\x18\t \x01(\tR\tskippedId\x12%\n" +
+	"\x0eskipped_reason\x18\n" +
+	" \x01(\tR\rskippedReason\"\r\n" +
 	"\vOpenSession\"\"\n" +
 	"\fOpenProducer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x0e\n" +
@@ -8480,7 +8634,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x06events\x18\x01 \x03(\v2\x16.edri.v1.RecordedEventR\x06events\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\x04R\x03end\x12\x1a\n" +
-	"\bposition\x18\x04 \x01(\x04R\bposition\"\xcc\x01\n" +
+	"\bposition\x18\x04 \x01(\x04R\bposition\"\xfa\x01\n" +
 	"\rRecordedEvent\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
@@ -8488,7 +8642,9 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x05stamp\x18\x04 \x01(\x03R\x05stamp\x12)\n" +
 	"\x05event\x18\x05 \x01(\v2\x13.edri.v1.CloudEventR\x05event\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12\x14\n" +
-	"\x05cause\x18\a \x01(\x04R\x05cause\"\x83\x01\n" +
+	"\x05cause\x18\a \x01(\x04R\x05cause\x12\x16\n" +
+	"\x06origin\x18\b \x01(\tR\x06origin\x12\x14\n" +
+	"\x05route\x18\t \x03(\tR\x05route\"\x83\x01\n" +
 	"\n" +
 	"GetRequest\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x126\n" +
@@ -8863,7 +9019,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 99)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -8871,349 +9027,350 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*Commit)(nil),                     // 3: edri.v1.Commit
 	(*Op)(nil),                         // 4: edri.v1.Op
 	(*Append)(nil),                     // 5: edri.v1.Append
-	(*OpenSession)(nil),                // 6: edri.v1.OpenSession
-	(*OpenProducer)(nil),               // 7: edri.v1.OpenProducer
-	(*CloseSession)(nil),               // 8: edri.v1.CloseSession
-	(*DeleteProducer)(nil),             // 9: edri.v1.DeleteProducer
-	(*SubscriptionConfig)(nil),         // 10: edri.v1.SubscriptionConfig
-	(*CreateSubscription)(nil),         // 11: edri.v1.CreateSubscription
-	(*Start)(nil),                      // 12: edri.v1.Start
-	(*UpdateSubscription)(nil),         // 13: edri.v1.UpdateSubscription
-	(*DeleteSubscription)(nil),         // 14: edri.v1.DeleteSubscription
-	(*DeleteSubscriptionResponse)(nil), // 15: edri.v1.DeleteSubscriptionResponse
-	(*PauseSubscription)(nil),          // 16: edri.v1.PauseSubscription
-	(*SeekSubscription)(nil),           // 17: edri.v1.SeekSubscription
-	(*Dismiss)(nil),                    // 18: edri.v1.Dismiss
-	(*Redrive)(nil),                    // 19: edri.v1.Redrive
-	(*Settle)(nil),                     // 20: edri.v1.Settle
-	(*SendRequest)(nil),                // 21: edri.v1.SendRequest
-	(*Once)(nil),                       // 22: edri.v1.Once
-	(*Respond)(nil),                    // 23: edri.v1.Respond
-	(*SubscriptionChanged)(nil),        // 24: edri.v1.SubscriptionChanged
-	(*Redriven)(nil),                   // 25: edri.v1.Redriven
-	(*Dismissed)(nil),                  // 26: edri.v1.Dismissed
-	(*Settled)(nil),                    // 27: edri.v1.Settled
-	(*RequestSent)(nil),                // 28: edri.v1.RequestSent
-	(*Responded)(nil),                  // 29: edri.v1.Responded
-	(*CommitResult)(nil),               // 30: edri.v1.CommitResult
-	(*OpResult)(nil),                   // 31: edri.v1.OpResult
-	(*Appended)(nil),                   // 32: edri.v1.Appended
-	(*SessionOpened)(nil),              // 33: edri.v1.SessionOpened
-	(*ProducerOpened)(nil),             // 34: edri.v1.ProducerOpened
-	(*CommitFrame)(nil),                // 35: edri.v1.CommitFrame
-	(*CommitResultFrame)(nil),          // 36: edri.v1.CommitResultFrame
-	(*Error)(nil),                      // 37: edri.v1.Error
-	(*Violation)(nil),                  // 38: edri.v1.Violation
-	(*ReadRequest)(nil),                // 39: edri.v1.ReadRequest
-	(*ReadResponse)(nil),               // 40: edri.v1.ReadResponse
-	(*RecordedEvent)(nil),              // 41: edri.v1.RecordedEvent
-	(*GetRequest)(nil),                 // 42: edri.v1.GetRequest
-	(*ListStreamsRequest)(nil),         // 43: edri.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),        // 44: edri.v1.ListStreamsResponse
-	(*Stream)(nil),                     // 45: edri.v1.Stream
-	(*ListProducersRequest)(nil),       // 46: edri.v1.ListProducersRequest
-	(*ListProducersResponse)(nil),      // 47: edri.v1.ListProducersResponse
-	(*Producer)(nil),                   // 48: edri.v1.Producer
-	(*DeleteProducerResponse)(nil),     // 49: edri.v1.DeleteProducerResponse
-	(*GetRetentionRequest)(nil),        // 50: edri.v1.GetRetentionRequest
-	(*SetRetentionRequest)(nil),        // 51: edri.v1.SetRetentionRequest
-	(*SetRetentionRuleRequest)(nil),    // 52: edri.v1.SetRetentionRuleRequest
-	(*RetentionRule)(nil),              // 53: edri.v1.RetentionRule
-	(*RetentionResponse)(nil),          // 54: edri.v1.RetentionResponse
-	(*RetentionHolder)(nil),            // 55: edri.v1.RetentionHolder
-	(*PurgeStreamRequest)(nil),         // 56: edri.v1.PurgeStreamRequest
-	(*PurgeStreamResponse)(nil),        // 57: edri.v1.PurgeStreamResponse
-	(*EraseRequest)(nil),               // 58: edri.v1.EraseRequest
-	(*EraseResponse)(nil),              // 59: edri.v1.EraseResponse
-	(*StatusRequest)(nil),              // 60: edri.v1.StatusRequest
-	(*StatusResponse)(nil),             // 61: edri.v1.StatusResponse
-	(*Member)(nil),                     // 62: edri.v1.Member
-	(*MemberChange)(nil),               // 63: edri.v1.MemberChange
-	(*Replacement)(nil),                // 64: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 65: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 66: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 67: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 68: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 69: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 70: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 71: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 72: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 73: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 74: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 75: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 76: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 77: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 78: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 79: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 80: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 81: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 82: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 83: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 84: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 85: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 86: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 87: edri.v1.Held
-	(*Settlement)(nil),                 // 88: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 89: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 90: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 91: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 92: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 93: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 94: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 95: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 96: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 97: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 98: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 99: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 100: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 101: edri.v1.RequestOutcome
-	(*CreateBucket)(nil),               // 102: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 103: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 104: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 105: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 106: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 107: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 108: edri.v1.KeyTransaction
-	(*CreateSchedule)(nil),             // 109: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 110: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 111: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 112: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 113: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 114: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 115: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 116: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 117: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 118: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 119: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 120: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 121: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 122: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 123: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 124: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 125: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 126: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 127: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 128: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 129: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 130: edri.v1.CompleteStep
-	(*CloudEvent)(nil),                 // 131: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 132: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 133: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 134: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 135: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 136: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 137: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 138: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 139: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 140: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 141: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 142: edri.v1.RunAdvanced
+	(*Receive)(nil),                    // 6: edri.v1.Receive
+	(*OpenSession)(nil),                // 7: edri.v1.OpenSession
+	(*OpenProducer)(nil),               // 8: edri.v1.OpenProducer
+	(*CloseSession)(nil),               // 9: edri.v1.CloseSession
+	(*DeleteProducer)(nil),             // 10: edri.v1.DeleteProducer
+	(*SubscriptionConfig)(nil),         // 11: edri.v1.SubscriptionConfig
+	(*CreateSubscription)(nil),         // 12: edri.v1.CreateSubscription
+	(*Start)(nil),                      // 13: edri.v1.Start
+	(*UpdateSubscription)(nil),         // 14: edri.v1.UpdateSubscription
+	(*DeleteSubscription)(nil),         // 15: edri.v1.DeleteSubscription
+	(*DeleteSubscriptionResponse)(nil), // 16: edri.v1.DeleteSubscriptionResponse
+	(*PauseSubscription)(nil),          // 17: edri.v1.PauseSubscription
+	(*SeekSubscription)(nil),           // 18: edri.v1.SeekSubscription
+	(*Dismiss)(nil),                    // 19: edri.v1.Dismiss
+	(*Redrive)(nil),                    // 20: edri.v1.Redrive
+	(*Settle)(nil),                     // 21: edri.v1.Settle
+	(*SendRequest)(nil),                // 22: edri.v1.SendRequest
+	(*Once)(nil),                       // 23: edri.v1.Once
+	(*Respond)(nil),                    // 24: edri.v1.Respond
+	(*SubscriptionChanged)(nil),        // 25: edri.v1.SubscriptionChanged
+	(*Redriven)(nil),                   // 26: edri.v1.Redriven
+	(*Dismissed)(nil),                  // 27: edri.v1.Dismissed
+	(*Settled)(nil),                    // 28: edri.v1.Settled
+	(*RequestSent)(nil),                // 29: edri.v1.RequestSent
+	(*Responded)(nil),                  // 30: edri.v1.Responded
+	(*CommitResult)(nil),               // 31: edri.v1.CommitResult
+	(*OpResult)(nil),                   // 32: edri.v1.OpResult
+	(*Appended)(nil),                   // 33: edri.v1.Appended
+	(*SessionOpened)(nil),              // 34: edri.v1.SessionOpened
+	(*ProducerOpened)(nil),             // 35: edri.v1.ProducerOpened
+	(*CommitFrame)(nil),                // 36: edri.v1.CommitFrame
+	(*CommitResultFrame)(nil),          // 37: edri.v1.CommitResultFrame
+	(*Error)(nil),                      // 38: edri.v1.Error
+	(*Violation)(nil),                  // 39: edri.v1.Violation
+	(*ReadRequest)(nil),                // 40: edri.v1.ReadRequest
+	(*ReadResponse)(nil),               // 41: edri.v1.ReadResponse
+	(*RecordedEvent)(nil),              // 42: edri.v1.RecordedEvent
+	(*GetRequest)(nil),                 // 43: edri.v1.GetRequest
+	(*ListStreamsRequest)(nil),         // 44: edri.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),        // 45: edri.v1.ListStreamsResponse
+	(*Stream)(nil),                     // 46: edri.v1.Stream
+	(*ListProducersRequest)(nil),       // 47: edri.v1.ListProducersRequest
+	(*ListProducersResponse)(nil),      // 48: edri.v1.ListProducersResponse
+	(*Producer)(nil),                   // 49: edri.v1.Producer
+	(*DeleteProducerResponse)(nil),     // 50: edri.v1.DeleteProducerResponse
+	(*GetRetentionRequest)(nil),        // 51: edri.v1.GetRetentionRequest
+	(*SetRetentionRequest)(nil),        // 52: edri.v1.SetRetentionRequest
+	(*SetRetentionRuleRequest)(nil),    // 53: edri.v1.SetRetentionRuleRequest
+	(*RetentionRule)(nil),              // 54: edri.v1.RetentionRule
+	(*RetentionResponse)(nil),          // 55: edri.v1.RetentionResponse
+	(*RetentionHolder)(nil),            // 56: edri.v1.RetentionHolder
+	(*PurgeStreamRequest)(nil),         // 57: edri.v1.PurgeStreamRequest
+	(*PurgeStreamResponse)(nil),        // 58: edri.v1.PurgeStreamResponse
+	(*EraseRequest)(nil),               // 59: edri.v1.EraseRequest
+	(*EraseResponse)(nil),              // 60: edri.v1.EraseResponse
+	(*StatusRequest)(nil),              // 61: edri.v1.StatusRequest
+	(*StatusResponse)(nil),             // 62: edri.v1.StatusResponse
+	(*Member)(nil),                     // 63: edri.v1.Member
+	(*MemberChange)(nil),               // 64: edri.v1.MemberChange
+	(*Replacement)(nil),                // 65: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 66: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 67: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 68: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 69: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 70: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 71: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 72: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 73: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 74: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 75: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 76: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 77: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 78: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 79: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 80: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 81: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 82: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 83: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 84: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 85: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 86: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 87: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 88: edri.v1.Held
+	(*Settlement)(nil),                 // 89: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 90: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 91: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 92: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 93: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 94: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 95: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 96: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 97: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 98: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 99: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 100: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 101: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 102: edri.v1.RequestOutcome
+	(*CreateBucket)(nil),               // 103: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 104: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 105: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 106: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 107: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 108: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 109: edri.v1.KeyTransaction
+	(*CreateSchedule)(nil),             // 110: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 111: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 112: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 113: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 114: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 115: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 116: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 117: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 118: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 119: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 120: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 121: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 122: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 123: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 124: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 125: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 126: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 127: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 128: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 129: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 130: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 131: edri.v1.CompleteStep
+	(*CloudEvent)(nil),                 // 132: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 133: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 134: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 135: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 136: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 137: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 138: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 139: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 140: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 141: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 142: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 143: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
 	5,   // 1: edri.v1.Op.append:type_name -> edri.v1.Append
-	6,   // 2: edri.v1.Op.open_session:type_name -> edri.v1.OpenSession
-	7,   // 3: edri.v1.Op.open_producer:type_name -> edri.v1.OpenProducer
-	8,   // 4: edri.v1.Op.close_session:type_name -> edri.v1.CloseSession
-	9,   // 5: edri.v1.Op.delete_producer:type_name -> edri.v1.DeleteProducer
-	11,  // 6: edri.v1.Op.create_subscription:type_name -> edri.v1.CreateSubscription
-	13,  // 7: edri.v1.Op.update_subscription:type_name -> edri.v1.UpdateSubscription
-	14,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
-	16,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
-	17,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
-	19,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
-	20,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
-	18,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
-	21,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
-	23,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
-	22,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	102, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	103, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	104, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	105, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	106, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	107, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	108, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	109, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	110, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	111, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	112, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	113, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	114, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	115, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	116, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	117, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	118, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	119, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	120, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	121, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	122, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	123, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	124, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	125, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	126, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	127, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	128, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	129, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	130, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	131, // 46: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	10,  // 47: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	12,  // 48: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	10,  // 49: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	12,  // 50: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	7,   // 2: edri.v1.Op.open_session:type_name -> edri.v1.OpenSession
+	8,   // 3: edri.v1.Op.open_producer:type_name -> edri.v1.OpenProducer
+	9,   // 4: edri.v1.Op.close_session:type_name -> edri.v1.CloseSession
+	10,  // 5: edri.v1.Op.delete_producer:type_name -> edri.v1.DeleteProducer
+	12,  // 6: edri.v1.Op.create_subscription:type_name -> edri.v1.CreateSubscription
+	14,  // 7: edri.v1.Op.update_subscription:type_name -> edri.v1.UpdateSubscription
+	15,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
+	17,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
+	18,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
+	20,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
+	21,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
+	19,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
+	22,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
+	24,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
+	23,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
+	103, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	104, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	105, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	106, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	107, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	108, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	109, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	110, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	111, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	112, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	113, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	114, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	115, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	116, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	117, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	118, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	119, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	120, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	121, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	122, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	123, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	124, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	125, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	126, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	127, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	128, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	129, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	130, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	131, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	132, // 46: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	11,  // 47: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	13,  // 48: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 49: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	13,  // 50: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
 	1,   // 51: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	131, // 52: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	22,  // 53: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	131, // 54: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	31,  // 55: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	37,  // 56: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	32,  // 57: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	33,  // 58: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	34,  // 59: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	24,  // 60: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	25,  // 61: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	27,  // 62: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	26,  // 63: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	28,  // 64: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	29,  // 65: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	132, // 66: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	133, // 67: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	134, // 68: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	37,  // 69: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	135, // 70: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	136, // 71: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	137, // 72: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	138, // 73: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	139, // 74: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	140, // 75: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	141, // 76: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	142, // 77: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	132, // 52: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	23,  // 53: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	132, // 54: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	32,  // 55: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	38,  // 56: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	33,  // 57: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	34,  // 58: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	35,  // 59: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	25,  // 60: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	26,  // 61: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	28,  // 62: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	27,  // 63: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	29,  // 64: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	30,  // 65: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	133, // 66: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	134, // 67: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	135, // 68: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	38,  // 69: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	136, // 70: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	137, // 71: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	138, // 72: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	139, // 73: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	140, // 74: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	141, // 75: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	142, // 76: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	143, // 77: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
 	3,   // 78: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	30,  // 79: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	38,  // 80: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	37,  // 81: edri.v1.Violation.error:type_name -> edri.v1.Error
+	31,  // 79: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	39,  // 80: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	38,  // 81: edri.v1.Violation.error:type_name -> edri.v1.Error
 	0,   // 82: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	41,  // 83: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	131, // 84: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	42,  // 83: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	132, // 84: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
 	0,   // 85: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
 	0,   // 86: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	45,  // 87: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	46,  // 87: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
 	0,   // 88: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	48,  // 89: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	49,  // 89: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
 	0,   // 90: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	53,  // 91: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	55,  // 92: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	62,  // 93: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	63,  // 94: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	64,  // 95: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	70,  // 96: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	72,  // 97: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	54,  // 91: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	56,  // 92: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	63,  // 93: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	64,  // 94: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	65,  // 95: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	71,  // 96: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	73,  // 97: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
 	0,   // 98: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
 	0,   // 99: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	77,  // 100: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	10,  // 101: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	78,  // 102: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	79,  // 103: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	85,  // 104: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	78,  // 100: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 101: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	79,  // 102: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	80,  // 103: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	86,  // 104: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
 	0,   // 105: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	84,  // 106: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	41,  // 107: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	85,  // 108: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	87,  // 109: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	88,  // 110: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	87,  // 111: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	87,  // 112: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	20,  // 113: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	85,  // 106: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	42,  // 107: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	86,  // 108: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	88,  // 109: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	89,  // 110: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	88,  // 111: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	88,  // 112: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	21,  // 113: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
 	3,   // 114: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	90,  // 115: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	91,  // 116: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	87,  // 117: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	41,  // 118: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	30,  // 119: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	37,  // 120: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	90,  // 121: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	87,  // 122: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	87,  // 123: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	87,  // 124: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	98,  // 125: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	21,  // 126: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	100, // 127: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	101, // 128: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	37,  // 129: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	91,  // 115: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	92,  // 116: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	88,  // 117: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	42,  // 118: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	31,  // 119: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	38,  // 120: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	91,  // 121: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	88,  // 122: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	88,  // 123: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	88,  // 124: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	99,  // 125: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	22,  // 126: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	101, // 127: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	102, // 128: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	38,  // 129: edri.v1.CallResult.error:type_name -> edri.v1.Error
 	2,   // 130: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	41,  // 131: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	42,  // 131: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
 	3,   // 132: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	35,  // 133: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	39,  // 134: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	39,  // 135: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	42,  // 136: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	43,  // 137: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	46,  // 138: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	9,   // 139: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	60,  // 140: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	65,  // 141: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	66,  // 142: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	67,  // 143: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	50,  // 144: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	51,  // 145: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	52,  // 146: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	56,  // 147: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	58,  // 148: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	11,  // 149: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	13,  // 150: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	14,  // 151: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	16,  // 152: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	17,  // 153: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	74,  // 154: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	75,  // 155: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	82,  // 156: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	19,  // 157: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	18,  // 158: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	80,  // 159: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	86,  // 160: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	92,  // 161: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	94,  // 162: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	21,  // 163: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	21,  // 164: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	97,  // 165: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	96,  // 166: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	71,  // 167: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	30,  // 168: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	36,  // 169: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	40,  // 170: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	40,  // 171: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	41,  // 172: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	44,  // 173: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	47,  // 174: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	49,  // 175: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	61,  // 176: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	69,  // 177: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	69,  // 178: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	68,  // 179: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	54,  // 180: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	54,  // 181: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	54,  // 182: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	57,  // 183: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	59,  // 184: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	77,  // 185: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	77,  // 186: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	15,  // 187: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	77,  // 188: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	77,  // 189: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	77,  // 190: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	76,  // 191: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	83,  // 192: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	25,  // 193: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	26,  // 194: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	81,  // 195: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	89,  // 196: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	93,  // 197: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	95,  // 198: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	28,  // 199: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	101, // 200: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	99,  // 201: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	101, // 202: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	73,  // 203: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	36,  // 133: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	40,  // 134: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	40,  // 135: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	43,  // 136: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	44,  // 137: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	47,  // 138: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 139: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	61,  // 140: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	66,  // 141: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	67,  // 142: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	68,  // 143: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	51,  // 144: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	52,  // 145: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	53,  // 146: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	57,  // 147: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	59,  // 148: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	12,  // 149: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	14,  // 150: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	15,  // 151: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	17,  // 152: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	18,  // 153: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	75,  // 154: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	76,  // 155: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	83,  // 156: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	20,  // 157: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	19,  // 158: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	81,  // 159: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	87,  // 160: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	93,  // 161: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	95,  // 162: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	22,  // 163: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	22,  // 164: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	98,  // 165: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	97,  // 166: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	72,  // 167: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	31,  // 168: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	37,  // 169: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	41,  // 170: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	41,  // 171: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	42,  // 172: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	45,  // 173: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	48,  // 174: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	50,  // 175: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	62,  // 176: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	70,  // 177: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	70,  // 178: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	69,  // 179: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	55,  // 180: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	55,  // 181: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	55,  // 182: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	58,  // 183: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	60,  // 184: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	78,  // 185: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	78,  // 186: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	16,  // 187: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	78,  // 188: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	78,  // 189: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	78,  // 190: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	77,  // 191: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	84,  // 192: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	26,  // 193: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	27,  // 194: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	82,  // 195: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	90,  // 196: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	94,  // 197: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	96,  // 198: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	29,  // 199: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	102, // 200: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	100, // 201: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	102, // 202: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	74,  // 203: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
 	168, // [168:204] is the sub-list for method output_type
 	132, // [132:168] is the sub-list for method input_type
 	132, // [132:132] is the sub-list for extension type_name
@@ -9281,14 +9438,14 @@ func file_edriv1_edri_proto_init() {
 		(*Append_Exists)(nil),
 		(*Append_Revision)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[9].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[10].OneofWrappers = []any{
 		(*Start_First)(nil),
 		(*Start_Position)(nil),
 		(*Start_Time)(nil),
 		(*Start_Now)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[17].OneofWrappers = []any{}
-	file_edriv1_edri_proto_msgTypes[28].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[18].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[29].OneofWrappers = []any{
 		(*OpResult_Appended)(nil),
 		(*OpResult_SessionOpened)(nil),
 		(*OpResult_ProducerOpened)(nil),
@@ -9311,14 +9468,14 @@ func file_edriv1_edri_proto_init() {
 		(*OpResult_RunChanged)(nil),
 		(*OpResult_RunAdvanced)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[48].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[49].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   99,
+			NumMessages:   100,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -128,6 +128,8 @@ func writeEvent(w io.Writer, e *event.Recorded) error {
 	if e.Cause != 0 {
 		row("cause", e.Cause.String())
 	}
+	row("origin", e.Origin)
+	row("route", strings.Join(e.Route, ", "))
 	row("id", e.ID)
 	row("source", e.Source)
 	row("type", e.Type)

@@ -137,4 +137,6 @@ const (
 	// UpdatesAcrossRuns hands unanswered updates to the next run of a chain, and makes the chain
 	// remember the answered ones.
 	UpdatesAcrossRuns = 4
+	// Links adds the operations on links, the origins of events, and the ready-made role link.
+	Links = 4
 )

@@ -99,6 +99,13 @@ const (
 	// Package registry. The cluster's own.
 	ApplyTypes = 80
 
+	// Package router/links. All but Receive are the cluster's own.
+	Receive     = 81
+	SetLink     = 82
+	ControlLink = 83
+	JoinLink    = 84
+	HoldForLink = 85
+
 	// Package access. All are the cluster's own.
 	SetRole     = 90
 	BindRole    = 91

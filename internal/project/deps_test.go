@@ -28,6 +28,7 @@ var layers = map[string][]string{
 	"event":               {},
 	"internal/...":        {"internal/..."},
 	"internal/jsonwrite":  {"event"},
+	"internal/origin":     {"event"},
 	"internal/sse":        {"event"},
 	"schema":              {"event"},
 	"schema/check":        {"event", "internal/...", "schema"},

@@ -25,5 +25,7 @@ func DecodeRecorded(b []byte) (event.Recorded, error) {
 		Stamp:    time.Unix(0, w.Stamp).UTC(),
 		Actor:    string(w.Actor),
 		Cause:    event.Position(w.Cause),
+		Origin:   string(w.Origin),
+		Route:    w.Route,
 	}, nil
 }

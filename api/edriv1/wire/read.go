@@ -15,6 +15,8 @@ const (
 	recordedEvent    protowire.Number = 5
 	recordedActor    protowire.Number = 6
 	recordedCause    protowire.Number = 7
+	recordedOrigin   protowire.Number = 8
+	recordedRoute    protowire.Number = 9
 )
 
 // Recorded is a decoded edri.v1.RecordedEvent with its event as encoded bytes.
@@ -25,6 +27,8 @@ type Recorded struct {
 	Event              []byte
 	Actor              []byte
 	Cause              uint64
+	Origin             []byte
+	Route              []string
 }
 
 // Traces returns the fields of a RecordedEvent that tell where it came from; nil: there are none.
@@ -33,6 +37,15 @@ func Traces(actor string, cause uint64) []byte {
 		return nil
 	}
 	return appendVarint(AppendMessage(nil, recordedActor, []byte(actor)), recordedCause, cause)
+}
+
+// AppendOrigin appends to Traces the fields of an event that came over a link.
+func AppendOrigin(traces []byte, origin string, route []string) []byte {
+	traces = protowire.AppendString(protowire.AppendTag(traces, recordedOrigin, protowire.BytesType), origin)
+	for _, cluster := range route {
+		traces = protowire.AppendString(protowire.AppendTag(traces, recordedRoute, protowire.BytesType), cluster)
+	}
+	return traces
 }
 
 // AppendRecorded appends a RecordedEvent, with its Traces.
@@ -95,6 +108,10 @@ func (r *Recorded) Decode(b []byte) error {
 			r.Actor = m
 		} else if v, ok := f.Varint(recordedCause); ok {
 			r.Cause = v
+		} else if m, ok := f.Bytes(recordedOrigin); ok {
+			r.Origin = m
+		} else if m, ok := f.Bytes(recordedRoute); ok {
+			r.Route = append(r.Route, string(m))
 		}
 	}
 	return f.Err()

@@ -83,6 +83,8 @@ export function decodeRecorded<T>({ event, ...place }: Message): Recorded<T> {
     attributes[name] = Object.values(typed)[0];
   if (place.actor) attributes.edriactor = place.actor;
   if (place.cause) attributes.edricause = place.cause;
+  if (place.origin) attributes.edriorigin = place.origin;
+  if (place.route) attributes.edriroute = place.route.join(",");
   const hasData = "textData" in event || "binaryData" in event;
   const bytes = event.textData ? encoder.encode(event.textData) : fromBase64(event.binaryData);
   return {

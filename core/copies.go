@@ -1,0 +1,82 @@
+package core
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/store"
+)
+
+// lineageKey is the key of the cluster's epochs in the table meta. There is no row before the first restore.
+var lineageKey = []byte("lineage")
+
+// Lineage returns the cluster's id and its epochs.
+func (v *View) Lineage() (origin.Lineage, error) {
+	row, err := v.state.Get(v.core.tables.meta, lineageKey)
+	return lineageOf(row, v.Epoch, err)
+}
+
+// Lineage returns the cluster's id and its epochs.
+func (t *Tx) Lineage() (origin.Lineage, error) {
+	row, err := t.tx.Get(t.core.tables.meta, lineageKey)
+	return lineageOf(row, t.core.meta.Epoch, err)
+}
+
+func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error) {
+	if err != nil {
+		return nil, fmt.Errorf("read lineage: %w", err)
+	}
+	l, err := origin.ParseLineage(row)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errRow, err)
+	}
+	if l.Current() != epoch {
+		// If the row has other epochs, a version without links has restored the state. It has not noted
+		// where the epoch began, so the cluster counts as a new one.
+		return origin.Lineage{{Epoch: epoch}}, nil
+	}
+	return l, nil
+}
+
+// branch notes that a new epoch begins after the last event.
+func (c *State) branch(epoch event.Epoch) error {
+	l, err := (&Tx{core: c, tx: c.tx}).Lineage()
+	if err == nil {
+		c.put(c.tables.meta, lineageKey, append(l, origin.Branch{Epoch: epoch, After: c.meta.Mark.Last}).Append(nil))
+	}
+	return err
+}
+
+// Arrives gives an origin to the next event that this operation appends; see log.Record.
+func (t *Tx) Arrives(origin string) { t.core.origin = origin }
+
+// copies says that the appends of the commit in execution come from another cluster.
+type copies struct {
+	origins  []string // of the appends that are yet to come
+	machine  string
+	conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error
+}
+
+// Copies gives origins to the appends that follow in the commit, in their order. If such an append has
+// an id_conflict, conflict is called in its place.
+func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error) {
+	t.core.copies = copies{origins, t.machine, conflict}
+}
+
+// appendCopy is append for the next of the copies.
+func (c *State) appendCopy(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
+	from := c.copies.origins[0]
+	c.origin, c.copies.origins = from, c.copies.origins[1:]
+	r, err := c.append(nil, a, f)
+	if err == nil {
+		return r, nil
+	}
+	var why *event.Error
+	if !errors.As(err, &why) || why.Code != event.CodeIDConflict {
+		return r, err
+	}
+	tx := Tx{core: c, tx: layer, machine: c.copies.machine, table: c.tables.of(c.copies.machine)}
+	return opResult{kind: resultAppended, position: why.Position, duplicate: true}, c.copies.conflict(&tx, from, a.event, why)
+}
