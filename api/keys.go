@@ -136,11 +136,15 @@ func (s *service) listKeys(ctx context.Context, f *wire.Frame[edriv1.ListKeysReq
 	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	list, more, err := kv.List(v, request.Bucket, request.Prefix, request.After, limit, !request.KeysOnly)
+	read := kv.List
+	if request.Reverse {
+		read = kv.ListReverse
+	}
+	list, more, err := read(v, request.Bucket, request.Prefix, request.After, limit, !request.KeysOnly)
 	if err != nil {
 		return nil, err
 	}
-	return &edriv1.ListKeysResponse{Keys: entryMessages(list), More: more, Position: uint64(v.Journal().Last())}, nil
+	return &edriv1.ListKeysResponse{Keys: entryMessages(list), More: more, Position: uint64(v.Journal().Last()), Reverse: request.Reverse}, nil
 }
 
 func (s *service) keyHistory(ctx context.Context, f *wire.Frame[edriv1.KeyHistoryRequest]) (*edriv1.KeyHistoryResponse, error) {

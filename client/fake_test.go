@@ -152,6 +152,8 @@ func (n *fakeNode) start(address string) {
 		connect.NewServerStreamHandler(edriv1connect.EventsTailProcedure, n.tail, options))
 	mux.Handle(edriv1connect.KeysGetStreamProcedure,
 		connect.NewBidiStreamHandler(edriv1connect.KeysGetStreamProcedure, n.getStream, options))
+	mux.Handle(edriv1connect.KeysListProcedure,
+		connect.NewUnaryHandler(edriv1connect.KeysListProcedure, n.listKeys, options))
 	mux.Handle(edriv1connect.ClusterStatusProcedure,
 		connect.NewUnaryHandler(edriv1connect.ClusterStatusProcedure, n.status, options))
 	n.routes(mux, options)

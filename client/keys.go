@@ -178,17 +178,30 @@ type KeyPage struct {
 // Page returns the keys that begin with prefix and sort after the argument after, in byte order. It
 // returns at most limit keys (0 means 1,000), and fewer if the values are large.
 func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o KeyReadOptions) (page KeyPage, err error) {
+	return b.page(ctx, prefix, after, false, limit, o)
+}
+
+// PageReverse is Page from the last key to the first. It returns the keys that sort before the argument
+// before, or the last keys if before is empty. Nodes that are too old for it count as unavailable.
+func (b *Bucket) PageReverse(ctx context.Context, prefix, before string, limit int, o KeyReadOptions) (KeyPage, error) {
+	return b.page(ctx, prefix, before, true, limit, o)
+}
+
+func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, limit int, o KeyReadOptions) (page KeyPage, err error) {
 	request := &edriv1.ListKeysRequest{
-		Bucket: b.name, Prefix: prefix, After: after, Limit: uint32(max(limit, 0)),
+		Bucket: b.name, Prefix: prefix, After: after, Reverse: reverse, Limit: uint32(max(limit, 0)),
 		Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),
 	}
 	err = b.client.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := keysList.call(ctx, n, request)
-		if err == nil {
-			m := response
-			page = KeyPage{Keys: newKeyEntries(m.Keys), More: m.More, Position: event.Position(m.Position)}
+		m, err := keysList.call(ctx, n, request)
+		if err != nil {
+			return err
 		}
-		return err
+		if m.Reverse != reverse {
+			return event.Errorf(event.CodeUnavailable, "the node cannot list keys in reverse order: upgrade it")
+		}
+		page = KeyPage{Keys: newKeyEntries(m.Keys), More: m.More, Position: event.Position(m.Position)}
+		return nil
 	})
 	return page, err
 }

@@ -612,9 +612,11 @@ type ListKeysRequest struct {
 	// Default 1,000, at most 10,000; less where their values are many bytes.
 	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Without values.
-	KeysOnly      bool        `protobuf:"varint,5,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
-	Consistency   Consistency `protobuf:"varint,6,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
-	MinPosition   uint64      `protobuf:"varint,7,opt,name=min_position,json=minPosition,proto3" json:"min_position,omitempty"`
+	KeysOnly    bool        `protobuf:"varint,5,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	Consistency Consistency `protobuf:"varint,6,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
+	MinPosition uint64      `protobuf:"varint,7,opt,name=min_position,json=minPosition,proto3" json:"min_position,omitempty"`
+	// List from the last key to the first. The keys after `after` are then the smaller keys.
+	Reverse       bool `protobuf:"varint,8,opt,name=reverse,proto3" json:"reverse,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -698,6 +700,13 @@ func (x *ListKeysRequest) GetMinPosition() uint64 {
 	return 0
 }
 
+func (x *ListKeysRequest) GetReverse() bool {
+	if x != nil {
+		return x.Reverse
+	}
+	return false
+}
+
 type ListKeysResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Keys  []*KeyEntry            `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
@@ -705,7 +714,9 @@ type ListKeysResponse struct {
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// The list is as it was when this position was the last: a watch that begins at the
 	// next misses nothing.
-	Position      uint64 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
+	Position uint64 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
+	// The list is in reverse order. An older node ignores the request's `reverse`, and leaves this false.
+	Reverse       bool `protobuf:"varint,4,opt,name=reverse,proto3" json:"reverse,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -759,6 +770,13 @@ func (x *ListKeysResponse) GetPosition() uint64 {
 		return x.Position
 	}
 	return 0
+}
+
+func (x *ListKeysResponse) GetReverse() bool {
+	if x != nil {
+		return x.Reverse
+	}
+	return false
 }
 
 type KeyHistoryRequest struct {
@@ -1103,7 +1121,7 @@ const file_edriv1_keys_proto_rawDesc = "" +
 	"\bKeyFound\x12)\n" +
 	"\x05entry\x18\x01 \x01(\v2\x11.edri.v1.KeyEntryH\x00R\x05entry\x12&\n" +
 	"\x05error\x18\x02 \x01(\v2\x0e.edri.v1.ErrorH\x00R\x05errorB\a\n" +
-	"\x05found\"\xe5\x01\n" +
+	"\x05found\"\xff\x01\n" +
 	"\x0fListKeysRequest\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x14\n" +
@@ -1111,11 +1129,13 @@ const file_edriv1_keys_proto_rawDesc = "" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x1b\n" +
 	"\tkeys_only\x18\x05 \x01(\bR\bkeysOnly\x126\n" +
 	"\vconsistency\x18\x06 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\a \x01(\x04R\vminPosition\"i\n" +
+	"\fmin_position\x18\a \x01(\x04R\vminPosition\x12\x18\n" +
+	"\areverse\x18\b \x01(\bR\areverse\"\x83\x01\n" +
 	"\x10ListKeysResponse\x12%\n" +
 	"\x04keys\x18\x01 \x03(\v2\x11.edri.v1.KeyEntryR\x04keys\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x1a\n" +
-	"\bposition\x18\x03 \x01(\x04R\bposition\"\xc4\x01\n" +
+	"\bposition\x18\x03 \x01(\x04R\bposition\x12\x18\n" +
+	"\areverse\x18\x04 \x01(\bR\areverse\"\xc4\x01\n" +
 	"\x11KeyHistoryRequest\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +

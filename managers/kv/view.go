@@ -123,22 +123,37 @@ func knownFrom(v *core.View, id uint64, key string, c *content) (event.Position,
 // List returns up to limit keys that begin with prefix and come after the key after, in
 // the order of their bytes, and whether there are more.
 func List(v *core.View, bucket, prefix, after string, limit int, values bool) (list []Entry, more bool, err error) {
+	lo := prefix
+	if after != "" && after >= prefix {
+		lo = after + "\x00"
+	}
+	return listRange(v, bucket, lo, prefix+afterText, false, limit, values)
+}
+
+// ListReverse is List from the last key to the first. It returns keys that come before the key before,
+// unless before is empty.
+func ListReverse(v *core.View, bucket, prefix, before string, limit int, values bool) (list []Entry, more bool, err error) {
+	hi := prefix + afterText
+	if before != "" {
+		hi = min(hi, before)
+	}
+	return listRange(v, bucket, prefix, hi, true, limit, values)
+}
+
+// afterText sorts after every byte of a key, because keys are UTF-8.
+const afterText = "\xff"
+
+// listRange lists the keys in [lo, hi).
+func listRange(v *core.View, bucket, lo, hi string, reverse bool, limit int, values bool) (list []Entry, more bool, err error) {
 	_, id, err := contentOf(v, bucket)
-	if err != nil {
+	if err != nil || lo >= hi {
 		return nil, false, err
 	}
-	lo := entryKey(id, prefix)
-	if after != "" && after >= prefix {
-		lo = append(entryKey(id, after), 0)
-	}
-	it := v.Scan(machineName, lo, idEnd(kindKey, id), false)
+	it := v.Scan(machineName, entryKey(id, lo), entryKey(id, hi), reverse)
 	defer it.Close()
 	size := 0
 	for it.Next() {
 		key := it.Key()[9:]
-		if !bytes.HasPrefix(key, []byte(prefix)) {
-			break
-		}
 		if len(list) >= limit || size >= maxPageBytes {
 			return list, true, nil
 		}
