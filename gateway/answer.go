@@ -52,6 +52,7 @@ func (x *exchange) goOn(rt *route, answer fields) bool {
 		return false
 	}
 	x.w.Header().Set("Location", x.locate(at))
+	x.leaveMessage(rt, answer)
 	return true
 }
 

@@ -29,6 +29,7 @@ type exchange struct {
 	id     string
 	prefix string // see prefixOf
 	user   *User  // nil: anonymous
+	route  *route // nil: not known yet, or there is none
 	fields fields
 	once   *client.Once // nil: the client sent no idempotency key
 	// uncached: the guard must be asked, even if its answer is known.
@@ -78,5 +79,9 @@ func (x *exchange) fail(err error) {
 		}
 	}
 	x.setProblemHeaders(err)
-	p.write(x.w, prefersHTML(x.r))
+	if prefersHTML(x.r) {
+		x.showProblem(p, err)
+		return
+	}
+	p.write(x.w, false)
 }

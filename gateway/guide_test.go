@@ -71,6 +71,7 @@ func TestFragmentsOfTheGuideWork(t *testing.T) {
 	}))
 	problem, script := f.take(t, "Fields: json"), f.take(t, "Event streams: js")
 	prices, workers := f.take(t, "Live pages: yaml"), f.take(t, "Develop a site: yaml")
+	guideSites(t, f)
 	for name := range f {
 		t.Errorf("no test uses the fragment %q", name)
 	}

@@ -97,9 +97,12 @@ func (rt *route) describe(c components, pathNames []string) object {
 		}
 	case rt.events != nil:
 		about["summary"] = "events"
+	case rt.page == nil:
+		about["summary"] = "data"
 	}
 	if rt.method == http.MethodGet {
 		parameters = append(parameters, rt.describeQuery(c)...)
+		parameters = rt.describeChoices(parameters)
 	} else {
 		data := object{"schema": c.data(t, rt.ownNames())}
 		required := slices.ContainsFunc(t.required(), func(name string) bool { return !slices.Contains(rt.ownNames(), name) })
@@ -149,6 +152,8 @@ func (rt *route) responses(c components) object {
 		all["202"] = object{"description": "the event is recorded"}
 	case rt.request != nil:
 		all["200"] = content("the response", contentJSON, c.schema(rt.request, rt.request.response))
+	case rt.page == nil:
+		all["200"] = content("the data", contentJSON, rt.dataSchema(c))
 	default:
 		all["200"] = content("a page", "text/html", textSchema)
 	}

@@ -21,6 +21,7 @@ var pageFunctions = template.FuncMap{
 	"key": func() template.HTML {
 		return template.HTML(`<input type="hidden" name="` + keyField + `" value="` + keyMark + `">`)
 	},
+	"method": methodInput,
 	// edri is where the script of live blocks stands.
 	"edri": func() template.HTML { return template.HTML(scriptMark) },
 	// prefix is the path under which a proxy serves the site.
@@ -34,7 +35,7 @@ func (l *loader) loadPages() {
 	l.site.pages = map[string]*page{}
 	pages := map[string]string{}
 	var common strings.Builder // the text of all parts
-	parts := template.New("").Funcs(pageFunctions)
+	parts := template.New("").Funcs(pageFunctions).Funcs(formatFunctions)
 	err := l.walk(pageFolder, func(file string) {
 		text, err := l.read(file)
 		if err == nil {
@@ -71,6 +72,8 @@ type page struct {
 	blocks live.Blocks // that update themselves
 	// personal: the page may show the user.
 	personal bool
+	// paged and hasMessage: the page may use .Paging, and .Message.
+	paged, hasMessage bool
 }
 
 // parsePage returns a page that may use the templates of parts, whose text is common.
@@ -79,7 +82,8 @@ func parsePage(parts *template.Template, name, text, common string) (*page, erro
 	if err != nil {
 		return nil, err
 	}
-	made := &page{personal: strings.Contains(text+common, "User")}
+	uses := func(name string) bool { return strings.Contains(text, name) || strings.Contains(common, name) }
+	made := &page{personal: uses("User"), paged: uses("Paging"), hasMessage: uses("Message")}
 	if made.Template, err = set.New(name).Parse(text); err != nil {
 		return nil, err
 	}
@@ -115,6 +119,8 @@ func (l *loader) pageOf(r reader, m member) *page {
 //
 //	.User     the user and the fields that the guard has given; empty: nobody is known
 //	.Values   the fields of the request as texts
+//	.Paging   for each list, the links to its other parts
+//	.Message  what the route that has redirected here tells the user
 //	.Answer   the data of the answer to the route's request
 //	.Problem  why a form was refused; .Errors the reasons by the names of its fields
 func (x *exchange) show(of *route, status int, more map[string]any) error {
@@ -166,13 +172,13 @@ func (x *exchange) dot(of *route, given fields) (map[string]any, error) {
 	if !of.page.personal {
 		user = nil // others get the same page, and {{.}} would show it
 	}
-	dot := map[string]any{"User": user.view(), "Values": given.texts(), "Errors": map[string]string{}}
-	for _, read := range of.with {
-		v, err := x.read(of, read, given)
-		if err != nil {
-			return nil, err
-		}
-		dot[read.name] = v
+	dot, lists, err := x.readAll(of, given)
+	if err != nil {
+		return nil, err
+	}
+	dot["User"], dot["Values"], dot["Errors"] = user.view(), given.texts(), map[string]string{}
+	if of.page.paged {
+		dot["Paging"] = lists
 	}
 	return dot, nil
 }

@@ -136,7 +136,8 @@ func encoded(v any) json.RawMessage {
 // source is an entry of from: a field that the gateway fills in.
 type source struct {
 	field      string
-	kind, name string // header NAME, cookie NAME, user or user FIELD
+	kind, name string // header NAME, cookie NAME, query NAME, user or user FIELD
+	fallback   string // if the query has no value; empty: none
 }
 
 func parseSources(r reader, of member) []source {
@@ -147,10 +148,12 @@ func parseSources(r reader, of member) []source {
 		switch {
 		case len(words) == 1 && words[0] == "user":
 			s.kind, s.name = "user", "user" // which is the field with the name
-		case len(words) == 2 && slices.Contains([]string{"header", "cookie", "user"}, words[0]):
+		case len(words) == 2 && slices.Contains([]string{"header", "cookie", "query", "user"}, words[0]):
 			s.kind, s.name = words[0], words[1]
+		case len(words) == 4 && words[0] == "query" && words[2] == "or":
+			s.kind, s.name, s.fallback = words[0], words[1], words[3]
 		default:
-			r.fault(m.line, "from: %s must be header NAME, cookie NAME, user or user FIELD", m.name)
+			r.fault(m.line, "from: %s must be header NAME, cookie NAME, query NAME, query NAME or DEFAULT, user or user FIELD", m.name)
 		}
 		if s.kind == "header" && isOwnHeader(s.name) {
 			r.fault(m.line, "from: %s: the gateway ignores request headers that begin with Edri-", m.name)
@@ -175,8 +178,11 @@ func (s source) of(r *http.Request, user *User) (field, bool) {
 	case "header":
 		values := r.Header.Values(s.name)
 		return field{texts: values}, len(values) > 0
-	case "query": // see completeSocket
+	case "query": // completeSocket makes such sources too
 		values := r.URL.Query()[s.name]
+		if s.fallback != "" && strings.Join(values, "") == "" {
+			values = []string{s.fallback}
+		}
 		return field{texts: values, inPath: true}, len(values) == 1
 	case "cookie":
 		cookie, err := r.Cookie(s.name)

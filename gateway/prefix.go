@@ -62,7 +62,7 @@ func (s *served) dispatch(w http.ResponseWriter, r *http.Request) {
 			w = prefixedRedirect{w, prefix}
 		}
 	}
-	s.mux.ServeHTTP(w, r)
+	s.mux.ServeHTTP(w, s.asMeant(r))
 }
 
 // prefixedRedirect puts the prefix before the Location of its answer.

@@ -121,17 +121,22 @@ func answeredProblem(a *client.Problem) problem {
 var problemPage = template.Must(template.New("problem").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>{{.Title}}</title>
+<style>:root{color-scheme:light dark;font:1.1rem/1.5 system-ui,sans-serif}body{max-width:34rem;margin:15vh auto;padding:0 1rem}h1::first-letter,p::first-letter{text-transform:uppercase}</style>
 <h1>{{.Title}}</h1>
-{{with .Detail}}<p>{{.}}</p>{{else}}{{with .Errors}}<p>{{.Error}}</p>{{end}}{{end}}
+{{with .Detail}}<p>{{.}}</p>{{end}}
 `))
 
-// write sends the problem, as a page if the client prefers one.
-func (p problem) write(w http.ResponseWriter, html bool) {
-	h := w.Header()
+func (p problem) setHeaders(h http.Header) {
 	h.Set("Cache-Control", "no-store")
 	if p.Status == http.StatusServiceUnavailable || p.Status == http.StatusTooManyRequests {
 		h.Set("Retry-After", strconv.Itoa(1))
 	}
+}
+
+// write sends the problem, as a page if the client prefers one.
+func (p problem) write(w http.ResponseWriter, html bool) {
+	h := w.Header()
+	p.setHeaders(h)
 	if html {
 		h.Set("Content-Type", contentHTML)
 		writeStatus(w, p.Status)

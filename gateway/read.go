@@ -5,12 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v4"
+
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 )
-
-// maxList is how many keys or events a page gets of each of its lists.
-const maxList = 1000
 
 // read is something that a page shows.
 type read struct {
@@ -20,6 +19,7 @@ type read struct {
 	bucket   string
 	at       blanks // key, beginning of keys, stream or run
 	request  *eventType
+	pager    *pager // of keys or events; nil: the client cannot choose a part
 }
 
 // parseReads reads the data that a page shows, such as {order: "key shop/orders/{id}"}.
@@ -27,7 +27,14 @@ func (l *loader) parseReads(r reader, of member) []read {
 	var list []read
 	for _, m := range r.members(of.value) {
 		made := read{name: m.name}
-		text := r.text(m)
+		var text string
+		if m.value.Kind == yaml.MappingNode {
+			if text, made.pager = parsePager(r, m); made.pager == nil {
+				continue
+			}
+		} else {
+			text = r.text(m)
+		}
 		if rest, ok := strings.CutPrefix(text, "optional "); ok {
 			made.optional, text = true, rest
 		}
@@ -38,6 +45,7 @@ func (l *loader) parseReads(r reader, of member) []read {
 			list = append(list, made)
 		}
 	}
+	namePagers(list)
 	return list
 }
 
@@ -78,73 +86,53 @@ func (l *loader) parseRead(r reader, line int, name, text string, made *read, fo
 	return true
 }
 
-// read returns something that a page shows. given are the fields of the request.
-func (x *exchange) read(of *route, r read, given fields) (any, error) {
-	at, err := r.at.fill(given.part)
-	if err != nil {
-		return nil, err
+// readAll returns the data under with by its names, and the paging of the lists in it. given are the
+// fields of the request.
+func (x *exchange) readAll(of *route, given fields) (data map[string]any, lists map[string]paging, err error) {
+	data, lists = make(map[string]any, len(of.with)+4), map[string]paging{}
+	for _, r := range of.with {
+		at, err := r.at.fill(given.part)
+		switch {
+		case err != nil:
+		case r.kind == "keys":
+			data[r.name], lists[r.name], err = readList(x, of, r, given, x.keysAt(r.bucket, at, of.decoder()))
+		case r.kind == "events":
+			data[r.name], lists[r.name], err = readList(x, of, r, given, x.eventsOf(at, r.pager != nil, of.decoder()))
+		default:
+			data[r.name], err = x.read(of, r, at, given)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
 	}
-	var v any
-	switch c := x.client; r.kind {
+	return data, lists, nil
+}
+
+// read returns a key, a run or the response to a request.
+func (x *exchange) read(of *route, r read, at string, given fields) (v any, err error) {
+	switch decode := of.decoder(); r.kind {
 	case "key":
 		var entry client.KeyEntry
-		entry, err = c.Bucket(r.bucket).Get(x.context(), at, client.KeyReadOptions{})
-		v = valueOf(entry.ContentType, entry.Value)
-	case "keys":
-		v, err = x.readKeys(r.bucket, at)
-	case "events":
-		v, err = x.readEvents(at)
+		entry, err = x.client.Bucket(r.bucket).Get(x.context(), at, client.KeyReadOptions{})
+		v = decode(entry.ContentType, entry.Value)
 	case "run":
-		v, err = x.readRun(at)
+		var run client.Run
+		run, err = x.client.Run(x.context(), client.RunID{ID: at}, client.Linearizable)
+		v = ShownRun{run, decode(contentJSON, run.Result)}
 	case "request":
-		v, err = x.ask(r.request, given, of.ownNames())
+		var answer event.Recorded
+		answer, err = x.ask(r.request, given, of.ownNames())
+		v = decode(answer.DataContentType, answer.Data)
 	}
 	switch {
 	case event.CodeOf(err) != event.CodeNotFound:
 		return v, err
+	case r.optional && of.page == nil:
+		return nil, nil
 	case r.optional:
 		return map[string]any{}, nil // {{if .order}} is false, and {{.order.total}} shows nothing
 	}
 	return nil, event.Errorf(event.CodeNotFound, "there is no such %s", r.name) // clients do not know the bucket
-}
-
-// Entry is a key as a page shows it.
-type Entry struct {
-	Key   string // without the prefix that site.yaml names
-	Value any
-}
-
-// readKeys returns the first keys that begin with a prefix: none if there is no such bucket yet.
-func (x *exchange) readKeys(bucket, prefix string) ([]Entry, error) {
-	page, err := x.client.Bucket(bucket).Page(x.context(), prefix, "", maxList, client.KeyReadOptions{})
-	if err != nil && event.CodeOf(err) != event.CodeNotFound {
-		return nil, err
-	}
-	list := make([]Entry, len(page.Keys))
-	for i, k := range page.Keys {
-		list[i] = Entry{strings.TrimPrefix(k.Key, prefix), valueOf(k.ContentType, k.Value)}
-	}
-	return list, nil
-}
-
-// Happened is an event as a page shows it.
-type Happened struct {
-	event.Recorded
-	Data any
-}
-
-// readEvents returns the last events of a stream, the oldest first.
-func (x *exchange) readEvents(stream string) ([]Happened, error) {
-	var list []Happened
-	q := client.Query{Stream: stream, Reverse: true, Limit: maxList, Consistency: client.Linearizable}
-	for e, err := range x.client.Read(x.context(), q) {
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, Happened{e, valueOf(e.DataContentType, e.Event.Data)})
-	}
-	slices.Reverse(list)
-	return list, nil
 }
 
 // ShownRun is a run of a workflow as a page shows it.
@@ -153,13 +141,8 @@ type ShownRun struct {
 	Result any
 }
 
-func (x *exchange) readRun(id string) (ShownRun, error) {
-	run, err := x.client.Run(x.context(), client.RunID{ID: id}, client.Linearizable)
-	return ShownRun{run, valueOf(contentJSON, run.Result)}, err
-}
-
 // ask makes a request that has no effect, with those of the page's fields that its type has.
-func (x *exchange) ask(t *eventType, given fields, own []string) (any, error) {
+func (x *exchange) ask(t *eventType, given fields, own []string) (event.Recorded, error) {
 	known := fields{}
 	for name, f := range given {
 		if t.takes(name) {
@@ -168,8 +151,7 @@ func (x *exchange) ask(t *eventType, given fields, own []string) (any, error) {
 	}
 	data, err := known.dataOf(t, own, nil, true)
 	if err != nil {
-		return nil, err
+		return event.Recorded{}, err
 	}
-	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, data))
-	return valueOf(answer.DataContentType, answer.Data), err
+	return x.call(x.context(), t, "", x.event(rand.Text(), t, data))
 }

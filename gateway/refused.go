@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"html/template"
 	"maps"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/live"
 )
 
 // showForm sends a browser the page of its form again, if err is a refusal of that form. Otherwise it
@@ -24,50 +24,75 @@ func (x *exchange) showForm(of *route, err error) error {
 	if p.Status != http.StatusUnprocessableEntity && (p.Status >= 500 || !errors.As(err, new(*client.Problem))) {
 		return err
 	}
-	dot, failed := x.dot(of, x.givenTo(of))
+	given := x.givenTo(of)
+	script, failed := x.scriptForRefused(of, given)
+	if failed != nil {
+		return failed
+	}
+	dot, failed := x.dot(of, given)
 	if failed != nil {
 		if problemOf(failed).Status < 500 {
 			return err // the page needs the fields that are wrong
 		}
 		return failed
 	}
-	general, byField := reasonsOf(p, err)
+	general, byField := x.reasonsOf(p, err)
+	if event.CodeOf(err) == event.CodeIDConflict { // after the back button; the new page has a new key
+		general = []string{"This form was sent before, with other data. If you want both, send it again."}
+	}
 	html, failed := x.renderRefused(of.page, dot, general, byField)
 	if failed != nil {
 		return failed
 	}
+	if of.isLive() {
+		html = pinBlocks(html, of, dot, given)
+	}
 	x.setProblemHeaders(err)
-	newRendered(bytes.Replace(html, []byte(scriptMark), nil, 1)).send(x.w, x.r, p.Status)
+	newRendered(bytes.Replace(html, []byte(scriptMark), []byte(script), 1)).send(x.w, x.r, p.Status)
 	return nil
 }
 
-// reasonsOf returns the reasons for refusing the whole form, and the first reason for each field.
-func reasonsOf(p problem, err error) (general []string, byField map[string]string) {
-	switch {
-	case event.CodeOf(err) == event.CodeIDConflict: // after the back button; the new page has a new key
-		general = []string{"This form was sent before, with other data. If you want both, send it again."}
-	case len(p.Errors) == 0:
-		general = []string{cmp.Or(p.Detail, p.Title)}
-	case p.Detail != "" && errors.As(err, new(*client.Problem)):
-		general = []string{p.Detail}
+// scriptForRefused is scriptFor for the page of a refused form. The browser has that page from the URL
+// of the form's action. So the script gets the page's own URL, for its blocks and to load it again.
+func (x *exchange) scriptForRefused(of *route, given fields) (template.HTML, error) {
+	if !of.isLive() {
+		return x.scriptFor(of)
 	}
-	byField = map[string]string{}
-	for _, wrong := range p.Errors {
-		reason := cmp.Or(wrong.Detail, p.Title)
-		if name := fieldAt(wrong.Pointer); name == "" {
-			general = append(general, reason)
-		} else if byField[name] == "" {
-			byField[name] = reason
+	hub, err := x.following()
+	if err != nil {
+		return "", err
+	}
+	at, err := hub.Now(x.context())
+	url := withQuery(x.prefix+of.pathOf(given), of.queryOf(given, false))
+	tag := string(live.ScriptTag(x.prefix+scriptPath, url, at))
+	return template.HTML(strings.Replace(tag, " data-last=", " data-refused data-last=", 1)), err
+}
+
+// pinBlocks ends the updates of the live blocks that show the form's input or its errors. An update would
+// erase them.
+func pinBlocks(html []byte, of *route, dot map[string]any, given fields) []byte {
+	refused, _ := of.page.blocks.Render(dot) // the whole page has worked
+	values, own := map[string]string{}, of.ownNames()
+	for name, f := range given {
+		if f.stray || slices.Contains(own, name) {
+			values[name] = given.text(name)
 		}
 	}
-	return general, byField
+	dot["Values"], dot["Errors"], dot["Problem"] = values, map[string]string{}, nil
+	fresh, _ := of.page.blocks.Render(dot)
+	for name := range refused {
+		if refused[name] != fresh[name] {
+			html = bytes.ReplaceAll(html, []byte(`data-live="`+name+`"`), []byte(`data-pinned="`+name+`"`))
+		}
+	}
+	return html
 }
 
 // renderRefused renders a form's page so that the user sees every reason. The reasons of fields that
 // the page does not show join .Problem. If the page does not show that either, it gets a paragraph.
 //
 // A page shows a reason if it looks different without it. So a page may also show a text of its own.
-func (x *exchange) renderRefused(p *page, dot map[string]any, general []string, byField map[string]string) ([]byte, error) {
+func (x *exchange) renderRefused(p *page, dot map[string]any, general []string, reasons map[string]reason) ([]byte, error) {
 	render := func(problem string, reasons map[string]string) ([]byte, error) {
 		dot["Problem"], dot["Errors"] = problem, reasons
 		return x.render(p, dot)
@@ -77,12 +102,14 @@ func (x *exchange) renderRefused(p *page, dot map[string]any, general []string, 
 		return html
 	}
 	noField := try(map[string]string{"": ""}) // not empty, for pages with {{if .Errors}}
-	for _, name := range slices.Sorted(maps.Keys(byField)) {
+	byField := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(reasons)) {
+		byField[name] = reasons[name].text
 		if bytes.Equal(try(map[string]string{name: byField[name]}), noField) {
-			general = append(general, name+" "+byField[name])
+			general = append(general, reasons[name].withName(name))
 		}
 	}
-	problem := strings.Join(general, "; ")
+	problem := joinReasons(general)
 	html, err := render(problem, byField)
 	if err == nil && problem != "" && bytes.Equal(html, try(byField)) {
 		// The end is the one place that is surely outside of scripts and attributes. autofocus scrolls there.

@@ -27,16 +27,22 @@ func (p *rendered) precompress() {
 	}
 }
 
+// withKeys returns a copy of the page whose forms have new keys, or the page itself if it has no forms.
+func (p *rendered) withKeys() []byte {
+	if len(p.parts) == 1 {
+		return p.parts[0]
+	}
+	body := append(make([]byte, 0, p.size+len(p.parts)*len(keyMark)), p.parts[0]...)
+	for _, part := range p.parts[1:] {
+		body = append(append(body, rand.Text()...), part...)
+	}
+	return body
+}
+
 func (p *rendered) send(w http.ResponseWriter, r *http.Request, status int) {
-	h, body := w.Header(), p.parts[0]
-	switch {
-	case p.compressed != nil && takesGzip(r):
+	h, body := w.Header(), p.withKeys()
+	if p.compressed != nil && takesGzip(r) {
 		h["Content-Encoding"], body = gzipped, p.compressed
-	case len(p.parts) > 1:
-		body = append(make([]byte, 0, p.size+len(p.parts)*len(keyMark)), body...)
-		for _, part := range p.parts[1:] {
-			body = append(append(body, rand.Text()...), part...)
-		}
 	}
 	h["Content-Type"] = typeHTML
 	h["Cache-Control"] = privateNoCache

@@ -21,7 +21,7 @@ type route struct {
 	method, path string   // as in site.yaml
 	wildcards    []string // of the path
 
-	// One of these is set, or page alone.
+	// One of these is set, or only page and with.
 	request, notify *eventType
 	events          *blanks
 	tunnel          *eventType
@@ -39,6 +39,9 @@ type route struct {
 	wait   time.Duration // for an answer; 0: as long as the client is served
 	form   *route        // whose page has the form; nil: none
 	formAt string        // its path, as in site.yaml
+
+	message *blanks    // for the page after the redirect
+	reasons ownReasons // for wrong fields
 
 	open  bool       // exempt from the guard
 	allow *eventType // asked after the guard; nil: nobody
@@ -97,6 +100,8 @@ var routeOptions = map[string]func(*loader, reader, *route, member){
 	"events":  func(_ *loader, r reader, made *route, m member) { made.events = r.blanks(m) },
 	"stream":  func(_ *loader, r reader, made *route, m member) { made.stream = r.blanks(m) },
 	"then":    func(_ *loader, r reader, made *route, m member) { made.then = r.blanks(m) },
+	"message": func(_ *loader, r reader, made *route, m member) { made.message = r.blanks(m) },
+	"errors":  func(_ *loader, r reader, made *route, m member) { made.reasons = parseReasons(r, m) },
 	"from":    func(_ *loader, r reader, made *route, m member) { made.from = parseSources(r, m) },
 	"wait":    func(_ *loader, r reader, made *route, m member) { made.wait = r.duration(m, maxWait) },
 	"form":    func(_ *loader, r reader, made *route, m member) { made.formAt = r.text(m) },
@@ -139,19 +144,21 @@ func (r *route) faults(options []member) (faults []string) {
 	switch {
 	case len(actions) > 1:
 		fault("has %s; choose one", strings.Join(actions, " and "))
-	case len(actions) == 0 && !given["page"]:
+	case len(actions) == 0 && !given["page"] && !given["with"]:
 		fault("needs a page, a request, a notify or events")
 	case len(actions) == 0 && r.method != "GET":
-		fault("a page without a request needs the method GET")
+		fault("a page or with needs the method GET, unless there is a request")
 	case r.socket != nil && (r.method != "GET" || given["page"]):
 		fault("socket needs the method GET, and no page")
+	case len(actions) > 0 && given["with"] && !given["page"]:
+		fault("with needs page")
 	case r.events != nil && r.method != "GET":
 		fault("events needs the method GET")
 	case r.method == "GET" && r.notify != nil, r.method == "GET" && r.request != nil && !r.request.isUnrecorded():
 		fault("GET must change nothing, since other sites can make browsers send it: use POST, or a request with recorded: false")
 	}
 	for name, of := range map[string][]string{
-		"with": {"page"}, "changes": {"with"}, "stream": {"request", "notify", "socket"}, "then": {"request", "notify"}, "from": {"request", "notify", "page", "socket"},
+		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket"}, "then": {"request", "notify"}, "from": {"request", "notify", "page", "with", "socket"},
 		"wait": {"request"}, "form": {"request", "notify"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {

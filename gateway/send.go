@@ -15,10 +15,14 @@ import (
 
 // follow carries out a route's action.
 func (x *exchange) follow(rt *route) error {
+	x.route = rt
 	x.varyByAccept()
 	var wrong invalid
 	var err error
 	if x.fields, wrong, err = rt.receive(x.r, x.user); err != nil {
+		return err
+	}
+	if err := x.takeMethod(rt); err != nil {
 		return err
 	}
 	if x.once, err = x.takeKey(rt); err != nil {
@@ -35,6 +39,8 @@ func (x *exchange) follow(rt *route) error {
 		return x.serveSocket(rt)
 	case rt.events != nil:
 		return x.sendEvents(rt)
+	case rt.page == nil:
+		return x.sendData(rt)
 	case rt.isEndless(x.r):
 		return x.sendBlocks(rt)
 	default:

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -49,6 +50,10 @@ type Site struct {
 	routes  []*route
 	assets  []*assets
 	buckets []bucket
+
+	errorPages     map[int]*page // by status, or otherErrors
+	reasons        ownReasons    // for wrong fields
+	hasFormMethods bool          // a route has one of formMethods
 
 	siteText  []byte   // site.yaml
 	typesText []byte   // types.yaml
@@ -140,7 +145,7 @@ func (l *loader) loadSite() {
 	l.site.siteText = text
 	r := reader{siteFile, &l.faults}
 	top := map[string]*yaml.Node{}
-	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers") {
+	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers", "errors", "error_pages") {
 		top[m.name] = m.value
 		switch m.name {
 		case "guard":
@@ -154,6 +159,10 @@ func (l *loader) loadSite() {
 			l.site.origins.parse(r, m)
 		case "buckets":
 			l.parseBuckets(r, m)
+		case "errors":
+			l.site.reasons = parseReasons(r, m)
+		case "error_pages":
+			l.parseErrorPages(r, m)
 		case "docs":
 			l.site.docs = r.flag(m)
 		}
@@ -176,6 +185,7 @@ func (l *loader) loadSite() {
 	}
 	for _, route := range l.site.routes {
 		l.findForm(r, route)
+		l.site.hasFormMethods = l.site.hasFormMethods || slices.Contains(formMethods, route.method)
 	}
 }
 

@@ -115,7 +115,7 @@ func signBook(t *testing.T, home string, origin ...string) {
 	greeting := events("id: ")
 	form := "Idempotency-Key=" + find(`name="Idempotency-Key" value="(\w+)"`) + "&name=" + name
 
-	if got, page := v.load(http.MethodPost, link, form+"&text=", origin...); got.StatusCode != 422 || !strings.Contains(page, "<em>must have") {
+	if got, page := v.load(http.MethodPost, link, form+"&text=", origin...); got.StatusCode != 422 || !strings.Contains(page, "must not be empty") {
 		t.Errorf("an empty text got %s: %s", got.Status, page)
 	}
 	got, page := v.load(http.MethodPost, link, form+"&text=Hello", origin...)

@@ -1,7 +1,7 @@
 // Keeps the live blocks of a page true: the elements with data-live="NAME" show the block NAME.
 // It has one stream open while the page is seen, and misses nothing in between.
 (() => {
-  const {events, last: first} = document.currentScript.dataset;
+  const {events, refused, last: first} = document.currentScript.dataset;
   let last = first; // the place up to which the blocks are true
   let stream, timer;
 
@@ -26,7 +26,8 @@
     stream.addEventListener("blocks", show);
     stream.addEventListener("reset", () => {
       close();
-      later(() => location.reload(), 2000);
+      // To reload the answer to a refused form would send the form again.
+      later(() => (refused === undefined ? location.reload() : location.replace(events)), 2000);
     });
     stream.addEventListener("error", () => {
       // The browser comes back by itself, but not after an answer such as 502.

@@ -1,0 +1,109 @@
+package gateway
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+const (
+	// maxList is how many keys or events a page gets of each of its lists.
+	maxList = 1000
+	// maxPagedBytes ends a part of a paged list of events. The cluster ends lists of keys at the same size.
+	maxPagedBytes = 1 << 20
+	// emptyKey is the cursor of the key that equals its list's prefix. No key has a control character.
+	emptyKey = "\x00"
+)
+
+// list is a sorted list of keys or events. A cursor is a text that names an item's place in it, also
+// after the item is deleted.
+type list[T any] struct {
+	// scan returns up to limit items that follow a cursor, upwards or down, and whether there are more.
+	// With an empty cursor it begins at one end.
+	scan   func(cursor string, down bool, limit int) (items []T, more bool, err error)
+	cursor func(T) string
+}
+
+// Entry is a key as a page shows it.
+type Entry struct {
+	Key   string // without the prefix that site.yaml names
+	Value any
+}
+
+// keysAt returns the keys that begin with a prefix: none if there is no such bucket yet.
+func (x *exchange) keysAt(bucket, prefix string, decode decoder) list[Entry] {
+	scan := func(cursor string, down bool, limit int) ([]Entry, bool, error) {
+		read := x.client.Bucket(bucket).Page
+		if down {
+			read = x.client.Bucket(bucket).PageReverse
+		}
+		if cursor != "" {
+			cursor = prefix + strings.TrimPrefix(cursor, emptyKey)
+		}
+		page, err := read(x.context(), prefix, cursor, limit, client.KeyReadOptions{})
+		if err != nil && event.CodeOf(err) != event.CodeNotFound {
+			return nil, false, err
+		}
+		items := make([]Entry, len(page.Keys))
+		for i, k := range page.Keys {
+			items[i] = Entry{strings.TrimPrefix(k.Key, prefix), decode(k.ContentType, k.Value)}
+		}
+		return items, page.More, nil
+	}
+	return list[Entry]{scan, func(e Entry) string { return cmp.Or(e.Key, emptyKey) }}
+}
+
+// Happened is an event as a page shows it.
+type Happened struct {
+	event.Recorded
+	Data any
+}
+
+// eventsOf returns the events of a stream. Their cursors are positions.
+func (x *exchange) eventsOf(stream string, paged bool, decode decoder) list[Happened] {
+	scan := func(cursor string, down bool, limit int) (items []Happened, more bool, err error) {
+		q := client.Query{Stream: stream, Reverse: down, Limit: uint64(limit) + 1, Consistency: client.Linearizable}
+		if cursor != "" {
+			at, err := strconv.ParseUint(cursor, 10, 63)
+			switch {
+			case err != nil:
+				return nil, false, event.Errorf(event.CodeInvalid, "after and before must be positions of events")
+			case !down:
+				q.From = event.Position(at + 1)
+			case at <= 1:
+				return nil, false, nil
+			default:
+				q.To = event.Position(at - 1)
+			}
+		}
+		items, more, err = x.scanEvents(q, paged, decode)
+		switch {
+		case cursor == "" || event.CodeOf(err) != event.CodeCompacted:
+			return items, more, err
+		case down: // retention has deleted all earlier events
+			return nil, false, nil
+		}
+		q.From = 0
+		return x.scanEvents(q, paged, decode)
+	}
+	return list[Happened]{scan, func(e Happened) string { return e.Position.String() }}
+}
+
+// scanEvents reads events. The query asks for one more than it returns, to learn whether there are more.
+func (x *exchange) scanEvents(q client.Query, paged bool, decode decoder) (items []Happened, more bool, err error) {
+	size := 0
+	for e, err := range x.client.Read(x.context(), q) {
+		if err != nil {
+			return nil, false, err
+		}
+		if uint64(len(items)) == q.Limit-1 || paged && size >= maxPagedBytes {
+			return items, true, nil
+		}
+		items = append(items, Happened{e, decode(e.DataContentType, e.Event.Data)})
+		size += len(e.Event.Data)
+	}
+	return items, false, nil
+}
