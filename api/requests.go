@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/router"
 )
@@ -55,9 +56,14 @@ func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, e
 		if c.grants() == nil {
 			return c.stillNeeds()
 		}
-		return c.stillNeeds(core.Appends([]byte(request.Stream), request.Event)...)
+		rights := core.Appends([]byte(request.Stream), request.Event)
+		if request.Origin != "" {
+			rights = append(rights, core.Right{Verb: core.Connect, Object: core.Links, Name: request.Link})
+		}
+		return c.stillNeeds(rights...)
 	}
-	if s.cfg.Types.IsUnrecorded(string(typ)) {
+	// A switch need not know the types: an unrecorded request comes over a link without a key.
+	if s.cfg.Types.IsUnrecorded(string(typ)) || request.Origin != "" && request.Once == nil && !s.cfg.Types.Has(string(typ)) {
 		if err := mayAsk(); err != nil {
 			return nil, err
 		}
@@ -76,8 +82,21 @@ func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, e
 	if err = cmp.Or(withheld(ctx, mayAsk()), committed(err)); err != nil {
 		return nil, err
 	}
+	if request.Gather <= 1 && hasNoResponder(outcome) {
+		return nil, event.Errorf(event.CodeNoResponder, "no linked cluster receives a request of type %s", typ)
+	}
 	outcome.Replayed = sent.GetReplayed()
 	return &outcomeFrame{Bytes: outcome.Encode()}, nil
+}
+
+// hasNoResponder reports whether the links have found no cluster that answers a request.
+func hasNoResponder(o *wire.RequestOutcome) bool {
+	var r wire.Recorded
+	if len(o.Responses) != 1 || r.Decode(o.Responses[0]) != nil {
+		return false
+	}
+	h, err := event.ScanHeader(r.Event)
+	return err == nil && string(h.Type) == forward.NoResponderType
 }
 
 // decodeRequest returns a request and its event's type. If the event has no kind, the frame gets one.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
@@ -54,6 +55,8 @@ type OpResult struct {
 	Run     uint64
 	Started bool
 	Err     *event.Error
+
+	timeLeft time.Duration // of a claimed request
 }
 
 // Result is the result of a commit.
@@ -82,6 +85,7 @@ func newResult(r *wire.CommitResult) (Result, error) {
 		}
 		result.Results[i].Key = KeyChanged{event.Position(op.KeyRevision), event.Position(op.KeyPrevious)}
 		result.Results[i].Run, result.Results[i].Started = op.Run, op.Started
+		result.Results[i].timeLeft = time.Duration(op.TimeLeft)
 		if op.Transaction != nil {
 			var err error
 			if result.Results[i].Txn, err = newKeyTxnResult(op.Transaction); err != nil {

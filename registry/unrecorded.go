@@ -23,3 +23,12 @@ func (r *Registry) CheckUnrecorded(encoded []byte) *event.Error {
 	}
 	return r.known.Load().checkAs(encoded, false)
 }
+
+// Has reports whether a type is registered.
+func (r *Registry) Has(typ string) bool {
+	if r == nil {
+		return false
+	}
+	_, there := r.known.Load().types[typ]
+	return there
+}

@@ -90,6 +90,9 @@ func (m *Machine) checkSend(o sendOp) error {
 			return err
 		}
 	}
+	if err := checkForwarded(&o); err != nil {
+		return err
+	}
 	return m.checkEvent(o.stream, o.event, event.KindRequest)
 }
 

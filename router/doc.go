@@ -39,7 +39,7 @@
 //	'p' BE8 generation, BE8 position     pending: key's hash, due, timer, failed attempts;
 //	                                     or done: position of the commit that settled it
 //	'd' BE8 id, BE8 position             dead letter: generation, stamp, failed attempts
-//	'r' BE8 position                     request: state, deadline, gather, responses
+//	'r' BE8 position                     request: state, deadline, gather, responses, claims
 //	'x' BE8 generation or id             garbage: rows to be swept, see garbage.go
 //	'u' BE8 position                     a request that was given up, its caller not told
 //	'a' BE8 position                     an event that announces a dead letter or lost events
@@ -69,6 +69,9 @@
 // Requests of types that are not recorded have no rows. The leader keeps them in memory (lead_ask.go,
 // lead_asked.go); if it is lost, who asked asks the next one.
 //
+// The subscriptions of links take requests to other clusters. Claims and withdrawals give such a
+// request one effect in all clusters (forward.go, lead_forward.go).
+//
 // A fetch is a member that stays for one answer (lead_fetch.go). Its leases outlast it, and whoever
 // shows their tokens renews them.
 //
@@ -89,6 +92,8 @@
 //	not told yet                                leader does, if nobody answers before
 //	a client dies, which sent a commit          another one with the same key changes nothing
 //	with an idempotency key                     and gets the first position, or the first answer
+//	a link has claimed a request, and its       the request waits for a member of the same cluster,
+//	member is gone                              which repeats it there under the same key
 //	the deadline of a request passes            respond compares the time of its entry, and the
 //	before its timer fires                      timer ends the request if it is still open
 package router

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -50,6 +51,7 @@ type Router struct {
 	logger  *slog.Logger
 	leading atomic.Pointer[dispatcher] // nil while this node does not lead
 	waiting waiting
+	change  atomic.Pointer[forward.Change] // the next change of a subscription; nil: nobody waits for it
 	counts  counts
 }
 
@@ -84,6 +86,7 @@ func (r *Router) StateMachine() core.StateMachine {
 
 func (r *Router) observe(index uint64, notes []any) {
 	r.waiting.wake(notes)
+	r.tellChange(notes)
 	if d := r.leading.Load(); d != nil {
 		d.inbox.put(index, notes)
 	}
@@ -122,6 +125,7 @@ type dispatcher struct {
 	unwritten []*queue
 	answering answering
 	questions questions
+	aside     map[event.Position]aside
 	fetches   fetches
 	// questionsFirst belongs to the dispatcher's goroutine.
 	questionsFirst bool
@@ -147,7 +151,7 @@ type dispatcher struct {
 func newDispatcher(node Node, logger *slog.Logger, counts *counts) *dispatcher {
 	return &dispatcher{
 		node: node, logger: logger, counts: counts, inbox: inbox{wake: make(chan struct{}, 1)},
-		queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}, keepGone: maxGone,
+		queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}, aside: map[event.Position]aside{}, keepGone: maxGone,
 	}
 }
 
@@ -236,6 +240,7 @@ func (d *dispatcher) tick() error {
 			d.tickQueue(q, now)
 		}
 		d.tickQuestions(now)
+		d.tickAside(now)
 		d.checkpoint()
 		if err := d.sweep(); err != nil {
 			return err

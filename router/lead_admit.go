@@ -5,7 +5,9 @@ import (
 	"github.com/edri-io/edri/internal/ops"
 )
 
-func (r *Router) admits(op uint32) bool { return op == ops.Settle || op == ops.SendRequest }
+func (r *Router) admits(op uint32) bool {
+	return op == ops.Settle || op == ops.SendRequest || op == ops.ClaimRequest
+}
 
 // admit is the leader's check: of settlements against its leases, and of calls against the subscriptions, since a call that nobody receives waits for nothing.
 func (r *Router) admit(op uint32, body []byte) *event.Error {
@@ -22,6 +24,8 @@ func (r *Router) admit(op uint32, body []byte) *event.Error {
 		return event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
 	case op == ops.SendRequest:
 		return d.admitRequest(body)
+	case op == ops.ClaimRequest:
+		return d.admitClaim(body)
 	}
 	s, err := decodeSettle(body)
 	if err != nil {
@@ -81,7 +85,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 // as counted once any is, since suspects are counted anyway.
 func (d *dispatcher) counted(it *item, t token) bool {
 	switch it.state {
-	case stateReady, stateUncovered, stateSuspect:
+	case stateReady, stateAside, stateUncovered, stateSuspect:
 		return t.term == d.term || t.over(it.attempts) || t.attempt == 0 && it.attempts > 0
 	}
 	return true

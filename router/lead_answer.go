@@ -105,10 +105,14 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	if err != nil {
 		return err
 	}
-	if r, _, err := RequestOf(v, p); err != nil || r.Deadline <= d.node.Now() {
+	r, _, err := RequestOf(v, p)
+	if err != nil || r.Deadline <= d.node.Now() {
 		return err // its timer ends it
 	}
 	for q := range d.matcher.matching(&h, rec.Stream) {
+		if q.forwards && q.ID != u.id && d.linksAreDone(u.id, &rec, &h, &r.claims) {
+			continue
+		}
 		if q.open[p] != nil || p > q.position(d.live) {
 			return nil
 		}
@@ -155,16 +159,20 @@ func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *
 
 // problemOf makes the response that says why a subscription gave a request up.
 func problemOf(h *event.Header, answerID, subscription, detail string) event.Event {
+	data := append([]byte(nil), `{"type":"`+event.ProblemGivenUp+`","title":"the request was given up","status":500,"detail":`...)
+	data = append(event.AppendQuoted(data, detail), `,"subscription":`...)
+	data = append(event.AppendQuoted(data, subscription), '}')
+	return responseTo(h, answerID, answerType, data)
+}
+
+// responseTo makes a response of the router, whose data is a problem.
+func responseTo(h *event.Header, id, typ string, data []byte) event.Event {
 	correlation := h.Correlation
 	if correlation == nil {
 		correlation = h.ID
 	}
-	data := append([]byte(nil), `{"type":"`+event.ProblemGivenUp+`","title":"the request was given up","status":500,"detail":`...)
-	data = append(event.AppendQuoted(data, detail), `,"subscription":`...)
-	data = append(event.AppendQuoted(data, subscription), '}')
 	return event.Event{
-		ID:     answerID,
-		Source: deadSource, Type: answerType,
+		ID: id, Source: deadSource, Type: typ,
 		DataContentType: "application/problem+json", Data: data,
 		Extensions: map[string]event.Value{
 			event.AttrKind:        event.String(event.KindResponse),

@@ -39,6 +39,7 @@ type question struct {
 	lease    uint32
 	until    int64 // when another member is asked
 	attempts int
+	claims   claims // has only the clusters that declined
 }
 
 // Response answers a request that is not recorded.
@@ -89,7 +90,7 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 	if o.gather != 1 {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has one response, and %d are awaited", o.gather)
 	}
-	if o.once != nil {
+	if o.once != nil && !o.once.forwarded { // the other cluster may record the type
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has no idempotency key: nothing says later that it was made")
 	}
 	d, err := r.leader()
@@ -130,7 +131,7 @@ func (d *dispatcher) ask(principal string, o *sendOp) (*question, error) {
 	}
 	now := d.node.Now()
 	a := &question{
-		record: log.Record{Stamp: now, Stream: stream, Event: encoded, Actor: principal},
+		record: log.Record{Stamp: now, Stream: stream, Event: encoded, Actor: principal, Origin: o.origin},
 		header: h, typ: string(h.Type), deadline: now + o.timeout, done: make(chan Response, 1),
 	}
 	m, there := d.answerer(a)
@@ -161,10 +162,11 @@ func noAnswerer(typ string) *event.Error {
 func (s *questions) expects(typ string, now int64) bool { return now < max(s.all, s.until[typ]) }
 
 // answerer returns the next member that may be asked. there: a member answers the type, though it may
-// have no credit now.
+// have no credit now. Links are asked only if no member here answers the type.
 func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
+	linked := false
 	for q := range d.matcher.matching(&a.header, a.record.Stream) {
-		if q.Paused {
+		if linked = linked || q.forwards; q.Paused || q.forwards {
 			continue
 		}
 		for range q.members {
@@ -178,8 +180,14 @@ func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 			}
 		}
 	}
+	if linked && !there {
+		return d.carrierOf(a)
+	}
 	return nil, there
 }
+
+// hasPassedLinks reports whether some links may not take the request, though they take others of its type.
+func (a *question) hasPassedLinks() bool { return a.record.Origin != "" || len(a.claims.declined) > 0 }
 
 // askMember takes a member's credit for a request.
 func (d *dispatcher) askMember(a *question, m *Member) {

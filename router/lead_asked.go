@@ -26,6 +26,9 @@ func (m *Member) Answer(settle, response []byte) *event.Error {
 		d.askAgain(a, string(s.reason))
 	case s.verb == verbPark:
 		d.refuse(a, string(s.reason))
+	case s.verb == verbSkip && !m.cluster.IsZero(): // that cluster has no responder
+		a.claims.declined = append(a.claims.declined, m.cluster)
+		d.askAgain(a, "")
 	case response == nil:
 		d.refuse(a, "the handler gave no response")
 	default:
@@ -85,7 +88,7 @@ func (d *dispatcher) askAgain(a *question, reason string) {
 
 // askOthers takes its requests from a member that goes.
 func (d *dispatcher) askOthers(m *Member, graceful bool) {
-	if len(m.answers) == 0 {
+	if len(m.answers) == 0 && m.cluster.IsZero() {
 		return
 	}
 	reason := "its member is gone"
@@ -96,7 +99,8 @@ func (d *dispatcher) askOthers(m *Member, graceful bool) {
 	for typ := range m.answers {
 		d.questions.until[typ] = now + int64(returnTime)
 	}
-	m.answers = nil // it is not asked again
+	m.queue.expectedUntil = now + int64(returnTime)
+	m.answers, m.cluster = nil, event.Epoch{} // it is not asked again
 	for _, a := range d.questions.open {
 		if a.member == m {
 			d.askAgain(a, reason)
@@ -112,6 +116,9 @@ func (d *dispatcher) askMembers() {
 	for _, line := range s.waiting {
 		for _, a := range slices.Clone(line) {
 			m, _ := d.answerer(a)
+			if m == nil && a.hasPassedLinks() {
+				continue
+			}
 			if m == nil {
 				break
 			}
@@ -131,12 +138,15 @@ func (d *dispatcher) tickQuestions(now int64) {
 		}
 	}
 	for typ, line := range s.waiting {
-		if _, there := d.answerer(line[0]); there || s.expects(typ, now) {
+		_, there := d.answerer(line[0])
+		if s.expects(typ, now) || there && !slices.ContainsFunc(line, (*question).hasPassedLinks) {
 			continue
 		}
 		for _, a := range slices.Clone(line) {
-			s.drop(a)
-			a.done <- Response{err: noAnswerer(typ)}
+			if _, there := d.answerer(a); !there {
+				s.drop(a)
+				a.done <- Response{err: noAnswerer(typ)}
+			}
 		}
 	}
 	for typ, until := range s.until {

@@ -47,9 +47,18 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			d.skip(q, it) // nobody takes a response any more
 			return nil
 		}
+		if !request.claims.holder.IsZero() && q.handles(h.Type) {
+			d.skip(q, it) // another cluster began it before this handler came
+			return nil
+		}
+	}
+	var m *Member
+	if !q.forwards {
+		m = q.nextMember()
+	} else if m = d.carrier(v, q, it, rec, h, &request); m == nil {
+		return nil
 	}
 	it.crashed = false
-	m := q.nextMember()
 	d.leases++
 	d.counts.delivered(it.attempts)
 	now, wait := d.node.Now(), int64(q.Config.AckWait)

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/log"
 )
 
@@ -54,6 +55,7 @@ type Member struct {
 	ready      chan struct{}
 	answers    map[string]bool // types of requests that are not recorded
 	fetch      *fetch          // nil: it has a stream
+	cluster    event.Epoch     // to which it takes requests, if its queue forwards them
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
 	queue   *queue
@@ -87,6 +89,9 @@ func (d *dispatcher) join(j Join) (*Member, error) {
 	}
 	m.queue = q
 	q.members = append(q.members, m)
+	if q.forwards {
+		m.cluster, j.Answers = forward.ClusterOf(j.Name), nil
+	}
 	m.answers = make(map[string]bool, len(j.Answers))
 	for _, typ := range j.Answers {
 		m.answers[typ] = true

@@ -15,6 +15,7 @@ func (d *dispatcher) note(notes []any) error {
 		case noteDone:
 			d.counts.settled(n.verb, n.dead)
 			d.answering.settled(n.position)
+			d.takeUp(n.position)
 			if q := d.byGeneration[n.generation]; q != nil {
 				d.counts.took(q.open[n.position], n.verb, now)
 				q.attempts.finish(n.dead)
@@ -65,6 +66,9 @@ func (d *dispatcher) note(notes []any) error {
 			d.answering.lookAt(n.position)
 		case noteRequest: // see waiting too
 			delete(d.answering.open, n.position)
+			d.takeUp(n.position)
+		case noteDeclined:
+			d.takeUp(n.position)
 		default:
 			panic(fmt.Sprintf("router: note %T", n))
 		}

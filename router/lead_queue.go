@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/log"
 )
 
@@ -22,6 +23,10 @@ import (
 type queue struct {
 	Subscription
 	order orderKey
+	// forwards: it belongs to a link, see lead_forward.go. expectedUntil: a member has gone, and may
+	// come back before this time.
+	forwards      bool
+	expectedUntil int64
 
 	committed, proposed, matched event.Position
 	// live: everything up to the dispatcher's live was looked at. Then matched is
@@ -80,7 +85,7 @@ type queue struct {
 
 func newQueue(s Subscription) *queue {
 	return &queue{
-		Subscription: s, order: parseOrderKey(s.Config.OrderingKey),
+		Subscription: s, order: parseOrderKey(s.Config.OrderingKey), forwards: forward.IsSubscription(s.Config.Name),
 		committed: s.Cursor, proposed: s.Cursor, matched: s.Cursor, pinned: s.Cursor,
 		open: map[event.Position]*item{}, keys: map[uint64]*line{}, barriers: map[event.Position]uint64{},
 	}

@@ -53,7 +53,7 @@ func (p *pace) look(now int64, waits bool, begun func() bool) {
 // waits reports whether events wait that could be finished.
 func (q *queue) waits() bool {
 	held, _ := q.held() // they wait for a person, see judgeHeld
-	return !q.Paused && (len(q.open) > held || q.more || len(q.ahead) > 0)
+	return !q.Paused && (len(q.open) > held+q.in[stateAside] || q.more || len(q.ahead) > 0)
 }
 
 // begun reports whether a member has a first attempt.

@@ -6,7 +6,10 @@ import "github.com/edri-io/edri/event"
 
 // noteSubscription says that a subscription was created, updated, paused or let go on,
 // sought, or deleted: its row is to be read again.
-type noteSubscription struct{ name string }
+type noteSubscription struct {
+	name  string
+	stamp int64
+}
 
 // noteAdvanced says that the cursor of a generation moved.
 type noteAdvanced struct {
@@ -62,6 +65,9 @@ type noteDismissed struct {
 
 // noteUnanswered says that a subscription gave a request up whose caller waits.
 type noteUnanswered struct{ position event.Position }
+
+// noteDeclined says that a cluster has declined a request, so that another may claim it.
+type noteDeclined struct{ position event.Position }
 
 // noteRequest says that a request has all its responses or expired.
 type noteRequest struct{ position event.Position }

@@ -25,6 +25,8 @@ type onceOp struct {
 	key    []byte
 	digest []byte
 	keep   int64
+	// forwarded: the key is of a request from another cluster. It has no digest.
+	forwarded bool
 }
 
 func decodeOnce(b []byte) (onceOp, error) {
@@ -83,12 +85,15 @@ func parseUsed(row []byte) (usedRow, error) {
 
 // usedKey is the key of the row. It is short, however long the names are.
 // All nodes share their keys, because a browser may retry at the gateway of another node.
-func usedKey(principal string, key []byte) []byte {
+func (o *onceOp) usedKey(principal string) []byte {
 	const nodes = "node/"
-	if strings.HasPrefix(principal, nodes) {
+	switch {
+	case o.forwarded:
+		principal = forwardedKeys
+	case strings.HasPrefix(principal, nodes):
 		principal = nodes
 	}
-	sum := sha256.Sum256(wire.AppendText(wire.AppendText(nil, principal), key))
+	sum := sha256.Sum256(wire.AppendText(wire.AppendText(nil, principal), o.key))
 	return append([]byte{kindUsed}, sum[:16]...)
 }
 
@@ -109,7 +114,7 @@ func (o *onceOp) firstUse(row []byte) (event.Position, error) {
 // claim returns where the commit stands that used a key first. If there is none, used is false, and the key
 // counts from now on: the caller has to keep it.
 func (m *Machine) claim(tx *core.Tx, o *onceOp) (first event.Position, used bool, err error) {
-	row, err := tx.Get(usedKey(tx.Principal(), o.key))
+	row, err := tx.Get(o.usedKey(tx.Principal()))
 	if err != nil {
 		return 0, false, err
 	}
@@ -122,7 +127,7 @@ func (m *Machine) claim(tx *core.Tx, o *onceOp) (first event.Position, used bool
 
 // keep has a claimed key stand for a commit until a time.
 func (m *Machine) keep(tx *core.Tx, o *onceOp, first event.Position, until int64) {
-	key := usedKey(tx.Principal(), o.key)
+	key := o.usedKey(tx.Principal())
 	tx.Put(key, usedRow{first, o.digest}.append(nil))
 	m.timers.Set(tx, m, until, append([]byte{timerUsed}, key[1:]...))
 }

@@ -24,7 +24,10 @@ func setOnce(f *wire.Fields, dst **onceOp) {
 }
 
 func levelOfSend(o sendOp) uint32 {
-	if o.once != nil {
+	switch {
+	case o.origin != "":
+		return feature.ForwardedRequests
+	case o.once != nil:
 		return feature.IdempotencyKeys
 	}
 	return feature.First
@@ -42,7 +45,7 @@ func (o *sendOp) keptUntil(now, deadline int64) int64 {
 // setDigest sets the digest by which two requests with one key are compared, if the caller gave none. Events
 // of two programs differ in their ids, sources and times.
 func (o *sendOp) setDigest() error {
-	if len(o.once.digest) > 0 {
+	if len(o.once.digest) > 0 || o.once.forwarded {
 		return nil
 	}
 	h, err := event.ScanHeader(o.event)
@@ -67,6 +70,9 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if used && o.once.forwarded && first == 0 {
+		return nil, event.Errorf(event.CodeNoResponder, "the request was withdrawn from this cluster")
+	}
 	if used {
 		tx.Excuse()
 		return sent(first, true, true), nil
@@ -87,7 +93,7 @@ func SentBefore(v *core.View, principal string, send []byte) (event.Position, er
 	if err != nil || o.once == nil {
 		return 0, err
 	}
-	row, err := v.Get(machineName, usedKey(principal, o.once.key))
+	row, err := v.Get(machineName, o.once.usedKey(principal))
 	if row == nil || err != nil {
 		return 0, err
 	}

@@ -49,6 +49,9 @@ type sendOp struct {
 	call    bool
 	gather  int
 	once    *onceOp // nil: no idempotency key
+	// A request from another cluster has an origin (package origin), and the name of the link that brings it.
+	origin string
+	link   []byte
 }
 
 // respondOp is an edri.v1.Respond.
@@ -103,9 +106,16 @@ func decodeSend(b []byte) (sendOp, error) {
 			f.SetInt(&o.gather)
 		case 6:
 			setOnce(&f, &o.once)
+		case 7:
+			f.SetString(&o.origin)
+		case 8:
+			f.SetBytes(&o.link)
 		default:
 			f.Unknown()
 		}
+	}
+	if o.once != nil {
+		o.once.forwarded = o.origin != ""
 	}
 	// Entries depend on these defaults: they never change.
 	if o.timeout == 0 {

@@ -25,6 +25,7 @@ func (m *Machine) send(tx *core.Tx, o sendOp) ([]byte, error) {
 }
 
 func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, duplicate bool, err error) {
+	tx.Arrives(o.origin)
 	position, revision, err := tx.Append(string(o.stream), event.ExpectAny, o.event)
 	if err != nil {
 		return 0, false, err

@@ -2,6 +2,7 @@ package router
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -18,12 +19,16 @@ const (
 // request is the row of a request:
 //
 //	version | state | BE8 deadline | uvarint gather | uvarint count | uvarint positions …
+//	text sender | 16 bytes holder | 16 bytes for each cluster that has declined
+//
+// The row ends before the holder if no cluster has claimed it, and before an empty sender too.
 type request struct {
 	state     byte
 	deadline  int64 // until when responses are taken, in nanoseconds since 1970
 	gather    int   // how many are awaited
 	responses []event.Position
-	sender    string // principal; it ends the row, and is not there if it is empty
+	sender    string // principal
+	claims
 }
 
 func (r *request) append(dst []byte) []byte {
@@ -33,8 +38,15 @@ func (r *request) append(dst []byte) []byte {
 	for _, p := range r.responses {
 		dst = binary.AppendUvarint(dst, uint64(p))
 	}
-	if r.sender != "" {
+	claimed := !r.holder.IsZero() || len(r.declined) > 0
+	if r.sender != "" || claimed {
 		dst = wire.AppendText(dst, r.sender)
+	}
+	if claimed {
+		dst = append(dst, r.holder[:]...)
+	}
+	for _, cluster := range r.declined {
+		dst = append(dst, cluster[:]...)
 	}
 	return dst
 }
@@ -54,8 +66,19 @@ func parseRequest(row []byte) (request, error) {
 	}
 	if r.More() {
 		q.sender = string(r.Text())
-		if q.sender == "" {
+		if q.sender == "" && !r.More() {
 			r.Fail()
+		}
+	}
+	const idBytes = len(q.holder)
+	if r.Len()%idBytes != 0 {
+		r.Fail()
+	}
+	if r.More() {
+		ids := r.Rest()
+		q.holder = event.Epoch(ids)
+		for id := range slices.Chunk(ids[idBytes:], idBytes) {
+			q.declined = append(q.declined, event.Epoch(id))
 		}
 	}
 	return q, r.Done(errRow, "request")

@@ -101,7 +101,7 @@ func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []b
 	}
 	s.config, s.actor = config, []byte(tx.Principal())
 	putSubscription(tx, name, &s)
-	tx.Note(noteSubscription{string(name)})
+	tx.Note(noteSubscription{string(name), tx.Stamp()})
 	return changed(s.generation, false), nil
 }
 
@@ -118,7 +118,7 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 		return nil, err
 	}
 	tx.Delete(subscriptionKey(name))
-	tx.Note(noteSubscription{string(name)})
+	tx.Note(noteSubscription{string(name), tx.Stamp()})
 	return nil, count(tx, -1)
 }
 
@@ -131,7 +131,7 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 	if s.paused != o.paused || !bytes.Equal(s.note, o.note) {
 		s.paused, s.note = o.paused, o.note
 		putSubscription(tx, o.name, &s)
-		tx.Note(noteSubscription{string(o.name)})
+		tx.Note(noteSubscription{string(o.name), tx.Stamp()})
 	}
 	return changed(s.generation, false), nil
 }
@@ -169,7 +169,7 @@ func begin(tx *core.Tx, name []byte, s *subscription, cursor event.Position) err
 		return err
 	}
 	putProgress(tx, s.generation, &g)
-	tx.Note(noteSubscription{string(name)})
+	tx.Note(noteSubscription{string(name), tx.Stamp()})
 	return nil
 }
 

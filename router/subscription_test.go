@@ -37,7 +37,7 @@ func TestSubscriptionIsCreatedUpdatedPausedDeleted(t *testing.T) {
 	}
 	h.must(pauseOf("s", true, "night"))
 	h.must(update("s", &edriv1.SubscriptionConfig{MaxDeliver: 5, OrderingKey: "subject"}))
-	if got := h.told(); got != "Subscription{s} Subscription{s}" {
+	if got := h.told(); got != "Subscription{s 1000} Subscription{s 1000}" {
 		t.Errorf("told %q", got)
 	}
 	h.reopen()
@@ -187,7 +187,7 @@ func TestSeekBeginsANewGeneration(t *testing.T) {
 	if n <= g {
 		t.Errorf("generation %d after %d", n, g)
 	}
-	if got := h.told(); got != "Subscription{s}" {
+	if got := h.told(); got != "Subscription{s 1000}" {
 		t.Errorf("told %q", got)
 	}
 	h.expectState("s", "cursor 1;; 2(1)")

@@ -30,9 +30,13 @@ func (m *Machine) StateMachine() core.StateMachine {
 			Needs(settles),
 		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(feature.IdempotencyKeys).Guards(m.passed),
 		core.Op(ops.SendRequest, "send_request", decodeSend, m.checkSend, m.send).SinceFor(levelOfSend).
-			Needs(func(o sendOp) []core.Right { return core.Appends(o.stream, o.event) }),
+			Needs(sends),
 		core.Op(ops.Respond, "respond", decodeRespond, m.checkRespond, m.respond).
 			NeedsIn(responds),
+		core.Op(ops.ClaimRequest, "claim_request", decodeClaim, checkClaim, claimRequest).Since(feature.ForwardedRequests).
+			Needs(func(o claimOp) []core.Right { return on(core.Consume, o.name) }),
+		core.Op(ops.WithdrawRequest, "withdraw_request", decodeWithdraw, checkWithdraw, m.withdraw).Since(feature.ForwardedRequests).
+			Needs(func(o withdrawOp) []core.Right { return []core.Right{connects(o.link)} }),
 
 		// The leader's own, see ops_leader.go.
 		core.Op(ops.Advance, "advance", decodeAdvance, nil, m.advance),

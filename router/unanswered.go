@@ -65,6 +65,9 @@ func takenUp(tx *core.Tx, id uint64, p event.Position) error {
 // effect where the request is over by now or the dead letter was redriven, so that it may
 // be proposed again.
 func (m *Machine) answer(tx *core.Tx, o answerOp) ([]byte, error) {
+	if o.id == 0 {
+		return nil, m.answerUnclaimed(tx, o)
+	}
 	is, err := isUnanswered(tx, o.id, o.request)
 	if !is || err != nil {
 		return nil, err

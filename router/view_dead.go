@@ -70,6 +70,8 @@ type Request struct {
 	Gather    int   // how many responses are awaited
 	Responses []event.Position
 	Sender    string // principal; empty: anonymous, or from before there were rights
+
+	claims claims
 }
 
 // RequestOf returns the request at a position, false if there is none or its outcome is
@@ -80,5 +82,5 @@ func RequestOf(v *core.View, position event.Position) (Request, bool, error) {
 		return Request{}, false, err
 	}
 	r, err := parseRequest(row)
-	return Request{State: RequestState(r.state), Deadline: r.deadline, Gather: r.gather, Responses: r.responses, Sender: r.sender}, err == nil, err
+	return Request{State: RequestState(r.state), Deadline: r.deadline, Gather: r.gather, Responses: r.responses, Sender: r.sender, claims: r.claims}, err == nil, err
 }

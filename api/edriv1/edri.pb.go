@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{99, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{103, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -405,6 +405,8 @@ type Op struct {
 	//	*Op_AdvanceRun
 	//	*Op_SetWorkflowVersion
 	//	*Op_CompleteStep
+	//	*Op_ClaimRequest
+	//	*Op_WithdrawRequest
 	Op            isOp_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -852,6 +854,24 @@ func (x *Op) GetCompleteStep() *CompleteStep {
 	return nil
 }
 
+func (x *Op) GetClaimRequest() *ClaimRequest {
+	if x != nil {
+		if x, ok := x.Op.(*Op_ClaimRequest); ok {
+			return x.ClaimRequest
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetWithdrawRequest() *WithdrawRequest {
+	if x != nil {
+		if x, ok := x.Op.(*Op_WithdrawRequest); ok {
+			return x.WithdrawRequest
+		}
+	}
+	return nil
+}
+
 type isOp_Op interface {
 	isOp_Op()
 }
@@ -1038,6 +1058,14 @@ type Op_CompleteStep struct {
 	CompleteStep *CompleteStep `protobuf:"bytes,78,opt,name=complete_step,json=completeStep,proto3,oneof"`
 }
 
+type Op_ClaimRequest struct {
+	ClaimRequest *ClaimRequest `protobuf:"bytes,88,opt,name=claim_request,json=claimRequest,proto3,oneof"`
+}
+
+type Op_WithdrawRequest struct {
+	WithdrawRequest *WithdrawRequest `protobuf:"bytes,89,opt,name=withdraw_request,json=withdrawRequest,proto3,oneof"`
+}
+
 func (*Op_Append) isOp_Op() {}
 
 func (*Op_OpenSession) isOp_Op() {}
@@ -1127,6 +1155,10 @@ func (*Op_AdvanceRun) isOp_Op() {}
 func (*Op_SetWorkflowVersion) isOp_Op() {}
 
 func (*Op_CompleteStep) isOp_Op() {}
+
+func (*Op_ClaimRequest) isOp_Op() {}
+
+func (*Op_WithdrawRequest) isOp_Op() {}
 
 // Append adds one event to a stream.
 type Append struct {
@@ -2382,7 +2414,12 @@ type SendRequest struct {
 	// How many responses are awaited; default 1, at most 1,000.
 	Gather uint32 `protobuf:"varint,5,opt,name=gather,proto3" json:"gather,omitempty"`
 	// If the caller has used the key before, no request is made: the answer is that of the first.
-	Once          *Once `protobuf:"bytes,6,opt,name=once,proto3" json:"once,omitempty"`
+	Once *Once `protobuf:"bytes,6,opt,name=once,proto3" json:"once,omitempty"`
+	// Set by links alone, from feature level 4 on: the request's first position and the clusters that
+	// it has passed, as in internal/origin, and the name of the link at this side. Such requests share
+	// their idempotency keys. Without a key, Call does not record one unless its type here says so.
+	Origin        []byte `protobuf:"bytes,7,opt,name=origin,proto3" json:"origin,omitempty"`
+	Link          string `protobuf:"bytes,8,opt,name=link,proto3" json:"link,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2457,6 +2494,20 @@ func (x *SendRequest) GetOnce() *Once {
 		return x.Once
 	}
 	return nil
+}
+
+func (x *SendRequest) GetOrigin() []byte {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+func (x *SendRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
 }
 
 // Once stands first in a commit and names it by an idempotency key. If the caller has used the key
@@ -2591,6 +2642,236 @@ func (x *Respond) GetEvent() *CloudEvent {
 	return nil
 }
 
+// ClaimRequest reserves a request for one cluster, before a link takes it there. It fails with
+// exists if that cluster may not have it, and with already_answered if the request has ended.
+// From feature level 4 on.
+type ClaimRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The link's subscription, which has delivered the request.
+	Subscription string `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	// The request's position.
+	Request uint64 `protobuf:"varint,2,opt,name=request,proto3" json:"request,omitempty"`
+	// The id of the cluster that is to answer.
+	Cluster []byte `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// That cluster has not begun the request and never will. Another cluster may claim it.
+	Decline       bool `protobuf:"varint,4,opt,name=decline,proto3" json:"decline,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimRequest) Reset() {
+	*x = ClaimRequest{}
+	mi := &file_edriv1_edri_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimRequest) ProtoMessage() {}
+
+func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimRequest.ProtoReflect.Descriptor instead.
+func (*ClaimRequest) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ClaimRequest) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
+	}
+	return ""
+}
+
+func (x *ClaimRequest) GetRequest() uint64 {
+	if x != nil {
+		return x.Request
+	}
+	return 0
+}
+
+func (x *ClaimRequest) GetCluster() []byte {
+	if x != nil {
+		return x.Cluster
+	}
+	return nil
+}
+
+func (x *ClaimRequest) GetDecline() bool {
+	if x != nil {
+		return x.Decline
+	}
+	return false
+}
+
+type RequestClaimed struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Until the request's deadline, in nanoseconds.
+	TimeLeft      int64 `protobuf:"varint,1,opt,name=time_left,json=timeLeft,proto3" json:"time_left,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestClaimed) Reset() {
+	*x = RequestClaimed{}
+	mi := &file_edriv1_edri_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestClaimed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestClaimed) ProtoMessage() {}
+
+func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestClaimed.ProtoReflect.Descriptor instead.
+func (*RequestClaimed) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *RequestClaimed) GetTimeLeft() int64 {
+	if x != nil {
+		return x.TimeLeft
+	}
+	return 0
+}
+
+// WithdrawRequest makes sure that a request from another cluster is never made here, unless it
+// was made already. From feature level 4 on.
+type WithdrawRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The idempotency key with which the link has sent the request.
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// The time that the request has left, in nanoseconds. The key is known for an hour longer.
+	Timeout int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The name of the link at this side.
+	Link          string `protobuf:"bytes,3,opt,name=link,proto3" json:"link,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawRequest) Reset() {
+	*x = WithdrawRequest{}
+	mi := &file_edriv1_edri_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawRequest) ProtoMessage() {}
+
+func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
+func (*WithdrawRequest) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *WithdrawRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *WithdrawRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+func (x *WithdrawRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+type RequestWithdrawn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The position of the request if it was made already; 0: it is withdrawn.
+	MadeAt        uint64 `protobuf:"varint,1,opt,name=made_at,json=madeAt,proto3" json:"made_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestWithdrawn) Reset() {
+	*x = RequestWithdrawn{}
+	mi := &file_edriv1_edri_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestWithdrawn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestWithdrawn) ProtoMessage() {}
+
+func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestWithdrawn.ProtoReflect.Descriptor instead.
+func (*RequestWithdrawn) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *RequestWithdrawn) GetMadeAt() uint64 {
+	if x != nil {
+		return x.MadeAt
+	}
+	return 0
+}
+
 type SubscriptionChanged struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Generation uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
@@ -2602,7 +2883,7 @@ type SubscriptionChanged struct {
 
 func (x *SubscriptionChanged) Reset() {
 	*x = SubscriptionChanged{}
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2895,7 @@ func (x *SubscriptionChanged) String() string {
 func (*SubscriptionChanged) ProtoMessage() {}
 
 func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2908,7 @@ func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionChanged.ProtoReflect.Descriptor instead.
 func (*SubscriptionChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SubscriptionChanged) GetGeneration() uint64 {
@@ -2653,7 +2934,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2946,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2959,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Redriven) GetCount() uint32 {
@@ -2697,7 +2978,7 @@ type Dismissed struct {
 
 func (x *Dismissed) Reset() {
 	*x = Dismissed{}
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2709,7 +2990,7 @@ func (x *Dismissed) String() string {
 func (*Dismissed) ProtoMessage() {}
 
 func (x *Dismissed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2722,7 +3003,7 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
 func (*Dismissed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Dismissed) GetCount() uint32 {
@@ -2744,7 +3025,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +3037,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +3050,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Settled) GetPosition() uint64 {
@@ -2800,7 +3081,7 @@ type RequestSent struct {
 
 func (x *RequestSent) Reset() {
 	*x = RequestSent{}
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +3093,7 @@ func (x *RequestSent) String() string {
 func (*RequestSent) ProtoMessage() {}
 
 func (x *RequestSent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +3106,7 @@ func (x *RequestSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestSent.ProtoReflect.Descriptor instead.
 func (*RequestSent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RequestSent) GetPosition() uint64 {
@@ -2862,7 +3143,7 @@ type Responded struct {
 
 func (x *Responded) Reset() {
 	*x = Responded{}
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +3155,7 @@ func (x *Responded) String() string {
 func (*Responded) ProtoMessage() {}
 
 func (x *Responded) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +3168,7 @@ func (x *Responded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Responded.ProtoReflect.Descriptor instead.
 func (*Responded) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Responded) GetPosition() uint64 {
@@ -2928,7 +3209,7 @@ type CommitResult struct {
 
 func (x *CommitResult) Reset() {
 	*x = CommitResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2940,7 +3221,7 @@ func (x *CommitResult) String() string {
 func (*CommitResult) ProtoMessage() {}
 
 func (x *CommitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2953,7 +3234,7 @@ func (x *CommitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResult.ProtoReflect.Descriptor instead.
 func (*CommitResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CommitResult) GetSession() uint64 {
@@ -3023,6 +3304,8 @@ type OpResult struct {
 	//	*OpResult_RunStarted
 	//	*OpResult_RunChanged
 	//	*OpResult_RunAdvanced
+	//	*OpResult_RequestClaimed
+	//	*OpResult_RequestWithdrawn
 	Result        isOpResult_Result `protobuf_oneof:"result"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3030,7 +3313,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3042,7 +3325,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3055,7 +3338,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OpResult) GetResult() isOpResult_Result {
@@ -3254,6 +3537,24 @@ func (x *OpResult) GetRunAdvanced() *RunAdvanced {
 	return nil
 }
 
+func (x *OpResult) GetRequestClaimed() *RequestClaimed {
+	if x != nil {
+		if x, ok := x.Result.(*OpResult_RequestClaimed); ok {
+			return x.RequestClaimed
+		}
+	}
+	return nil
+}
+
+func (x *OpResult) GetRequestWithdrawn() *RequestWithdrawn {
+	if x != nil {
+		if x, ok := x.Result.(*OpResult_RequestWithdrawn); ok {
+			return x.RequestWithdrawn
+		}
+	}
+	return nil
+}
+
 type isOpResult_Result interface {
 	isOpResult_Result()
 }
@@ -3343,6 +3644,14 @@ type OpResult_RunAdvanced struct {
 	RunAdvanced *RunAdvanced `protobuf:"bytes,43,opt,name=run_advanced,json=runAdvanced,proto3,oneof"`
 }
 
+type OpResult_RequestClaimed struct {
+	RequestClaimed *RequestClaimed `protobuf:"bytes,88,opt,name=request_claimed,json=requestClaimed,proto3,oneof"`
+}
+
+type OpResult_RequestWithdrawn struct {
+	RequestWithdrawn *RequestWithdrawn `protobuf:"bytes,89,opt,name=request_withdrawn,json=requestWithdrawn,proto3,oneof"`
+}
+
 func (*OpResult_Appended) isOpResult_Result() {}
 
 func (*OpResult_SessionOpened) isOpResult_Result() {}
@@ -3385,6 +3694,10 @@ func (*OpResult_RunChanged) isOpResult_Result() {}
 
 func (*OpResult_RunAdvanced) isOpResult_Result() {}
 
+func (*OpResult_RequestClaimed) isOpResult_Result() {}
+
+func (*OpResult_RequestWithdrawn) isOpResult_Result() {}
+
 type Appended struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Position uint64                 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`
@@ -3397,7 +3710,7 @@ type Appended struct {
 
 func (x *Appended) Reset() {
 	*x = Appended{}
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3409,7 +3722,7 @@ func (x *Appended) String() string {
 func (*Appended) ProtoMessage() {}
 
 func (x *Appended) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3422,7 +3735,7 @@ func (x *Appended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Appended.ProtoReflect.Descriptor instead.
 func (*Appended) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Appended) GetPosition() uint64 {
@@ -3455,7 +3768,7 @@ type SessionOpened struct {
 
 func (x *SessionOpened) Reset() {
 	*x = SessionOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3467,7 +3780,7 @@ func (x *SessionOpened) String() string {
 func (*SessionOpened) ProtoMessage() {}
 
 func (x *SessionOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3480,7 +3793,7 @@ func (x *SessionOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOpened.ProtoReflect.Descriptor instead.
 func (*SessionOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SessionOpened) GetSession() uint64 {
@@ -3501,7 +3814,7 @@ type ProducerOpened struct {
 
 func (x *ProducerOpened) Reset() {
 	*x = ProducerOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +3826,7 @@ func (x *ProducerOpened) String() string {
 func (*ProducerOpened) ProtoMessage() {}
 
 func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +3839,7 @@ func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerOpened.ProtoReflect.Descriptor instead.
 func (*ProducerOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ProducerOpened) GetSession() uint64 {
@@ -3552,7 +3865,7 @@ type CommitFrame struct {
 
 func (x *CommitFrame) Reset() {
 	*x = CommitFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3564,7 +3877,7 @@ func (x *CommitFrame) String() string {
 func (*CommitFrame) ProtoMessage() {}
 
 func (x *CommitFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3577,7 +3890,7 @@ func (x *CommitFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFrame.ProtoReflect.Descriptor instead.
 func (*CommitFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CommitFrame) GetCommits() []*Commit {
@@ -3596,7 +3909,7 @@ type CommitResultFrame struct {
 
 func (x *CommitResultFrame) Reset() {
 	*x = CommitResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3921,7 @@ func (x *CommitResultFrame) String() string {
 func (*CommitResultFrame) ProtoMessage() {}
 
 func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3934,7 @@ func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResultFrame.ProtoReflect.Descriptor instead.
 func (*CommitResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CommitResultFrame) GetResults() []*CommitResult {
@@ -3662,7 +3975,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3674,7 +3987,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3687,7 +4000,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Error) GetCode() string {
@@ -3785,7 +4098,7 @@ type Violation struct {
 
 func (x *Violation) Reset() {
 	*x = Violation{}
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3797,7 +4110,7 @@ func (x *Violation) String() string {
 func (*Violation) ProtoMessage() {}
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3810,7 +4123,7 @@ func (x *Violation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Violation.ProtoReflect.Descriptor instead.
 func (*Violation) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Violation) GetOp() uint32 {
@@ -3869,7 +4182,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3881,7 +4194,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3894,7 +4207,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReadRequest) GetStream() string {
@@ -4063,7 +4376,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4075,7 +4388,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4088,7 +4401,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReadResponse) GetEvents() []*RecordedEvent {
@@ -4141,7 +4454,7 @@ type RecordedEvent struct {
 
 func (x *RecordedEvent) Reset() {
 	*x = RecordedEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4466,7 @@ func (x *RecordedEvent) String() string {
 func (*RecordedEvent) ProtoMessage() {}
 
 func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4479,7 @@ func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedEvent.ProtoReflect.Descriptor instead.
 func (*RecordedEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RecordedEvent) GetPosition() uint64 {
@@ -4243,7 +4556,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4255,7 +4568,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4268,7 +4581,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetRequest) GetPosition() uint64 {
@@ -4307,7 +4620,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4319,7 +4632,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4332,7 +4645,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListStreamsRequest) GetPrefix() string {
@@ -4381,7 +4694,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4393,7 +4706,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4406,7 +4719,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*Stream {
@@ -4435,7 +4748,7 @@ type Stream struct {
 
 func (x *Stream) Reset() {
 	*x = Stream{}
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4447,7 +4760,7 @@ func (x *Stream) String() string {
 func (*Stream) ProtoMessage() {}
 
 func (x *Stream) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4460,7 +4773,7 @@ func (x *Stream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stream.ProtoReflect.Descriptor instead.
 func (*Stream) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Stream) GetName() string {
@@ -4498,7 +4811,7 @@ type ListProducersRequest struct {
 
 func (x *ListProducersRequest) Reset() {
 	*x = ListProducersRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4510,7 +4823,7 @@ func (x *ListProducersRequest) String() string {
 func (*ListProducersRequest) ProtoMessage() {}
 
 func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4523,7 +4836,7 @@ func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersRequest.ProtoReflect.Descriptor instead.
 func (*ListProducersRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListProducersRequest) GetPrefix() string {
@@ -4565,7 +4878,7 @@ type ListProducersResponse struct {
 
 func (x *ListProducersResponse) Reset() {
 	*x = ListProducersResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4577,7 +4890,7 @@ func (x *ListProducersResponse) String() string {
 func (*ListProducersResponse) ProtoMessage() {}
 
 func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4590,7 +4903,7 @@ func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersResponse.ProtoReflect.Descriptor instead.
 func (*ListProducersResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListProducersResponse) GetProducers() []*Producer {
@@ -4620,7 +4933,7 @@ type Producer struct {
 
 func (x *Producer) Reset() {
 	*x = Producer{}
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4632,7 +4945,7 @@ func (x *Producer) String() string {
 func (*Producer) ProtoMessage() {}
 
 func (x *Producer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4645,7 +4958,7 @@ func (x *Producer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producer.ProtoReflect.Descriptor instead.
 func (*Producer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Producer) GetName() string {
@@ -4677,7 +4990,7 @@ type DeleteProducerResponse struct {
 
 func (x *DeleteProducerResponse) Reset() {
 	*x = DeleteProducerResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4689,7 +5002,7 @@ func (x *DeleteProducerResponse) String() string {
 func (*DeleteProducerResponse) ProtoMessage() {}
 
 func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4702,7 +5015,7 @@ func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteProducerResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
 }
 
 type GetRetentionRequest struct {
@@ -4716,7 +5029,7 @@ type GetRetentionRequest struct {
 
 func (x *GetRetentionRequest) Reset() {
 	*x = GetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4728,7 +5041,7 @@ func (x *GetRetentionRequest) String() string {
 func (*GetRetentionRequest) ProtoMessage() {}
 
 func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4741,7 +5054,7 @@ func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetRetentionRequest) GetConsistency() Consistency {
@@ -4775,7 +5088,7 @@ type SetRetentionRequest struct {
 
 func (x *SetRetentionRequest) Reset() {
 	*x = SetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +5100,7 @@ func (x *SetRetentionRequest) String() string {
 func (*SetRetentionRequest) ProtoMessage() {}
 
 func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +5113,7 @@ func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetRetentionRequest) GetAge() int64 {
@@ -4839,7 +5152,7 @@ type SetRetentionRuleRequest struct {
 
 func (x *SetRetentionRuleRequest) Reset() {
 	*x = SetRetentionRuleRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5164,7 @@ func (x *SetRetentionRuleRequest) String() string {
 func (*SetRetentionRuleRequest) ProtoMessage() {}
 
 func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5177,7 @@ func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRuleRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRuleRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SetRetentionRuleRequest) GetStreamPrefix() string {
@@ -4902,7 +5215,7 @@ type RetentionRule struct {
 
 func (x *RetentionRule) Reset() {
 	*x = RetentionRule{}
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4914,7 +5227,7 @@ func (x *RetentionRule) String() string {
 func (*RetentionRule) ProtoMessage() {}
 
 func (x *RetentionRule) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4927,7 +5240,7 @@ func (x *RetentionRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionRule.ProtoReflect.Descriptor instead.
 func (*RetentionRule) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RetentionRule) GetStreamPrefix() string {
@@ -4982,7 +5295,7 @@ type RetentionResponse struct {
 
 func (x *RetentionResponse) Reset() {
 	*x = RetentionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5307,7 @@ func (x *RetentionResponse) String() string {
 func (*RetentionResponse) ProtoMessage() {}
 
 func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5320,7 @@ func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionResponse.ProtoReflect.Descriptor instead.
 func (*RetentionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RetentionResponse) GetAge() int64 {
@@ -5085,7 +5398,7 @@ type RetentionHolder struct {
 
 func (x *RetentionHolder) Reset() {
 	*x = RetentionHolder{}
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5097,7 +5410,7 @@ func (x *RetentionHolder) String() string {
 func (*RetentionHolder) ProtoMessage() {}
 
 func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5110,7 +5423,7 @@ func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionHolder.ProtoReflect.Descriptor instead.
 func (*RetentionHolder) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RetentionHolder) GetStreamPrefix() string {
@@ -5159,7 +5472,7 @@ type PurgeStreamRequest struct {
 
 func (x *PurgeStreamRequest) Reset() {
 	*x = PurgeStreamRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5171,7 +5484,7 @@ func (x *PurgeStreamRequest) String() string {
 func (*PurgeStreamRequest) ProtoMessage() {}
 
 func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5184,7 +5497,7 @@ func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PurgeStreamRequest) GetStream() string {
@@ -5209,7 +5522,7 @@ type PurgeStreamResponse struct {
 
 func (x *PurgeStreamResponse) Reset() {
 	*x = PurgeStreamResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5221,7 +5534,7 @@ func (x *PurgeStreamResponse) String() string {
 func (*PurgeStreamResponse) ProtoMessage() {}
 
 func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5234,7 +5547,7 @@ func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
 }
 
 type EraseRequest struct {
@@ -5245,7 +5558,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5257,7 +5570,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5270,7 +5583,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
 }
 
 type EraseResponse struct {
@@ -5283,7 +5596,7 @@ type EraseResponse struct {
 
 func (x *EraseResponse) Reset() {
 	*x = EraseResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5295,7 +5608,7 @@ func (x *EraseResponse) String() string {
 func (*EraseResponse) ProtoMessage() {}
 
 func (x *EraseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5308,7 +5621,7 @@ func (x *EraseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseResponse.ProtoReflect.Descriptor instead.
 func (*EraseResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *EraseResponse) GetPosition() uint64 {
@@ -5326,7 +5639,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5651,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5664,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
 }
 
 type StatusResponse struct {
@@ -5397,7 +5710,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5409,7 +5722,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5422,7 +5735,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -5597,7 +5910,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5609,7 +5922,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5622,7 +5935,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Member) GetServerId() string {
@@ -5698,7 +6011,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5710,7 +6023,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5723,7 +6036,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MemberChange) GetText() string {
@@ -5771,7 +6084,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +6096,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +6109,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -5825,7 +6138,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5837,7 +6150,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5850,7 +6163,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -5881,7 +6194,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5893,7 +6206,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5906,7 +6219,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -5938,7 +6251,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5950,7 +6263,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5963,7 +6276,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 type ResumeResponse struct {
@@ -5974,7 +6287,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5986,7 +6299,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5999,7 +6312,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 type MemberResponse struct {
@@ -6012,7 +6325,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6024,7 +6337,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6037,7 +6350,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -6079,7 +6392,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6091,7 +6404,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6104,7 +6417,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -6206,7 +6519,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6218,7 +6531,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6231,7 +6544,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -6269,7 +6582,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6281,7 +6594,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6294,7 +6607,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -6327,7 +6640,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6339,7 +6652,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6352,7 +6665,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -6376,7 +6689,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6388,7 +6701,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6401,7 +6714,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -6446,7 +6759,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6458,7 +6771,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6471,7 +6784,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -6512,7 +6825,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6524,7 +6837,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6537,7 +6850,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -6594,7 +6907,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6606,7 +6919,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6619,7 +6932,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Subscription) GetName() string {
@@ -6770,7 +7083,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6782,7 +7095,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6795,7 +7108,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -6840,7 +7153,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6852,7 +7165,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6865,7 +7178,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -6930,7 +7243,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6942,7 +7255,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6955,7 +7268,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -6997,7 +7310,7 @@ type SubscriptionHandled struct {
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7009,7 +7322,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7022,7 +7335,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -7067,7 +7380,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7079,7 +7392,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7092,7 +7405,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -7133,7 +7446,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7145,7 +7458,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7158,7 +7471,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -7189,7 +7502,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7201,7 +7514,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7214,7 +7527,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -7256,7 +7569,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7268,7 +7581,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7281,7 +7594,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -7328,7 +7641,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7340,7 +7653,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7353,7 +7666,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -7429,7 +7742,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7441,7 +7754,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7454,7 +7767,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -7487,7 +7800,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7499,7 +7812,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7512,7 +7825,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -7549,7 +7862,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7561,7 +7874,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7574,7 +7887,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -7618,7 +7931,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7630,7 +7943,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7643,7 +7956,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -7708,7 +8021,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7720,7 +8033,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7733,7 +8046,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -7775,7 +8088,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7787,7 +8100,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7800,7 +8113,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -7841,7 +8154,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7853,7 +8166,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7866,7 +8179,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -7890,7 +8203,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7902,7 +8215,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7915,7 +8228,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -7951,7 +8264,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7963,7 +8276,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7976,7 +8289,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -8005,7 +8318,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8017,7 +8330,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8030,7 +8343,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -8059,7 +8372,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8071,7 +8384,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8084,7 +8397,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -8112,7 +8425,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8124,7 +8437,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8137,7 +8450,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -8163,7 +8476,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8175,7 +8488,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8188,7 +8501,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -8210,7 +8523,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8222,7 +8535,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8235,7 +8548,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -8274,7 +8587,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8286,7 +8599,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8299,7 +8612,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -8358,7 +8671,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\x9a\x15\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\x9f\x16\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -8411,7 +8724,9 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vadvance_run\x18F \x01(\v2\x13.edri.v1.AdvanceRunH\x00R\n" +
 	"advanceRun\x12O\n" +
 	"\x14set_workflow_version\x18K \x01(\v2\x1b.edri.v1.SetWorkflowVersionH\x00R\x12setWorkflowVersion\x12<\n" +
-	"\rcomplete_step\x18N \x01(\v2\x15.edri.v1.CompleteStepH\x00R\fcompleteStepB\x04\n" +
+	"\rcomplete_step\x18N \x01(\v2\x15.edri.v1.CompleteStepH\x00R\fcompleteStep\x12<\n" +
+	"\rclaim_request\x18X \x01(\v2\x15.edri.v1.ClaimRequestH\x00R\fclaimRequest\x12E\n" +
+	"\x10withdraw_request\x18Y \x01(\v2\x18.edri.v1.WithdrawRequestH\x00R\x0fwithdrawRequestB\x04\n" +
 	"\x02op\"\x8f\x01\n" +
 	"\x06Append\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x18\n" +
@@ -8504,14 +8819,16 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x03NAK\x10\x01\x12\b\n" +
 	"\x04PARK\x10\x02\x12\b\n" +
 	"\x04SKIP\x10\x03B\b\n" +
-	"\x06_delay\"\xb9\x01\n" +
+	"\x06_delay\"\xe5\x01\n" +
 	"\vSendRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12)\n" +
 	"\x05event\x18\x02 \x01(\v2\x13.edri.v1.CloudEventR\x05event\x12\x18\n" +
 	"\atimeout\x18\x03 \x01(\x03R\atimeout\x12\x12\n" +
 	"\x04call\x18\x04 \x01(\bR\x04call\x12\x16\n" +
 	"\x06gather\x18\x05 \x01(\rR\x06gather\x12!\n" +
-	"\x04once\x18\x06 \x01(\v2\r.edri.v1.OnceR\x04once\"D\n" +
+	"\x04once\x18\x06 \x01(\v2\r.edri.v1.OnceR\x04once\x12\x16\n" +
+	"\x06origin\x18\a \x01(\fR\x06origin\x12\x12\n" +
+	"\x04link\x18\b \x01(\tR\x04link\"D\n" +
 	"\x04Once\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x12\n" +
@@ -8519,7 +8836,20 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\aRespond\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x12)\n" +
-	"\x05event\x18\x03 \x01(\v2\x13.edri.v1.CloudEventR\x05event\"O\n" +
+	"\x05event\x18\x03 \x01(\v2\x13.edri.v1.CloudEventR\x05event\"\x80\x01\n" +
+	"\fClaimRequest\x12\"\n" +
+	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x18\n" +
+	"\arequest\x18\x02 \x01(\x04R\arequest\x12\x18\n" +
+	"\acluster\x18\x03 \x01(\fR\acluster\x12\x18\n" +
+	"\adecline\x18\x04 \x01(\bR\adecline\"-\n" +
+	"\x0eRequestClaimed\x12\x1b\n" +
+	"\ttime_left\x18\x01 \x01(\x03R\btimeLeft\"Q\n" +
+	"\x0fWithdrawRequest\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\x12\x12\n" +
+	"\x04link\x18\x03 \x01(\tR\x04link\"+\n" +
+	"\x10RequestWithdrawn\x12\x17\n" +
+	"\amade_at\x18\x01 \x01(\x04R\x06madeAt\"O\n" +
 	"\x13SubscriptionChanged\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -8545,8 +8875,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\bposition\x18\x03 \x01(\x04R\bposition\x12+\n" +
 	"\aresults\x18\x04 \x03(\v2\x11.edri.v1.OpResultR\aresults\x12$\n" +
 	"\x05error\x18\x05 \x01(\v2\x0e.edri.v1.ErrorR\x05error\x12\x12\n" +
-	"\x04open\x18\x06 \x01(\bR\x04open\"\x8a\n" +
-	"\n" +
+	"\x04open\x18\x06 \x01(\bR\x04open\"\x98\v\n" +
 	"\bOpResult\x12/\n" +
 	"\bappended\x18\x01 \x01(\v2\x11.edri.v1.AppendedH\x00R\bappended\x12?\n" +
 	"\x0esession_opened\x18\x02 \x01(\v2\x16.edri.v1.SessionOpenedH\x00R\rsessionOpened\x12B\n" +
@@ -8571,7 +8900,9 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"runStarted\x126\n" +
 	"\vrun_changed\x18* \x01(\v2\x13.edri.v1.RunChangedH\x00R\n" +
 	"runChanged\x129\n" +
-	"\frun_advanced\x18+ \x01(\v2\x14.edri.v1.RunAdvancedH\x00R\vrunAdvancedB\b\n" +
+	"\frun_advanced\x18+ \x01(\v2\x14.edri.v1.RunAdvancedH\x00R\vrunAdvanced\x12B\n" +
+	"\x0frequest_claimed\x18X \x01(\v2\x17.edri.v1.RequestClaimedH\x00R\x0erequestClaimed\x12H\n" +
+	"\x11request_withdrawn\x18Y \x01(\v2\x19.edri.v1.RequestWithdrawnH\x00R\x10requestWithdrawnB\b\n" +
 	"\x06result\"`\n" +
 	"\bAppended\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x1a\n" +
@@ -9019,7 +9350,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 104)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -9046,125 +9377,129 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*SendRequest)(nil),                // 22: edri.v1.SendRequest
 	(*Once)(nil),                       // 23: edri.v1.Once
 	(*Respond)(nil),                    // 24: edri.v1.Respond
-	(*SubscriptionChanged)(nil),        // 25: edri.v1.SubscriptionChanged
-	(*Redriven)(nil),                   // 26: edri.v1.Redriven
-	(*Dismissed)(nil),                  // 27: edri.v1.Dismissed
-	(*Settled)(nil),                    // 28: edri.v1.Settled
-	(*RequestSent)(nil),                // 29: edri.v1.RequestSent
-	(*Responded)(nil),                  // 30: edri.v1.Responded
-	(*CommitResult)(nil),               // 31: edri.v1.CommitResult
-	(*OpResult)(nil),                   // 32: edri.v1.OpResult
-	(*Appended)(nil),                   // 33: edri.v1.Appended
-	(*SessionOpened)(nil),              // 34: edri.v1.SessionOpened
-	(*ProducerOpened)(nil),             // 35: edri.v1.ProducerOpened
-	(*CommitFrame)(nil),                // 36: edri.v1.CommitFrame
-	(*CommitResultFrame)(nil),          // 37: edri.v1.CommitResultFrame
-	(*Error)(nil),                      // 38: edri.v1.Error
-	(*Violation)(nil),                  // 39: edri.v1.Violation
-	(*ReadRequest)(nil),                // 40: edri.v1.ReadRequest
-	(*ReadResponse)(nil),               // 41: edri.v1.ReadResponse
-	(*RecordedEvent)(nil),              // 42: edri.v1.RecordedEvent
-	(*GetRequest)(nil),                 // 43: edri.v1.GetRequest
-	(*ListStreamsRequest)(nil),         // 44: edri.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),        // 45: edri.v1.ListStreamsResponse
-	(*Stream)(nil),                     // 46: edri.v1.Stream
-	(*ListProducersRequest)(nil),       // 47: edri.v1.ListProducersRequest
-	(*ListProducersResponse)(nil),      // 48: edri.v1.ListProducersResponse
-	(*Producer)(nil),                   // 49: edri.v1.Producer
-	(*DeleteProducerResponse)(nil),     // 50: edri.v1.DeleteProducerResponse
-	(*GetRetentionRequest)(nil),        // 51: edri.v1.GetRetentionRequest
-	(*SetRetentionRequest)(nil),        // 52: edri.v1.SetRetentionRequest
-	(*SetRetentionRuleRequest)(nil),    // 53: edri.v1.SetRetentionRuleRequest
-	(*RetentionRule)(nil),              // 54: edri.v1.RetentionRule
-	(*RetentionResponse)(nil),          // 55: edri.v1.RetentionResponse
-	(*RetentionHolder)(nil),            // 56: edri.v1.RetentionHolder
-	(*PurgeStreamRequest)(nil),         // 57: edri.v1.PurgeStreamRequest
-	(*PurgeStreamResponse)(nil),        // 58: edri.v1.PurgeStreamResponse
-	(*EraseRequest)(nil),               // 59: edri.v1.EraseRequest
-	(*EraseResponse)(nil),              // 60: edri.v1.EraseResponse
-	(*StatusRequest)(nil),              // 61: edri.v1.StatusRequest
-	(*StatusResponse)(nil),             // 62: edri.v1.StatusResponse
-	(*Member)(nil),                     // 63: edri.v1.Member
-	(*MemberChange)(nil),               // 64: edri.v1.MemberChange
-	(*Replacement)(nil),                // 65: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 66: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 67: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 68: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 69: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 70: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 71: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 72: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 73: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 74: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 75: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 76: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 77: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 78: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 79: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 80: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 81: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 82: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 83: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 84: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 85: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 86: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 87: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 88: edri.v1.Held
-	(*Settlement)(nil),                 // 89: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 90: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 91: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 92: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 93: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 94: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 95: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 96: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 97: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 98: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 99: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 100: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 101: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 102: edri.v1.RequestOutcome
-	(*CreateBucket)(nil),               // 103: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 104: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 105: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 106: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 107: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 108: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 109: edri.v1.KeyTransaction
-	(*CreateSchedule)(nil),             // 110: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 111: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 112: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 113: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 114: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 115: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 116: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 117: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 118: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 119: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 120: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 121: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 122: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 123: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 124: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 125: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 126: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 127: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 128: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 129: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 130: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 131: edri.v1.CompleteStep
-	(*CloudEvent)(nil),                 // 132: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 133: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 134: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 135: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 136: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 137: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 138: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 139: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 140: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 141: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 142: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 143: edri.v1.RunAdvanced
+	(*ClaimRequest)(nil),               // 25: edri.v1.ClaimRequest
+	(*RequestClaimed)(nil),             // 26: edri.v1.RequestClaimed
+	(*WithdrawRequest)(nil),            // 27: edri.v1.WithdrawRequest
+	(*RequestWithdrawn)(nil),           // 28: edri.v1.RequestWithdrawn
+	(*SubscriptionChanged)(nil),        // 29: edri.v1.SubscriptionChanged
+	(*Redriven)(nil),                   // 30: edri.v1.Redriven
+	(*Dismissed)(nil),                  // 31: edri.v1.Dismissed
+	(*Settled)(nil),                    // 32: edri.v1.Settled
+	(*RequestSent)(nil),                // 33: edri.v1.RequestSent
+	(*Responded)(nil),                  // 34: edri.v1.Responded
+	(*CommitResult)(nil),               // 35: edri.v1.CommitResult
+	(*OpResult)(nil),                   // 36: edri.v1.OpResult
+	(*Appended)(nil),                   // 37: edri.v1.Appended
+	(*SessionOpened)(nil),              // 38: edri.v1.SessionOpened
+	(*ProducerOpened)(nil),             // 39: edri.v1.ProducerOpened
+	(*CommitFrame)(nil),                // 40: edri.v1.CommitFrame
+	(*CommitResultFrame)(nil),          // 41: edri.v1.CommitResultFrame
+	(*Error)(nil),                      // 42: edri.v1.Error
+	(*Violation)(nil),                  // 43: edri.v1.Violation
+	(*ReadRequest)(nil),                // 44: edri.v1.ReadRequest
+	(*ReadResponse)(nil),               // 45: edri.v1.ReadResponse
+	(*RecordedEvent)(nil),              // 46: edri.v1.RecordedEvent
+	(*GetRequest)(nil),                 // 47: edri.v1.GetRequest
+	(*ListStreamsRequest)(nil),         // 48: edri.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),        // 49: edri.v1.ListStreamsResponse
+	(*Stream)(nil),                     // 50: edri.v1.Stream
+	(*ListProducersRequest)(nil),       // 51: edri.v1.ListProducersRequest
+	(*ListProducersResponse)(nil),      // 52: edri.v1.ListProducersResponse
+	(*Producer)(nil),                   // 53: edri.v1.Producer
+	(*DeleteProducerResponse)(nil),     // 54: edri.v1.DeleteProducerResponse
+	(*GetRetentionRequest)(nil),        // 55: edri.v1.GetRetentionRequest
+	(*SetRetentionRequest)(nil),        // 56: edri.v1.SetRetentionRequest
+	(*SetRetentionRuleRequest)(nil),    // 57: edri.v1.SetRetentionRuleRequest
+	(*RetentionRule)(nil),              // 58: edri.v1.RetentionRule
+	(*RetentionResponse)(nil),          // 59: edri.v1.RetentionResponse
+	(*RetentionHolder)(nil),            // 60: edri.v1.RetentionHolder
+	(*PurgeStreamRequest)(nil),         // 61: edri.v1.PurgeStreamRequest
+	(*PurgeStreamResponse)(nil),        // 62: edri.v1.PurgeStreamResponse
+	(*EraseRequest)(nil),               // 63: edri.v1.EraseRequest
+	(*EraseResponse)(nil),              // 64: edri.v1.EraseResponse
+	(*StatusRequest)(nil),              // 65: edri.v1.StatusRequest
+	(*StatusResponse)(nil),             // 66: edri.v1.StatusResponse
+	(*Member)(nil),                     // 67: edri.v1.Member
+	(*MemberChange)(nil),               // 68: edri.v1.MemberChange
+	(*Replacement)(nil),                // 69: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 70: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 71: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 72: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 73: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 74: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 75: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 76: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 77: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 78: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 79: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 80: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 81: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 82: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 83: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 84: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 85: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 86: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 87: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 88: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 89: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 90: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 91: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 92: edri.v1.Held
+	(*Settlement)(nil),                 // 93: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 94: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 95: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 96: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 97: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 98: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 99: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 100: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 101: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 102: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 103: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 104: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 105: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 106: edri.v1.RequestOutcome
+	(*CreateBucket)(nil),               // 107: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 108: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 109: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 110: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 111: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 112: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 113: edri.v1.KeyTransaction
+	(*CreateSchedule)(nil),             // 114: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 115: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 116: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 117: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 118: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 119: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 120: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 121: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 122: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 123: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 124: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 125: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 126: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 127: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 128: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 129: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 130: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 131: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 132: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 133: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 134: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 135: edri.v1.CompleteStep
+	(*CloudEvent)(nil),                 // 136: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 137: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 138: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 139: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 140: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 141: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 142: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 143: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 144: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 145: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 146: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 147: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -9184,198 +9519,202 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	22,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
 	24,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
 	23,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	103, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	104, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	105, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	106, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	107, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	108, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	109, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	110, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	111, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	112, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	113, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	114, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	115, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	116, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	117, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	118, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	119, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	120, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	121, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	122, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	123, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	124, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	125, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	126, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	127, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	128, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	129, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	130, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	131, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	132, // 46: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	11,  // 47: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	13,  // 48: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 49: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	13,  // 50: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 51: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	132, // 52: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	23,  // 53: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	132, // 54: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	32,  // 55: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	38,  // 56: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	33,  // 57: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	34,  // 58: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	35,  // 59: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	25,  // 60: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	26,  // 61: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	28,  // 62: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	27,  // 63: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	29,  // 64: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	30,  // 65: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	133, // 66: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	134, // 67: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	135, // 68: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	38,  // 69: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	136, // 70: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	137, // 71: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	138, // 72: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	139, // 73: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	140, // 74: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	141, // 75: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	142, // 76: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	143, // 77: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	3,   // 78: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	31,  // 79: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	39,  // 80: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	38,  // 81: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 82: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	42,  // 83: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	132, // 84: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 85: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 86: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	46,  // 87: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 88: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	49,  // 89: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 90: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	54,  // 91: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	56,  // 92: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	63,  // 93: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	64,  // 94: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	65,  // 95: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	71,  // 96: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	73,  // 97: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 98: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 99: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	78,  // 100: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 101: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	79,  // 102: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	80,  // 103: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	86,  // 104: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 105: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	85,  // 106: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	42,  // 107: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	86,  // 108: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	88,  // 109: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	89,  // 110: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	88,  // 111: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	88,  // 112: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	21,  // 113: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 114: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	91,  // 115: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	92,  // 116: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	88,  // 117: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	42,  // 118: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	31,  // 119: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	38,  // 120: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	91,  // 121: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	88,  // 122: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	88,  // 123: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	88,  // 124: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	99,  // 125: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	22,  // 126: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	101, // 127: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	102, // 128: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	38,  // 129: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 130: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	42,  // 131: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 132: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	36,  // 133: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	40,  // 134: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	40,  // 135: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	43,  // 136: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	44,  // 137: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	47,  // 138: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 139: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	61,  // 140: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	66,  // 141: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	67,  // 142: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	68,  // 143: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	51,  // 144: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	52,  // 145: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	53,  // 146: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	57,  // 147: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	59,  // 148: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	12,  // 149: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	14,  // 150: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	15,  // 151: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	17,  // 152: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	18,  // 153: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	75,  // 154: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	76,  // 155: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	83,  // 156: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	20,  // 157: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	19,  // 158: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	81,  // 159: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	87,  // 160: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	93,  // 161: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	95,  // 162: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	22,  // 163: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	22,  // 164: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	98,  // 165: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	97,  // 166: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	72,  // 167: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	31,  // 168: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	37,  // 169: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	41,  // 170: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	41,  // 171: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	42,  // 172: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	45,  // 173: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	48,  // 174: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	50,  // 175: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	62,  // 176: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	70,  // 177: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	70,  // 178: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	69,  // 179: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	55,  // 180: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	55,  // 181: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	55,  // 182: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	58,  // 183: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	60,  // 184: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	78,  // 185: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	78,  // 186: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	16,  // 187: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	78,  // 188: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	78,  // 189: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	78,  // 190: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	77,  // 191: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	84,  // 192: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	26,  // 193: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	27,  // 194: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	82,  // 195: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	90,  // 196: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	94,  // 197: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	96,  // 198: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	29,  // 199: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	102, // 200: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	100, // 201: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	102, // 202: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	74,  // 203: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	168, // [168:204] is the sub-list for method output_type
-	132, // [132:168] is the sub-list for method input_type
-	132, // [132:132] is the sub-list for extension type_name
-	132, // [132:132] is the sub-list for extension extendee
-	0,   // [0:132] is the sub-list for field type_name
+	107, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	108, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	109, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	110, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	111, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	112, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	113, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	114, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	115, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	116, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	117, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	118, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	119, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	120, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	121, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	122, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	123, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	124, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	125, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	126, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	127, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	128, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	129, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	130, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	131, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	132, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	133, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	134, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	135, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	25,  // 46: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
+	27,  // 47: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
+	136, // 48: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	11,  // 49: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	13,  // 50: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 51: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	13,  // 52: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 53: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	136, // 54: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	23,  // 55: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	136, // 56: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	36,  // 57: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	42,  // 58: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	37,  // 59: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	38,  // 60: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	39,  // 61: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	29,  // 62: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	30,  // 63: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	32,  // 64: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	31,  // 65: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	33,  // 66: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	34,  // 67: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	137, // 68: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	138, // 69: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	139, // 70: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	42,  // 71: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	140, // 72: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	141, // 73: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	142, // 74: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	143, // 75: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	144, // 76: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	145, // 77: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	146, // 78: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	147, // 79: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	26,  // 80: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	28,  // 81: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	3,   // 82: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	35,  // 83: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	43,  // 84: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	42,  // 85: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 86: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	46,  // 87: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	136, // 88: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 89: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 90: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	50,  // 91: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 92: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	53,  // 93: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 94: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	58,  // 95: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	60,  // 96: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	67,  // 97: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	68,  // 98: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	69,  // 99: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	75,  // 100: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	77,  // 101: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 102: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 103: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	82,  // 104: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 105: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	83,  // 106: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	84,  // 107: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	90,  // 108: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 109: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	89,  // 110: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	46,  // 111: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	90,  // 112: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	92,  // 113: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	93,  // 114: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	92,  // 115: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	92,  // 116: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	21,  // 117: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 118: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	95,  // 119: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	96,  // 120: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	92,  // 121: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	46,  // 122: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	35,  // 123: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	42,  // 124: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	95,  // 125: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	92,  // 126: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	92,  // 127: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	92,  // 128: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	103, // 129: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	22,  // 130: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	105, // 131: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	106, // 132: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	42,  // 133: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 134: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	46,  // 135: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 136: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	40,  // 137: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	44,  // 138: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	44,  // 139: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	47,  // 140: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	48,  // 141: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	51,  // 142: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 143: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	65,  // 144: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	70,  // 145: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	71,  // 146: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	72,  // 147: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	55,  // 148: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	56,  // 149: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	57,  // 150: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	61,  // 151: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	63,  // 152: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	12,  // 153: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	14,  // 154: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	15,  // 155: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	17,  // 156: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	18,  // 157: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	79,  // 158: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	80,  // 159: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	87,  // 160: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	20,  // 161: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	19,  // 162: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	85,  // 163: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	91,  // 164: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	97,  // 165: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	99,  // 166: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	22,  // 167: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	22,  // 168: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	102, // 169: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	101, // 170: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	76,  // 171: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	35,  // 172: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	41,  // 173: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	45,  // 174: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	45,  // 175: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	46,  // 176: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	49,  // 177: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	52,  // 178: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	54,  // 179: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	66,  // 180: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	74,  // 181: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	74,  // 182: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	73,  // 183: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	59,  // 184: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	59,  // 185: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	59,  // 186: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	62,  // 187: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	64,  // 188: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	82,  // 189: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	82,  // 190: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	16,  // 191: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	82,  // 192: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	82,  // 193: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	82,  // 194: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	81,  // 195: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	88,  // 196: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	30,  // 197: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	31,  // 198: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	86,  // 199: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	94,  // 200: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	98,  // 201: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	100, // 202: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	33,  // 203: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	106, // 204: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	104, // 205: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	106, // 206: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	78,  // 207: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	172, // [172:208] is the sub-list for method output_type
+	136, // [136:172] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	136, // [136:136] is the sub-list for extension extendee
+	0,   // [0:136] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -9433,6 +9772,8 @@ func file_edriv1_edri_proto_init() {
 		(*Op_AdvanceRun)(nil),
 		(*Op_SetWorkflowVersion)(nil),
 		(*Op_CompleteStep)(nil),
+		(*Op_ClaimRequest)(nil),
+		(*Op_WithdrawRequest)(nil),
 	}
 	file_edriv1_edri_proto_msgTypes[2].OneofWrappers = []any{
 		(*Append_Exists)(nil),
@@ -9445,7 +9786,7 @@ func file_edriv1_edri_proto_init() {
 		(*Start_Now)(nil),
 	}
 	file_edriv1_edri_proto_msgTypes[18].OneofWrappers = []any{}
-	file_edriv1_edri_proto_msgTypes[29].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[33].OneofWrappers = []any{
 		(*OpResult_Appended)(nil),
 		(*OpResult_SessionOpened)(nil),
 		(*OpResult_ProducerOpened)(nil),
@@ -9467,15 +9808,17 @@ func file_edriv1_edri_proto_init() {
 		(*OpResult_RunStarted)(nil),
 		(*OpResult_RunChanged)(nil),
 		(*OpResult_RunAdvanced)(nil),
+		(*OpResult_RequestClaimed)(nil),
+		(*OpResult_RequestWithdrawn)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[49].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[53].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   100,
+			NumMessages:   104,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -139,4 +139,6 @@ const (
 	UpdatesAcrossRuns = 4
 	// Links adds the operations on links, the origins of events, and the ready-made role link.
 	Links = 4
+	// ForwardedRequests adds requests from other clusters, claims, withdrawals, and the response no_responder.
+	ForwardedRequests = 4
 )

@@ -106,6 +106,10 @@ const (
 	JoinLink    = 84
 	HoldForLink = 85
 
+	// Package router, for requests that cross links.
+	ClaimRequest    = 88
+	WithdrawRequest = 89
+
 	// Package access. All are the cluster's own.
 	SetRole     = 90
 	BindRole    = 91

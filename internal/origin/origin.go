@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"strconv"
+	"strings"
 
 	"github.com/edri-io/edri/event"
 )
@@ -79,4 +80,21 @@ func Route(o string) (route []string) {
 		route = append(route, hex.EncodeToString([]byte(ids[:idBytes])))
 	}
 	return route
+}
+
+// Parse is the inverse of Text and Route.
+func Parse(text string, route []string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	_, number, _ := strings.Cut(text, ":")
+	position, err := strconv.ParseUint(number, 10, 64)
+	o := binary.AppendUvarint(nil, position)
+	for i := 0; err == nil && i < len(route); i++ {
+		o, err = hex.AppendDecode(o, []byte(route[i]))
+	}
+	if err != nil {
+		return "", event.Errorf(event.CodeInvalid, "origin %q: %v", text, err)
+	}
+	return string(o), Check(string(o))
 }

@@ -27,6 +27,7 @@ const machineList = "internal/machines"
 var layers = map[string][]string{
 	"event":               {},
 	"internal/...":        {"internal/..."},
+	"internal/forward":    {"event"},
 	"internal/jsonwrite":  {"event"},
 	"internal/origin":     {"event"},
 	"internal/sse":        {"event"},
@@ -58,7 +59,7 @@ var layers = map[string][]string{
 	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":          {"api/edriv1/..."},
 	"api":                     {"event", "internal/...", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema/check", "timers", "router", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"client":                  {"event", "internal/abort", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
+	"client":                  {"event", "internal/abort", "internal/forward", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/internal/...":    {"event"},
 	"gateway/live":            {"event", "internal/...", "client"},
 	"gateway":                 {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},

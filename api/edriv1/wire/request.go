@@ -9,6 +9,8 @@ const (
 	sendCall    protowire.Number = 4
 	sendGather  protowire.Number = 5
 	sendOnce    protowire.Number = 6
+	sendOrigin  protowire.Number = 7
+	sendLink    protowire.Number = 8
 
 	outcomePosition  protowire.Number = 1 // RequestOutcome
 	outcomeState     protowire.Number = 2
@@ -25,6 +27,8 @@ type SendRequest struct {
 	Call    bool
 	Gather  uint32
 	Once    []byte // encoded edri.v1.Once; nil: none
+	// Origin and Link are set for a request from another cluster.
+	Origin, Link string
 }
 
 // AppendSendRequest appends an encoded SendRequest.
@@ -41,6 +45,9 @@ func AppendSendRequest(dst []byte, r *SendRequest) []byte {
 	dst = appendVarint(dst, sendGather, uint64(r.Gather))
 	if r.Once != nil {
 		dst = AppendMessage(dst, sendOnce, r.Once)
+	}
+	if r.Origin != "" {
+		dst = AppendMessage(AppendMessage(dst, sendOrigin, []byte(r.Origin)), sendLink, []byte(r.Link))
 	}
 	return dst
 }
@@ -62,6 +69,10 @@ func (r *SendRequest) Decode(b []byte) error {
 			r.Gather = uint32(v)
 		} else if m, ok := f.Bytes(sendOnce); ok {
 			r.Once = present(m)
+		} else if m, ok := f.Bytes(sendOrigin); ok {
+			r.Origin = string(m)
+		} else if m, ok := f.Bytes(sendLink); ok {
+			r.Link = string(m)
 		}
 	}
 	return f.Err()

@@ -10,15 +10,17 @@ const (
 	resultError    protowire.Number = 5
 	resultOpen     protowire.Number = 6
 
-	opAppended        protowire.Number = 1
-	opSessionOpened   protowire.Number = 2
-	opProducerOpened  protowire.Number = 3
-	opError           protowire.Number = 15
-	opKeyChanged      protowire.Number = 21
-	opTransactionDone protowire.Number = 22
-	opRunStarted      protowire.Number = 41
-	opRunChanged      protowire.Number = 42
-	opRunAdvanced     protowire.Number = 43
+	opAppended         protowire.Number = 1
+	opSessionOpened    protowire.Number = 2
+	opProducerOpened   protowire.Number = 3
+	opError            protowire.Number = 15
+	opKeyChanged       protowire.Number = 21
+	opTransactionDone  protowire.Number = 22
+	opRequestClaimed   protowire.Number = 88
+	opRequestWithdrawn protowire.Number = 89
+	opRunStarted       protowire.Number = 41
+	opRunChanged       protowire.Number = 42
+	opRunAdvanced      protowire.Number = 43
 )
 
 // CommitResult is a decoded edri.v1.CommitResult. Its byte slices alias the encoded
@@ -43,6 +45,8 @@ type OpResult struct {
 	// started by this, HistoryRevision of a RunAdvanced.
 	Run, HistoryRevision uint64
 	Started              bool
+	// TimeLeft is of a RequestClaimed, in nanoseconds. A RequestWithdrawn sets Position.
+	TimeLeft uint64
 	// Transaction is the encoded KeyTransactionDone, nil where there is none.
 	Transaction []byte
 	// Error is the encoded Error, nil where the operation succeeded.
@@ -92,6 +96,10 @@ func (o *OpResult) decode(b []byte) error {
 			err = o.decodeStarted(m)
 		} else if m, ok := f.Bytes(opRunChanged); ok {
 			err = o.decodeStarted(m)
+		} else if m, ok := f.Bytes(opRequestClaimed); ok {
+			err = o.decodeVarints(m, &o.TimeLeft, nil, nil)
+		} else if m, ok := f.Bytes(opRequestWithdrawn); ok {
+			err = o.decodeVarints(m, &o.Position, nil, nil)
 		} else if m, ok := f.Bytes(opTransactionDone); ok {
 			o.Transaction = present(m)
 		} else if m, ok := f.Bytes(opError); ok {

@@ -1,0 +1,77 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ops"
+)
+
+// Forwarding returns the calls by which a node's links forward requests. Programs do not need them,
+// and they may change.
+func (c *Client) Forwarding() forward.Calls { return forwarding{c} }
+
+type forwarding struct{ client *Client }
+
+// Claim implements forward.Calls.
+func (f forwarding) Claim(ctx context.Context, subscription string, request event.Position, cluster event.Epoch, decline bool) (time.Duration, error) {
+	m := &edriv1.ClaimRequest{Subscription: subscription, Request: uint64(request), Cluster: cluster[:], Decline: decline}
+	result, err := f.client.Commit(ctx, keyOp(ops.ClaimRequest, m))
+	if err != nil {
+		return 0, err
+	}
+	return result.Results[0].timeLeft, nil
+}
+
+// Withdraw implements forward.Calls.
+func (f forwarding) Withdraw(ctx context.Context, r *forward.Request) (event.Position, error) {
+	m := &edriv1.WithdrawRequest{Key: r.Key, Timeout: int64(timeLeft(ctx)), Link: r.Link}
+	result, err := f.client.Commit(ctx, keyOp(ops.WithdrawRequest, m))
+	if err != nil {
+		return 0, err
+	}
+	return result.Results[0].Position, nil
+}
+
+// Forward implements forward.Calls.
+func (f forwarding) Forward(ctx context.Context, r *forward.Request) (event.Recorded, error) {
+	c, request := f.client, wire.SendRequest{Stream: r.Stream, Call: true, Origin: r.Origin, Link: r.Link}
+	var err error
+	if request.Event, err = event.AppendValid(nil, &r.Event); err != nil {
+		return event.Recorded{}, err
+	}
+	if r.Key != "" {
+		if request.Once, err = (&Once{Key: r.Key}).encode(); err != nil {
+			return event.Recorded{}, err
+		}
+	}
+	var outcome Outcome
+	err = c.repeatAt(ctx, c.servers.towardsLeader, lasting, func(ctx context.Context, n *server) error {
+		request.Timeout = int64(timeLeft(ctx)) // a retry has less
+		encoded, err := c.callsOf(n).call(ctx, &sendFrame{Bytes: wire.AppendSendRequest(nil, &request)})
+		if err == nil {
+			outcome, err = newOutcome(encoded)
+		}
+		if err == nil {
+			err = outcome.openError(event.CodeOutcomeUnknown)
+		}
+		return err
+	})
+	if err != nil {
+		return event.Recorded{}, err
+	}
+	if len(outcome.Responses) > 0 {
+		return outcome.Responses[0], nil
+	}
+	return outcome.response()
+}
+
+// timeLeft returns the time until the deadline of ctx, and at least the shortest timeout of a request.
+func timeLeft(ctx context.Context) time.Duration {
+	deadline, _ := ctx.Deadline()
+	return max(time.Until(deadline), time.Millisecond)
+}

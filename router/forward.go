@@ -1,0 +1,198 @@
+package router
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// A request that crosses a link has its effect in one cluster. Two rows see to that.
+//
+// At the asking side, the request's row names the cluster that has claimed it:
+//
+//	           claim                 the response, with the acknowledgement
+//	unclaimed ───────▶ claimed by C ───────────────────────────────────────▶ answered
+//	  │   ▲                 │
+//	  │   └─────────────────┘ C declines, and may never claim it again
+//	  └─▶ no_responder: the leader finds no cluster that may claim it
+//
+// At the answering side, the idempotency key stands for the request or for its withdrawal,
+// whichever came first. A cluster declines only after a withdrawal, or after its own no_responder.
+// So a copy that was delayed on the line cannot begin the request later.
+
+// maxDeclined is how many clusters may decline a request. After that no cluster gets it.
+const maxDeclined = 64
+
+// forwardedKeys stands in the place of the principal in the idempotency keys of forwarded requests.
+// A link's token or maker may change while a request is on its way.
+const forwardedKeys = "link/"
+
+// claims says which clusters have had a request.
+type claims struct {
+	holder   event.Epoch // the cluster that may have begun the request; zero: none
+	declined []event.Epoch
+}
+
+// allows reports whether a cluster may have the request.
+func (c *claims) allows(cluster event.Epoch) bool {
+	if !c.holder.IsZero() {
+		return cluster == c.holder
+	}
+	return len(c.declined) < maxDeclined && !slices.Contains(c.declined, cluster)
+}
+
+// connects returns the right to bring requests over a link.
+func connects(link []byte) core.Right {
+	return core.Right{Verb: core.Connect, Object: core.Links, Name: string(link)}
+}
+
+// sends returns the rights to make a request.
+func sends(o sendOp) []core.Right {
+	rights := core.Appends(o.stream, o.event)
+	if o.origin != "" {
+		rights = append(rights, connects(o.link))
+	}
+	return rights
+}
+
+// checkForwarded checks the fields of a request from another cluster, if it has any.
+func checkForwarded(o *sendOp) error {
+	switch {
+	case o.origin == "" && len(o.link) == 0:
+		return nil
+	case o.once != nil && len(o.once.digest) > 0:
+		return event.Errorf(event.CodeInvalid, "the idempotency key of a request from another cluster has no digest")
+	}
+	return cmp.Or(event.CheckName("link", o.link), origin.Check(o.origin))
+}
+
+// claimOp is an edri.v1.ClaimRequest.
+type claimOp struct {
+	name    []byte
+	request event.Position
+	cluster event.Epoch
+	decline bool
+}
+
+func decodeClaim(b []byte) (claimOp, error) {
+	var o claimOp
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetBytes(&o.name)
+		case 2:
+			f.SetUint64((*uint64)(&o.request))
+		case 3:
+			var id []byte
+			if f.SetBytes(&id); len(id) != len(o.cluster) {
+				f.Failf("the id of a cluster has %d bytes, not %d", len(o.cluster), len(id))
+			}
+			copy(o.cluster[:], id)
+		case 4:
+			f.SetBool(&o.decline)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func checkClaim(o claimOp) error {
+	switch {
+	case !forward.IsSubscription(string(o.name)):
+		return event.Errorf(event.CodeInvalid, "subscription %q does not belong to a link; only links claim requests", o.name)
+	case o.request == 0:
+		return event.Errorf(event.CodeInvalid, "request 0: the first position is 1")
+	case o.cluster.IsZero():
+		return event.Errorf(event.CodeInvalid, "cluster: is missing")
+	}
+	return nil
+}
+
+// claimRequest executes claim_request. A repeat changes nothing and succeeds.
+func claimRequest(tx *core.Tx, o claimOp) ([]byte, error) {
+	r, ok, err := getRequest(tx, o.request)
+	switch {
+	case err != nil:
+		return nil, err
+	case !ok || r.state != requestOpen || tx.Now() >= r.deadline:
+		return nil, event.Errorf(event.CodeAlreadyAnswered, "request %d takes no more responses", o.request)
+	case o.decline && slices.Contains(r.declined, o.cluster):
+	case !r.allows(o.cluster):
+		return nil, event.Errorf(event.CodeExists, "request %d is claimed by another cluster, or cluster %s has declined it", o.request, o.cluster)
+	case o.decline:
+		r.holder, r.declined = event.Epoch{}, append(r.declined, o.cluster)
+		putRequest(tx, o.request, &r)
+		tx.Note(noteDeclined{o.request})
+	case r.holder.IsZero():
+		r.holder = o.cluster
+		putRequest(tx, o.request, &r)
+	}
+	return wire.AppendMessage(nil, 88, wire.AppendUint(nil, 1, uint64(r.deadline-tx.Now()))), nil
+}
+
+// withdrawOp is an edri.v1.WithdrawRequest.
+type withdrawOp struct {
+	link    []byte
+	key     []byte
+	timeout int64
+}
+
+func decodeWithdraw(b []byte) (withdrawOp, error) {
+	var o withdrawOp
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetBytes(&o.key)
+		case 2:
+			f.SetInt64(&o.timeout)
+		case 3:
+			f.SetBytes(&o.link)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func checkWithdraw(o withdrawOp) error {
+	if timeout := time.Duration(o.timeout); timeout < 0 || timeout > maxTimeout {
+		return event.Errorf(event.CodeInvalid, "timeout %v is not within 0 and %v", timeout, maxTimeout)
+	}
+	return cmp.Or(event.CheckName("link", o.link), event.CheckName("idempotency key", o.key))
+}
+
+// withdraw executes withdraw_request. The row of a withdrawn key has the position 0.
+func (m *Machine) withdraw(tx *core.Tx, o withdrawOp) ([]byte, error) {
+	once := &onceOp{key: o.key, forwarded: true}
+	first, used, err := m.claim(tx, once)
+	if err != nil {
+		return nil, err
+	}
+	if !used {
+		m.keep(tx, once, 0, max(tx.Now(), 0)+o.timeout+int64(outcomeKept))
+	}
+	return wire.AppendMessage(nil, 89, wire.AppendUint(nil, 1, uint64(first))), nil
+}
+
+// answerUnclaimed executes an answer without a subscription: the leader's no_responder. It has no
+// effect if a cluster has claimed the request meanwhile.
+func (m *Machine) answerUnclaimed(tx *core.Tx, o answerOp) error {
+	r, ok, err := getRequest(tx, o.request)
+	if !ok || err != nil || r.state != requestOpen || !r.holder.IsZero() || tx.Now() >= r.deadline {
+		return err
+	}
+	r.gather = len(r.responses) + 1 // no other response will come
+	if _, err := m.take(tx, o.request, &r, nil, o.event); err != nil && event.CodeOf(err) != event.CodeIDConflict {
+		return proposed("answer", err)
+	}
+	return nil
+}

@@ -1,0 +1,28 @@
+package router
+
+import "github.com/edri-io/edri/internal/forward"
+
+// NextChange returns the next change of a subscription that this node applies. Call it before you
+// take the view that the change will outdate. An installed snapshot is no change.
+func (r *Router) NextChange() *forward.Change {
+	for {
+		if c := r.change.Load(); c != nil {
+			return c
+		}
+		r.change.CompareAndSwap(nil, &forward.Change{Done: make(chan struct{})})
+	}
+}
+
+func (r *Router) tellChange(notes []any) {
+	if r.change.Load() == nil {
+		return
+	}
+	for _, n := range notes {
+		if n, ok := n.(noteSubscription); ok {
+			c := r.change.Swap(nil)
+			c.Stamp = n.stamp
+			close(c.Done)
+			return
+		}
+	}
+}

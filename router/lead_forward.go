@@ -1,0 +1,227 @@
+package router
+
+import (
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/log"
+)
+
+// Each member of a link's subscription takes requests to one cluster. The leader chooses members
+// by the request's route and claims. It sets a request aside while no member may have it, so that the
+// requests behind it go on. That costs no attempt.
+
+// asideTime is how long a request stays aside, unless something happens to it.
+const asideTime = time.Second
+
+// aside is a request that waits in the queues of links.
+type aside struct {
+	queues []*queue
+	until  int64 // cluster time
+}
+
+// mayGo reports whether a request may go to a cluster.
+func mayGo(rec *log.Record, c *claims, cluster event.Epoch) bool {
+	return !cluster.IsZero() && c.allows(cluster) && !origin.Passed(rec.Origin, cluster) && origin.Links(rec.Origin) < origin.MaxLinks
+}
+
+// nextCarrier returns the next member of a link's queue that may have a request and has credits.
+// there: a member may have the request, though it has no credits now.
+func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) {
+	for range q.members {
+		q.turn++
+		m := q.members[q.turn%len(q.members)]
+		if !mayGo(rec, c, m.cluster) {
+			continue
+		}
+		if there = true; m.credits > 0 {
+			return m, true
+		}
+	}
+	return nil, there
+}
+
+// hasCarrier reports whether a member of a link's queue may have a request.
+func (q *queue) hasCarrier(rec *log.Record, c *claims) bool {
+	return slices.ContainsFunc(q.members, func(m *Member) bool { return mayGo(rec, c, m.cluster) })
+}
+
+// handles reports whether the queue is taken for the handler of a type: its filter names the type exactly.
+func (q *queue) handles(typ []byte) bool {
+	return !q.forwards && slices.Contains(forward.Types(&q.Config.Filter), string(typ))
+}
+
+// staysHome reports whether this cluster has a handler for a request that no other cluster has claimed.
+func (d *dispatcher) staysHome(rec *log.Record, h *event.Header, c *claims) bool {
+	if !c.holder.IsZero() {
+		return false
+	}
+	for q := range d.matcher.matching(h, rec.Stream) {
+		if q.handles(h.Type) {
+			return true
+		}
+	}
+	return false
+}
+
+// carrier returns the member of a link's queue that gets a request. If there is none, it skips the
+// request or sets it aside.
+func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header, r *Request) *Member {
+	if r.Deadline == 0 || d.staysHome(rec, h, &r.claims) { // without a deadline, nobody waits for a response
+		d.skip(q, it)
+		return nil
+	}
+	m, there := q.nextCarrier(rec, &r.claims)
+	switch {
+	case m != nil:
+	case there:
+		d.setAside(q, it, 0)
+	default:
+		d.setAside(q, it, asideTime)
+		if v.Feature >= feature.ForwardedRequests && r.claims.holder.IsZero() && !d.mayBeAnswered(rec, h, &r.claims) {
+			d.answerNoResponder(rec.Position, h)
+		}
+	}
+	return m
+}
+
+// mayBeAnswered reports whether a subscription may answer an unclaimed request.
+func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *claims) bool {
+	for q := range d.matcher.matching(h, rec.Stream) {
+		switch {
+		case !q.forwards && rec.Origin != "":
+			// It may have committed effects without a response. No other cluster may get the request then.
+			return true
+		case q.open[rec.Position] == nil && rec.Position <= q.position(d.live):
+		case !q.forwards || len(q.members) == 0 || q.hasCarrier(rec, c):
+			return true
+		}
+	}
+	return d.inbox.behind()
+}
+
+// answerNoResponder proposes the response to a request that no cluster has a handler for. If the
+// proposal is lost, the request comes back from aside and the leader proposes it again.
+func (d *dispatcher) answerNoResponder(p event.Position, h *event.Header) {
+	data := []byte(`{"type":"` + event.ProblemNoResponder + `","title":"the request has no responder","status":503,"detail":`)
+	data = append(event.AppendQuoted(data, "no linked cluster receives a request of type "+string(h.Type)), '}')
+	e := responseTo(h, answerID(0, 0, p), forward.NoResponderType, data)
+	d.node.Enqueue(ops.Answer, encodeAnswer(p, 0, event.AppendEvent(nil, &e)), func(*event.Error) {})
+}
+
+// setAside lets a request wait for at most the given time.
+func (d *dispatcher) setAside(q *queue, it *item, wait time.Duration) {
+	q.put(it, stateAside)
+	if q.lone == it.position {
+		q.lone = 0
+	}
+	until := d.node.Now() + int64(wait)
+	a, ok := d.aside[it.position]
+	if ok {
+		until = min(until, a.until)
+	}
+	d.aside[it.position] = aside{append(a.queues, q), until}
+}
+
+// takeUp makes a request ready again in the queues that have set it aside.
+func (d *dispatcher) takeUp(p event.Position) {
+	if len(d.aside) == 0 {
+		return
+	}
+	for _, q := range d.aside[p].queues {
+		if it := q.open[p]; it != nil && it.state == stateAside {
+			d.ready(q, it)
+		}
+	}
+	delete(d.aside, p)
+}
+
+// tickAside takes up the requests whose time aside is over.
+func (d *dispatcher) tickAside(now int64) {
+	for p, a := range d.aside {
+		if a.until <= now {
+			d.takeUp(p)
+		}
+	}
+}
+
+// linksAreDone reports whether no link can answer a request that the subscription with this id gave up.
+func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *claims) bool {
+	if c.holder.IsZero() {
+		return d.staysHome(rec, h, c)
+	}
+	for q := range d.matcher.matching(h, rec.Stream) {
+		if q.ID == id {
+			return q.forwards
+		}
+	}
+	return false
+}
+
+// admitClaim refuses the claim of a request that the subscription does not have, or that a handler
+// here has got meanwhile.
+func (d *dispatcher) admitClaim(body []byte) *event.Error {
+	o, err := decodeClaim(body)
+	if err != nil {
+		return event.Errorf(event.CodeInvalid, "claim_request: %v", err)
+	}
+	q := d.queues[string(o.name)]
+	switch {
+	case d.inbox.behind():
+		return errBehind()
+	case q == nil:
+		return noSubscription(string(o.name))
+	case q.open[o.request] == nil && o.request > q.position(d.live) && o.request <= q.start:
+		q.claim(o.request, lease{})
+		d.enqueue(q)
+		return event.Errorf(event.CodeUnavailable, "the leader has not come to position %d yet; ask it again", o.request)
+	case q.open[o.request] == nil:
+		return staleToken("position %d is not pending in subscription %q", o.request, o.name)
+	case o.decline:
+		return nil
+	}
+	switch home, err := d.staysHomeAt(o.request); {
+	case err != nil:
+		return event.AsError(err)
+	case home:
+		return event.Errorf(event.CodeExists, "request %d has a handler in its own cluster", o.request)
+	}
+	return nil
+}
+
+func (d *dispatcher) staysHomeAt(p event.Position) (bool, error) {
+	v := d.node.View()
+	defer v.Close()
+	r, _, err := RequestOf(v, p)
+	if err != nil {
+		return false, err
+	}
+	rec, err := v.Journal().Get(p)
+	if err != nil {
+		return false, err
+	}
+	h, err := event.ScanHeader(rec.Event)
+	return err == nil && d.staysHome(&rec, &h, &r.claims), err
+}
+
+// carrierOf returns the next member of a link that may be asked for an unrecorded request. there: a member
+// may be asked later.
+func (d *dispatcher) carrierOf(a *question) (m *Member, there bool) {
+	for q := range d.matcher.matching(&a.header, a.record.Stream) {
+		if !q.forwards || q.Paused {
+			continue
+		}
+		m, later := q.nextCarrier(&a.record, &a.claims)
+		if m != nil {
+			return m, true
+		}
+		there = there || later || len(q.members) == 0 && d.node.Now() < q.expectedUntil
+	}
+	return nil, there
+}
