@@ -9,12 +9,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/cehttp"
 )
 
 // Media types of the CloudEvents HTTP binding.
 const (
-	mediaEvent  = "application/cloudevents+json"
-	mediaBatch  = "application/cloudevents-batch+json"
+	mediaEvent  = cehttp.MediaEvent
+	mediaBatch  = cehttp.MediaBatch
 	mediaNDJSON = "application/x-ndjson"
 )
 
@@ -148,7 +149,7 @@ func decodePosted(header http.Header, body []byte) ([]event.Event, error) {
 	case strings.HasPrefix(media, "application/cloudevents"):
 		return nil, event.Errorf(event.CodeInvalid, "content type %q: only %s and %s are supported", contentType, mediaEvent, mediaBatch)
 	case len(header.Values("ce-specversion")) > 0:
-		e, err := decodeBinary(header, body)
+		e, err := cehttp.DecodeBinary(header, body)
 		return []event.Event{e}, err
 	}
 	return nil, event.Errorf(event.CodeInvalid,

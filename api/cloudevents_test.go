@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/cehttp"
 )
 
 const ceEvent = `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"order/1","data":{"total":7}}`
@@ -116,7 +117,7 @@ func TestHeadersOfTheBinaryModeAreUnescaped(t *testing.T) {
 		`"Euro shop"`: "Euro shop", `"say \"hi\" \\o/"`: `say "hi" \o/`, `"caf%C3%A9 au lait"`: "café au lait",
 		`plain`: "plain", `6" pipe`: `6" pipe`, `"a" and "b"`: `"a" and "b"`, `"open`: `"open`, `"`: `"`, `"\"`: `"\"`,
 	} {
-		if got, err := decodeHeader("subject", value); err != nil || got != want {
+		if got, err := cehttp.DecodeHeader("subject", value); err != nil || got != want {
 			t.Errorf("%s: got %s, %v, want %s", value, got, err, want)
 		}
 	}

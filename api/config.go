@@ -22,6 +22,8 @@ type Config struct {
 	Node Node
 	// Router is the node's router; nil: subscriptions and requests are not served.
 	Router *router.Router
+	// TargetError returns why this node cannot hand events to a subscription's target; nil: it never says.
+	TargetError func(subscription string) string
 	// Keys says that the node has the state machine of keys; false: they are not served.
 	Keys bool
 	// Schedules is the node's scheduler; nil: schedules are not served.

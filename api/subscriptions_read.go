@@ -25,7 +25,7 @@ func (s *service) subscription(name string) (*edriv1.Subscription, error) {
 	if err != nil {
 		return nil, err
 	}
-	return subscriptionMessage(v, &info)
+	return s.subscriptionMessage(v, &info)
 }
 
 func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetSubscriptionRequest]) (*edriv1.Subscription, error) {
@@ -55,7 +55,7 @@ func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetS
 	if err != nil {
 		return nil, err
 	}
-	m, err := subscriptionMessage(v, &info)
+	m, err := s.subscriptionMessage(v, &info)
 	if err == nil {
 		m.Backlog = backlogMessage(&backlog)
 	}
@@ -110,7 +110,7 @@ func (s *service) listSubscriptions(ctx context.Context, f *wire.Frame[edriv1.Li
 	}
 	response := &edriv1.ListSubscriptionsResponse{More: more}
 	for i := range infos {
-		m, err := subscriptionMessage(v, &infos[i])
+		m, err := s.subscriptionMessage(v, &infos[i])
 		if err != nil {
 			return nil, err
 		}
@@ -119,7 +119,7 @@ func (s *service) listSubscriptions(ctx context.Context, f *wire.Frame[edriv1.Li
 	return response, nil
 }
 
-func subscriptionMessage(v *core.View, i *router.Info) (*edriv1.Subscription, error) {
+func (s *service) subscriptionMessage(v *core.View, i *router.Info) (*edriv1.Subscription, error) {
 	config, err := configMessage(&i.Config)
 	if err != nil {
 		return nil, err
@@ -132,6 +132,9 @@ func subscriptionMessage(v *core.View, i *router.Info) (*edriv1.Subscription, er
 		Members: uint32(i.Live.Members), InFlight: uint32(i.Live.InFlight), Matched: uint64(i.Live.Matched),
 		Blocked:  i.Live.Blocked || i.Pending >= i.Config.MaxPending,
 		Warnings: i.Config.Filter.Warnings(),
+	}
+	if i.Config.Target != nil && s.cfg.TargetError != nil {
+		m.TargetError = s.cfg.TargetError(i.Config.Name)
 	}
 	if m.Blocked {
 		m.BlockingKey = i.BlockingKey
@@ -146,6 +149,11 @@ func configMessage(c *event.Subscription) (*edriv1.SubscriptionConfig, error) {
 		DeadLetterStream: c.DeadLetterStream, Description: c.Description, Version: c.Version,
 		MaxHoldAge: int64(c.MaxHoldAge), MaxHoldBytes: c.MaxHoldBytes, OnDead: c.OnDead,
 		Stream: c.Stream, StreamPrefix: c.StreamPrefix,
+	}
+	if t := c.Target; t != nil {
+		m.Target = &edriv1.SubscriptionTarget{
+			Push: t.Push, Secret: t.Secret, Binary: t.Binary, StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, Maker: t.Maker,
+		}
 	}
 	filter, err := json.Marshal(&c.Filter)
 	if err != nil {

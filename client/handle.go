@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/hosted"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -39,6 +40,9 @@ func (m *member) work(d *delivery) {
 	for d != nil {
 		s := m.handle(d)
 		effects, err := encodeEffects(d, s)
+		if ops, ok := hosted.Ops(s); ok {
+			s, effects = managers.Settlement{Verb: managers.Ack}, ops
+		}
 		d = m.settle(d, s, effects, err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/hosted"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -21,6 +22,8 @@ func (m *member) settle(d *delivery, s managers.Settlement, effects []byte, err 
 	switch {
 	case d.gone:
 		err = event.Errorf(event.CodeStaleToken, "position %d: the lease was lost while it was handled", d.Position)
+	case s.Verb == hosted.GiveBack:
+		m.giveBackLocked(d)
 	case m.late && s.Verb == managers.Nak:
 		m.giveBackLocked(d) // it was cut short, which is no failure
 	case err != nil:

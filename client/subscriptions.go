@@ -54,6 +54,9 @@ type SubscriptionInfo struct {
 	// Warnings say why the filter may select nothing, and suggest a better one.
 	Warnings []string
 
+	// TargetError says why the leader cannot hand events to the Target at present; empty: it can.
+	TargetError string
+
 	// Backlog is set only by SubscriptionBacklog.
 	Backlog *Backlog
 }

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
@@ -29,6 +31,11 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 	}
 	if s.OnDead != event.OnDeadContinue { // the default, which earlier releases do not know
 		m.OnDead = s.OnDead
+	}
+	if t := s.Target; t != nil {
+		m.Target = &edriv1.SubscriptionTarget{
+			Push: t.Push, Secret: t.Secret, Binary: t.Binary, StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID,
+		}
 	}
 	if filter, err := json.Marshal(s.Filter); err == nil && string(filter) != "{}" { // a Filter is always JSON
 		m.Filter = string(filter)
@@ -61,7 +68,7 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 		Pending: int(m.Pending), Dead: int(m.Dead),
 		OldestPosition: event.Position(m.OldestPosition),
 		Members:        int(m.Members), InFlight: int(m.InFlight), Matched: event.Position(m.Matched),
-		Blocked: m.Blocked, BlockingKey: m.BlockingKey, Warnings: m.Warnings,
+		Blocked: m.Blocked, BlockingKey: m.BlockingKey, Warnings: m.Warnings, TargetError: m.TargetError,
 	}
 	if m.Backlog != nil {
 		info.Backlog = newBacklog(m.Backlog)
@@ -80,6 +87,11 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 	s.MaxHoldAge, s.MaxHoldBytes = time.Duration(m.Config.MaxHoldAge), m.Config.MaxHoldBytes
 	s.Stream, s.StreamPrefix = m.Config.Stream, m.Config.StreamPrefix
 	s.OnDead = m.Config.OnDead
+	if t := m.Config.Target; t != nil {
+		s.Target = &event.Target{
+			Push: t.Push, Secret: t.Secret, Binary: t.Binary, StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunID: t.RunId, Maker: t.Maker,
+		}
+	}
 	for _, wait := range m.Config.Backoff {
 		s.Backoff = append(s.Backoff, time.Duration(wait))
 	}
@@ -98,5 +110,7 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 func sameConfig(a, b event.Subscription) bool {
 	a, errA := a.Normalised()
 	b, errB := b.Normalised()
-	return errA == nil && errB == nil && reflect.DeepEqual(a, b)
+	targetA, targetB := configMessage(a).Target, configMessage(b).Target // without their makers
+	a.Target, b.Target = nil, nil
+	return errA == nil && errB == nil && proto.Equal(targetA, targetB) && reflect.DeepEqual(a, b)
 }

@@ -66,6 +66,9 @@ type Subscription struct {
 	// Version is the version of this definition. Raise it with each change. The highest version
 	// wins: subscribing with a lower one fails with exists.
 	Version uint32
+	// Target makes the nodes handle the events themselves. In an update, nil keeps the stored target, and
+	// a zero Target removes it. With a signal, OrderingKey defaults to the target's RunID.
+	Target *Target
 }
 
 // Values of Subscription.OrderingKey, besides JSON pointers.
@@ -83,8 +86,8 @@ const (
 	OnDeadHold = "hold"
 )
 
-// Fields is the table of the fields, each with a pointer to its value in s. Name and Filter are not
-// in it, since they have their own formats.
+// Fields is the table of the fields, each with a pointer to its value in s. Name, Filter and Target
+// are not in it, since they have their own formats.
 //
 // The table defines the checks, the flags, the output of the edri command, the keys in a node's
 // configuration file, and their documentation.
@@ -143,6 +146,9 @@ func (s Subscription) WithDefaults() Subscription {
 	if s.DeadLetterStream == "" {
 		s.DeadLetterStream = "dead/" + s.Name
 	}
+	if s.Target != nil && s.Target.Signal != "" {
+		s.OrderingKey = cmp.Or(s.OrderingKey, s.Target.RunID)
+	}
 	return s
 }
 
@@ -155,6 +161,11 @@ func (s Subscription) Normalised() (Subscription, error) {
 	}
 	if err := s.Filter.Validate(); err != nil {
 		return s, err
+	}
+	if s.Target != nil {
+		if err := s.Target.check(); err != nil {
+			return s, err
+		}
 	}
 	for _, f := range s.Fields() {
 		if err := f.check(); err != nil {
@@ -190,15 +201,18 @@ func checkSelected(field string) func(string) error {
 
 func checkDescription(text string) error { return CheckText("description", text, 8<<10) }
 
-func checkOrderingKey(key string) error {
+func checkOrderingKey(key string) error { return checkKey("ordering key", key) }
+
+// checkKey checks a setting that says where to find a value in an event.
+func checkKey(what, key string) error {
 	switch key {
 	case "", OrderByPartitionKey, OrderByStream, OrderBySubject:
 		return nil
 	}
 	if !strings.HasPrefix(key, "/") || len(key) > MaxNameBytes {
-		return Errorf(CodeInvalid, "ordering key %s: is none of partitionkey, stream, subject, and no JSON pointer into the data such as /customer", quote(key))
+		return Errorf(CodeInvalid, "%s %s: is none of partitionkey, stream, subject, and no JSON pointer into the data such as /customer", what, quote(key))
 	}
-	if err := CheckText("ordering key", key, MaxNameBytes); err != nil {
+	if err := CheckText(what, key, MaxNameBytes); err != nil {
 		return err
 	}
 	for rest := key; ; {
@@ -207,7 +221,7 @@ func checkOrderingKey(key string) error {
 			return nil
 		}
 		if i+1 == len(rest) || rest[i+1] != '0' && rest[i+1] != '1' {
-			return Errorf(CodeInvalid, "ordering key %s: a ~ in a JSON pointer is written ~0", quote(key))
+			return Errorf(CodeInvalid, "%s %s: a ~ in a JSON pointer is written ~0", what, quote(key))
 		}
 		rest = rest[i+2:]
 	}

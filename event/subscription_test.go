@@ -62,7 +62,7 @@ func TestEveryFieldOfASubscriptionHasARow(t *testing.T) {
 	v := reflect.ValueOf(&s).Elem()
 	for i := range v.NumField() {
 		field := v.Type().Field(i)
-		if field.Name == "Name" || field.Name == "Filter" {
+		if field.Name == "Name" || field.Name == "Filter" || field.Name == "Target" {
 			continue
 		}
 		pointer := v.Field(i).Addr().Interface()
@@ -84,7 +84,7 @@ func TestEveryFieldOfASubscriptionHasARow(t *testing.T) {
 // Who adds a field to the schema alone, or names it otherwise there, fails here.
 func TestTheSchemaHasTheFieldsOfASubscription(t *testing.T) {
 	t.Parallel()
-	want := []string{"filter"}
+	want := []string{"filter", "target"}
 	for _, row := range new(event.Subscription).Fields() {
 		want = append(want, row.Name)
 	}

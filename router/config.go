@@ -54,6 +54,11 @@ func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 			f.SetBytes(&stream)
 		case 16:
 			f.SetBytes(&prefix)
+		case fieldTarget:
+			if f.Once() && f.WantBytes() {
+				s.Target, err = decodeTarget(f.Bytes)
+				f.Fail(err)
+			}
 		default:
 			f.Unknown()
 		}
@@ -89,6 +94,9 @@ func parseConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription
 	if err == nil {
 		err = s.Filter.CheckAttributes()
 	}
+	if err == nil {
+		err = checkSecret(s.Target)
+	}
 	return s, err
 }
 
@@ -110,7 +118,10 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 
 // levelOfConfig returns the feature level from which on all nodes know the fields of a config.
 func levelOfConfig(config []byte) uint32 {
-	if s, _, err := decodeConfig(config); err == nil && (s.Stream != "" || s.StreamPrefix != "" || s.OnDead != "") {
+	switch s, _, err := decodeConfig(config); {
+	case err == nil && s.Target != nil:
+		return feature.Targets
+	case err == nil && (s.Stream != "" || s.StreamPrefix != "" || s.OnDead != ""):
 		return max(feature.SubscriptionStreams, feature.Barriers)
 	}
 	return feature.First

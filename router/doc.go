@@ -45,6 +45,8 @@
 //	'a' BE8 position                     an event that announces a dead letter or lost events
 //	'b' BE8 generation, BE8 position     barrier: key's hash of a dead letter that holds it back
 //	'n'                                  number of subscriptions
+//	't' name                             the subscription has a target, see target.go
+//	'm'                                  number of subscriptions with a target
 //	'k' hash of principal and key        idempotency key: position of its first commit, digest
 //	'c'                                  number of idempotency keys
 //

@@ -23,9 +23,15 @@ const (
 	kindBarrier      = 'b'
 	kindUsed         = 'k'
 	kindUsedCount    = 'c'
+	kindTarget       = 't'
+	kindTargetCount  = 'm'
 )
 
 var countKey, usedCountKey = []byte{kindCount}, []byte{kindUsedCount}
+
+var targetCountKey = []byte{kindTargetCount}
+
+func targetKey(name []byte) []byte { return append([]byte{kindTarget}, name...) }
 
 func subscriptionKey[T ~string | ~[]byte](name T) []byte {
 	return append(append(make([]byte, 0, 1+len(name)), kindSubscription), name...)

@@ -53,11 +53,12 @@ type Router struct {
 	waiting waiting
 	change  atomic.Pointer[forward.Change] // the next change of a subscription; nil: nobody waits for it
 	counts  counts
+	targets chan struct{} // see TargetsChanged
 }
 
 // New returns a router whose timers are in t.
 func New(t *timers.Table, logger *slog.Logger) *Router {
-	return &Router{Machine: NewMachine(t), logger: logger}
+	return &Router{Machine: NewMachine(t), logger: logger, targets: make(chan struct{}, 1)}
 }
 
 // Lead hands out events until ctx ends. The leader runs it.
@@ -81,12 +82,16 @@ func (r *Router) Leads() bool {
 func (r *Router) StateMachine() core.StateMachine {
 	s := r.Machine.StateMachine()
 	s.Observe, s.Admits, s.Admit = r.observe, r.admits, r.admit
+	s.Opened = func(*core.View) error { r.tellTargets(); return nil }
 	return s
 }
 
 func (r *Router) observe(index uint64, notes []any) {
 	r.waiting.wake(notes)
 	r.tellChange(notes)
+	if slices.ContainsFunc(notes, func(n any) bool { _, ok := n.(noteTarget); return ok }) {
+		r.tellTargets()
+	}
 	if d := r.leading.Load(); d != nil {
 		d.inbox.put(index, notes)
 	}

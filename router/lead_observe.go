@@ -69,6 +69,7 @@ func (d *dispatcher) note(notes []any) error {
 			d.takeUp(n.position)
 		case noteDeclined:
 			d.takeUp(n.position)
+		case noteTarget: // for the members in the nodes
 		default:
 			panic(fmt.Sprintf("router: note %T", n))
 		}

@@ -1,13 +1,11 @@
 package router
 
 import (
-	"bytes"
-	"encoding/json"
 	"hash/fnv"
-	"strconv"
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/pointer"
 	"github.com/edri-io/edri/log"
 )
 
@@ -21,11 +19,7 @@ func parseOrderKey(s string) orderKey {
 	if !strings.HasPrefix(s, "/") {
 		return orderKey{attribute: s}
 	}
-	parts := strings.Split(s[1:], "/")
-	for i, p := range parts {
-		parts[i] = strings.ReplaceAll(strings.ReplaceAll(p, "~1", "/"), "~0", "~")
-	}
-	return orderKey{pointer: parts}
+	return orderKey{pointer: pointer.Parse(s)}
 }
 
 // hash returns 8 bytes for the event's key, 0 if it has none. Two keys with the same
@@ -52,43 +46,5 @@ func (k orderKey) of(r *log.Record, h *event.Header) []byte {
 	if k.pointer == nil {
 		return nil
 	}
-	return atPointer(h.Data, k.pointer)
-}
-
-// atPointer returns the JSON value that a pointer leads to, a string without its quotes and
-// escapes, all else as it is written; nil where it leads nowhere. Of a name that stands twice the last holds, as
-// for most readers of JSON.
-func atPointer(data []byte, pointer []string) []byte {
-	for _, name := range pointer {
-		data = bytes.TrimLeft(data, " \t\r\n")
-		if len(data) == 0 {
-			return nil
-		}
-		switch data[0] {
-		case '{':
-			var object map[string]json.RawMessage
-			if json.Unmarshal(data, &object) != nil {
-				return nil
-			}
-			data = object[name]
-		case '[':
-			var list []json.RawMessage
-			i, err := strconv.Atoi(name)
-			if err != nil || json.Unmarshal(data, &list) != nil || i < 0 || i >= len(list) {
-				return nil
-			}
-			data = list[i]
-		default:
-			return nil
-		}
-	}
-	data = bytes.TrimSpace(data)
-	var s string
-	if len(data) > 0 && data[0] == '"' && json.Unmarshal(data, &s) == nil {
-		return []byte(s)
-	}
-	if !json.Valid(data) {
-		return nil
-	}
-	return data
+	return pointer.At(h.Data, k.pointer)
 }

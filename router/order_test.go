@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/pointer"
 )
 
 func ordered() *edriv1.SubscriptionConfig {
@@ -156,13 +157,13 @@ func TestKeysOfEvents(t *testing.T) {
 	} {
 		k := parseOrderKey(text)
 		data := []byte(` {"a": 1, "b": {"c":"x", "d":[1, [2]]}, "a/b":"slash", "t~":"tilde", "n":null, "a" : 1} `)
-		if got := string(atPointer(data, k.pointer)); got != want {
+		if got := string(pointer.At(data, k.pointer)); got != want {
 			t.Errorf("%s is %q, want %q", text, got, want)
 		}
 	}
 	// docs/delivery-reference.md says which keys are the same.
 	key := func(value string) string {
-		return string(atPointer([]byte(`{"k":`+value+`}`), parseOrderKey("/k").pointer))
+		return string(pointer.At([]byte(`{"k":`+value+`}`), parseOrderKey("/k").pointer))
 	}
 	for _, same := range [][2]string{{`"A"`, `"\u0041"`}, {`1`, `"1"`}, {` true `, `true`}, {`""`, `"",`}} {
 		if a, b := key(same[0]), key(same[1]); a != b {
@@ -174,7 +175,7 @@ func TestKeysOfEvents(t *testing.T) {
 			t.Errorf("%s and %s are both %q", other[0], other[1], a)
 		}
 	}
-	if got := atPointer([]byte(strings.Repeat(`{"a":`, 10)), parseOrderKey("/a/a").pointer); got != nil {
+	if got := pointer.At([]byte(strings.Repeat(`{"a":`, 10)), parseOrderKey("/a/a").pointer); got != nil {
 		t.Errorf("half a document has %q", got)
 	}
 }

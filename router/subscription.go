@@ -35,8 +35,12 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	config, err := retarget(tx, o.name, nil, o.config)
+	if err != nil {
+		return nil, err
+	}
 	id := tx.Incarnation()
-	s = subscription{actor: []byte(tx.Principal()), generation: id, id: id, config: o.config}
+	s = subscription{actor: []byte(tx.Principal()), generation: id, id: id, config: config}
 	if err := begin(tx, o.name, &s, cursor); err != nil {
 		return nil, err
 	}
@@ -75,6 +79,10 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 
 // configure gives a subscription another config.
 func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []byte) ([]byte, error) {
+	config, err := retarget(tx, name, s.config, config)
+	if err != nil {
+		return nil, err
+	}
 	if bytes.Equal(s.config, config) {
 		return changed(s.generation, false), nil
 	}
@@ -117,6 +125,9 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	if err := discard(tx, s.id, garbageDead); err != nil {
 		return nil, err
 	}
+	if err := unlistTarget(tx, name); err != nil {
+		return nil, err
+	}
 	tx.Delete(subscriptionKey(name))
 	tx.Note(noteSubscription{string(name), tx.Stamp()})
 	return nil, count(tx, -1)
@@ -132,8 +143,9 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 		s.paused, s.note = o.paused, o.note
 		putSubscription(tx, o.name, &s)
 		tx.Note(noteSubscription{string(o.name), tx.Stamp()})
+		_, err = tellTarget(tx, o.name)
 	}
-	return changed(s.generation, false), nil
+	return changed(s.generation, false), err
 }
 
 // seek executes seek_subscription: a new generation in place of the old one.
@@ -154,7 +166,8 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	if err := begin(tx, o.name, &s, cursor); err != nil {
 		return nil, err
 	}
-	return changed(s.generation, false), nil
+	_, err = tellTarget(tx, o.name)
+	return changed(s.generation, false), err
 }
 
 // begin begins the generation of a subscription.

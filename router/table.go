@@ -9,13 +9,13 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Leftovers: leftovers, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Leftovers: leftovers, Restored: pausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
 			SinceFor(func(o createOp) uint32 { return levelOfConfig(o.config) }).
-			Needs(func(o createOp) []core.Right { return defines(o.name, o.config) }),
+			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),
 		core.Op(ops.UpdateSubscription, "update_subscription", decodeUpdate, checkUpdate, m.update).
 			SinceFor(func(o updateOp) uint32 { return levelOfConfig(o.config) }).
-			Needs(func(o updateOp) []core.Right { return defines(o.name, o.config) }),
+			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),
 		core.Op(ops.DeleteSubscription, "delete_subscription", decodeDelete, checkName, m.delete).Spares().
 			Needs(func(name []byte) []core.Right { return on(core.Define, name) }),
 		core.Op(ops.PauseSubscription, "pause_subscription", decodePause, checkPause, m.pause).Spares().
@@ -68,6 +68,9 @@ func defines(name, config []byte) []core.Right {
 	rights = append(rights, core.Selects(s.Stream, s.StreamPrefix, names(&s.Filter, event.OwnTypePrefix)))
 	if s.DeadLetterStream != "" {
 		rights = append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: s.DeadLetterStream})
+	}
+	if !s.Target.IsZero() { // the nodes are its members on the maker's behalf
+		rights = append(append(rights, on(core.Consume, name)...), targetRights(s.Target)...)
 	}
 	return rights
 }

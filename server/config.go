@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"log/slog"
+	"net/netip"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -62,6 +63,8 @@ type Config struct {
 	HeartbeatTimeout time.Duration
 	ElectionTimeout  time.Duration
 	LeaseTimeout     time.Duration // 0: HeartbeatTimeout
+
+	PushAllow []netip.Prefix // loopback and link-local networks to which pushes may go
 
 	Gateway Gateway
 	Workers []Worker // only in the file, under "workers"

@@ -28,20 +28,21 @@ func (s *Server) openHTTP(hosts []string) error {
 	}
 	streams, endStreams := context.WithCancel(context.Background()) // ended by stop
 	handler, err := api.Handler(api.Config{
-		Node:       s.node,
-		Router:     s.machines.Router,
-		Keys:       true,
-		Schedules:  s.machines.Schedules,
-		Workflows:  s.machines.Workflows,
-		Access:     s.machines.Access,
-		Types:      s.machines.Types,
-		Limits:     s.cfg.Limits,
-		Version:    ReadBuild().Version,
-		Registerer: registry,
-		Metrics:    s.metricsHandler(registry),
-		Lifetime:   streams,
-		Corrupt:    s.node.Damaged,
-		Logger:     s.logger,
+		Node:        s.node,
+		Router:      s.machines.Router,
+		TargetError: s.targets.trouble,
+		Keys:        true,
+		Schedules:   s.machines.Schedules,
+		Workflows:   s.machines.Workflows,
+		Access:      s.machines.Access,
+		Types:       s.machines.Types,
+		Limits:      s.cfg.Limits,
+		Version:     ReadBuild().Version,
+		Registerer:  registry,
+		Metrics:     s.metricsHandler(registry),
+		Lifetime:    streams,
+		Corrupt:     s.node.Damaged,
+		Logger:      s.logger,
 	})
 	if err != nil {
 		endStreams()
@@ -95,6 +96,7 @@ func (s *Server) metricsHandler(common prometheus.Gatherer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		named := prometheus.NewRegistry()
 		named.MustRegister(&subscriptionsCollector{s.machines.Router, api.HiddenFrom(r, core.Subscriptions)})
+		named.MustRegister(pushCollector{s.targets, api.HiddenFrom(r, core.Subscriptions)})
 		promhttp.HandlerFor(prometheus.Gatherers{common, named}, promhttp.HandlerOpts{
 			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at
 			ErrorLog:      metricsLog{s.logger},

@@ -95,7 +95,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"oidc-issuer": "https://login.example.org", "oidc-audience": "edri", "oidc-claim": "email",
 		"max-connections": "50", "max-connections-per-address": "5", "header-timeout": "1s", "idle-timeout": "1h",
 		"site": "/shop", "gateway-listen": "127.0.0.1:8081", "gateway-cert": "/s.crt", "gateway-key": "/s.key", "gateway-insecure": "true", "gateway-rate": "9", "gateway-trusted-proxies": "10.0.0.0/8",
-		"log-level": "debug", "log-format": "json",
+		"push-allow": "127.0.0.0/8,::1/128", "log-level": "debug", "log-format": "json",
 		"max-event-bytes": "10KiB", "max-commit-bytes": "2MiB", "max-commit-ops": "7", "dedup-window": "5",
 		"segment-bytes": "1MiB", "flush-interval": "1s", "session-ttl": "2h",
 		"catchup-rate": "2MiB", "scrub-rate": "1MiB", "scrub-interval": "1h",

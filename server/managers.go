@@ -62,6 +62,7 @@ func (s *Server) startManagers() (*runningManagers, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background()) // ended by stop
 	r := &runningManagers{stop: cancel, list: list}
+	r.running.Go(func() { s.targets.run(ctx) })
 	if len(list) == 0 && len(s.services) == 0 {
 		return r, nil
 	}

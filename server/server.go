@@ -74,6 +74,7 @@ type Server struct {
 	certs      *certificates // nil: the node speaks no TLS
 	clients    *connections
 	rights     *rights
+	targets    *targets
 	http       *http.Server
 	serving    atomic.Pointer[http.Server] // http, once it serves
 	endStreams context.CancelFunc          // also makes the node say that it is not ready
@@ -122,6 +123,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	}
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
 	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
+	s.targets = newTargets(s)
 	if err := s.openHTTP(cfg.hosts()); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), handOver)
 		defer cancel()

@@ -2,12 +2,14 @@ package server
 
 import (
 	"log/slog"
+	"net/netip"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/remote"
 )
 
 // Setting is the one definition of a setting: flags, environment, YAML file,
@@ -115,6 +117,10 @@ var settings = []Setting{
 		func(c *Config) *int { return &c.Gateway.Rate }),
 	text("gateway-trusted-proxies", "NETWORKS", "", "addresses or networks of proxies, separated by commas; gateway-rate counts their clients by X-Forwarded-For",
 		func(c *Config) *string { return &c.Gateway.TrustedProxies }),
+	{Name: "push-allow", Value: "NETWORKS",
+		Doc: "loopback or link-local addresses and networks to which this node may push events, separated by commas",
+		set: func(c *Config, s string) (err error) { c.PushAllow, err = remote.ParseProxies(s); return err },
+		get: func(c *Config) string { return formatNetworks(c.PushAllow) }},
 	{Name: "log-level", Value: "LEVEL", Default: "info", Doc: "lowest level to log: debug, info, warn or error",
 		set: func(c *Config, s string) (err error) { c.LogLevel, err = parseLevel(s); return err },
 		get: func(c *Config) string { return formatLevel(c.LogLevel) }},
@@ -210,6 +216,14 @@ func interval(name, def string, lo, hi time.Duration, doc string, field func(*Co
 		Doc: doc + " (" + event.FormatDays(lo) + " to " + event.FormatDays(hi) + ")",
 		set: func(c *Config, s string) (err error) { *field(c), err = parseDuration(s, lo, hi); return err },
 		get: func(c *Config) string { return event.FormatDuration(*field(c)) }}
+}
+
+func formatNetworks(networks []netip.Prefix) string {
+	texts := make([]string, len(networks))
+	for i, network := range networks {
+		texts[i] = network.String()
+	}
+	return strings.Join(texts, ",")
 }
 
 var levels = []slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}

@@ -126,7 +126,12 @@ type gate struct {
 
 func newGate(t *testing.T) *gate {
 	t.Helper()
-	g := &gate{T: t, running: start(t, single(t)), http: plainHTTP2(t), tokens: map[string]string{}}
+	return newGateOf(t, single(t))
+}
+
+func newGateOf(t *testing.T, cfg Config) *gate {
+	t.Helper()
+	g := &gate{T: t, running: start(t, cfg), http: plainHTTP2(t), tokens: map[string]string{}}
 	g.awaitReady(t)
 	var cancel context.CancelFunc
 	g.ctx, cancel = context.WithTimeout(t.Context(), time.Minute)

@@ -204,7 +204,7 @@ func (x *Grant) GetNames() []*GrantedNames {
 
 type GrantedNames struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// streams, sources, subscriptions, keys, schedules, workflows, producers, cluster.
+	// streams, sources, subscriptions, keys, schedules, workflows, producers, types, urls, secrets, cluster.
 	Object string `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	// Whole, or ending in *, which stands for any rest.
 	Names         []string `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`

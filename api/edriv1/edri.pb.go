@@ -129,7 +129,7 @@ func (x Settle_Verb) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Settle_Verb.Descriptor instead.
 func (Settle_Verb) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{18, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type RequestOutcome_State int32
@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{103, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{104, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -1595,8 +1595,11 @@ type SubscriptionConfig struct {
 	OnDead string `protobuf:"bytes,14,opt,name=on_dead,json=onDead,proto3" json:"on_dead,omitempty"`
 	// Only events of this stream, and only of streams that begin so, beside the filter. From
 	// feature level 3 on.
-	Stream        string `protobuf:"bytes,15,opt,name=stream,proto3" json:"stream,omitempty"`
-	StreamPrefix  string `protobuf:"bytes,16,opt,name=stream_prefix,json=streamPrefix,proto3" json:"stream_prefix,omitempty"`
+	Stream       string `protobuf:"bytes,15,opt,name=stream,proto3" json:"stream,omitempty"`
+	StreamPrefix string `protobuf:"bytes,16,opt,name=stream_prefix,json=streamPrefix,proto3" json:"stream_prefix,omitempty"`
+	// Makes the nodes handle the events themselves. If it is missing, a stored target stays; an empty
+	// one removes it. From feature level 4 on.
+	Target        *SubscriptionTarget `protobuf:"bytes,17,opt,name=target,proto3" json:"target,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1743,6 +1746,113 @@ func (x *SubscriptionConfig) GetStreamPrefix() string {
 	return ""
 }
 
+func (x *SubscriptionConfig) GetTarget() *SubscriptionTarget {
+	if x != nil {
+		return x.Target
+	}
+	return nil
+}
+
+// SubscriptionTarget is a receiver's URL, or the runs that events start or signal.
+type SubscriptionTarget struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The URL to which each event is posted.
+	Push string `protobuf:"bytes,1,opt,name=push,proto3" json:"push,omitempty"`
+	// The file in each node's secrets directory whose key signs the pushes.
+	Secret string `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
+	// Post events in binary mode; not with a secret.
+	Binary bool `protobuf:"varint,3,opt,name=binary,proto3" json:"binary,omitempty"`
+	// The workflow of which each event starts a run.
+	StartWorkflow string `protobuf:"bytes,4,opt,name=start_workflow,json=startWorkflow,proto3" json:"start_workflow,omitempty"`
+	// The signal that each event sends to a run; with start_workflow a signal-with-start.
+	Signal string `protobuf:"bytes,5,opt,name=signal,proto3" json:"signal,omitempty"`
+	// Where an event has the run's id, in the forms of ordering_key.
+	RunId string `protobuf:"bytes,6,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	// The principal who set the target last, with whose current rights the nodes act. Ignored in requests.
+	Maker         string `protobuf:"bytes,7,opt,name=maker,proto3" json:"maker,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubscriptionTarget) Reset() {
+	*x = SubscriptionTarget{}
+	mi := &file_edriv1_edri_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubscriptionTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubscriptionTarget) ProtoMessage() {}
+
+func (x *SubscriptionTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubscriptionTarget.ProtoReflect.Descriptor instead.
+func (*SubscriptionTarget) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SubscriptionTarget) GetPush() string {
+	if x != nil {
+		return x.Push
+	}
+	return ""
+}
+
+func (x *SubscriptionTarget) GetSecret() string {
+	if x != nil {
+		return x.Secret
+	}
+	return ""
+}
+
+func (x *SubscriptionTarget) GetBinary() bool {
+	if x != nil {
+		return x.Binary
+	}
+	return false
+}
+
+func (x *SubscriptionTarget) GetStartWorkflow() string {
+	if x != nil {
+		return x.StartWorkflow
+	}
+	return ""
+}
+
+func (x *SubscriptionTarget) GetSignal() string {
+	if x != nil {
+		return x.Signal
+	}
+	return ""
+}
+
+func (x *SubscriptionTarget) GetRunId() string {
+	if x != nil {
+		return x.RunId
+	}
+	return ""
+}
+
+func (x *SubscriptionTarget) GetMaker() string {
+	if x != nil {
+		return x.Maker
+	}
+	return ""
+}
+
 type CreateSubscription struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1757,7 +1867,7 @@ type CreateSubscription struct {
 
 func (x *CreateSubscription) Reset() {
 	*x = CreateSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[9]
+	mi := &file_edriv1_edri_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1879,7 @@ func (x *CreateSubscription) String() string {
 func (*CreateSubscription) ProtoMessage() {}
 
 func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[9]
+	mi := &file_edriv1_edri_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1892,7 @@ func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSubscription.ProtoReflect.Descriptor instead.
 func (*CreateSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CreateSubscription) GetName() string {
@@ -1829,7 +1939,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_edriv1_edri_proto_msgTypes[10]
+	mi := &file_edriv1_edri_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1841,7 +1951,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[10]
+	mi := &file_edriv1_edri_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1854,7 +1964,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Start) GetStart() isStart_Start {
@@ -1948,7 +2058,7 @@ type UpdateSubscription struct {
 
 func (x *UpdateSubscription) Reset() {
 	*x = UpdateSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[11]
+	mi := &file_edriv1_edri_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1960,7 +2070,7 @@ func (x *UpdateSubscription) String() string {
 func (*UpdateSubscription) ProtoMessage() {}
 
 func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[11]
+	mi := &file_edriv1_edri_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1973,7 +2083,7 @@ func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSubscription.ProtoReflect.Descriptor instead.
 func (*UpdateSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UpdateSubscription) GetName() string {
@@ -2006,7 +2116,7 @@ type DeleteSubscription struct {
 
 func (x *DeleteSubscription) Reset() {
 	*x = DeleteSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[12]
+	mi := &file_edriv1_edri_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2018,7 +2128,7 @@ func (x *DeleteSubscription) String() string {
 func (*DeleteSubscription) ProtoMessage() {}
 
 func (x *DeleteSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[12]
+	mi := &file_edriv1_edri_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2031,7 +2141,7 @@ func (x *DeleteSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscription.ProtoReflect.Descriptor instead.
 func (*DeleteSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeleteSubscription) GetName() string {
@@ -2049,7 +2159,7 @@ type DeleteSubscriptionResponse struct {
 
 func (x *DeleteSubscriptionResponse) Reset() {
 	*x = DeleteSubscriptionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[13]
+	mi := &file_edriv1_edri_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2171,7 @@ func (x *DeleteSubscriptionResponse) String() string {
 func (*DeleteSubscriptionResponse) ProtoMessage() {}
 
 func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[13]
+	mi := &file_edriv1_edri_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2184,7 @@ func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{14}
 }
 
 // PauseSubscription stops delivery, or lets it go on.
@@ -2090,7 +2200,7 @@ type PauseSubscription struct {
 
 func (x *PauseSubscription) Reset() {
 	*x = PauseSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[14]
+	mi := &file_edriv1_edri_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2212,7 @@ func (x *PauseSubscription) String() string {
 func (*PauseSubscription) ProtoMessage() {}
 
 func (x *PauseSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[14]
+	mi := &file_edriv1_edri_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2225,7 @@ func (x *PauseSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSubscription.ProtoReflect.Descriptor instead.
 func (*PauseSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PauseSubscription) GetName() string {
@@ -2152,7 +2262,7 @@ type SeekSubscription struct {
 
 func (x *SeekSubscription) Reset() {
 	*x = SeekSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[15]
+	mi := &file_edriv1_edri_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2274,7 @@ func (x *SeekSubscription) String() string {
 func (*SeekSubscription) ProtoMessage() {}
 
 func (x *SeekSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[15]
+	mi := &file_edriv1_edri_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2287,7 @@ func (x *SeekSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeekSubscription.ProtoReflect.Descriptor instead.
 func (*SeekSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SeekSubscription) GetName() string {
@@ -2208,7 +2318,7 @@ type Dismiss struct {
 
 func (x *Dismiss) Reset() {
 	*x = Dismiss{}
-	mi := &file_edriv1_edri_proto_msgTypes[16]
+	mi := &file_edriv1_edri_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2220,7 +2330,7 @@ func (x *Dismiss) String() string {
 func (*Dismiss) ProtoMessage() {}
 
 func (x *Dismiss) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[16]
+	mi := &file_edriv1_edri_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2233,7 +2343,7 @@ func (x *Dismiss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismiss.ProtoReflect.Descriptor instead.
 func (*Dismiss) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Dismiss) GetSubscription() string {
@@ -2270,7 +2380,7 @@ type Redrive struct {
 
 func (x *Redrive) Reset() {
 	*x = Redrive{}
-	mi := &file_edriv1_edri_proto_msgTypes[17]
+	mi := &file_edriv1_edri_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2392,7 @@ func (x *Redrive) String() string {
 func (*Redrive) ProtoMessage() {}
 
 func (x *Redrive) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[17]
+	mi := &file_edriv1_edri_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2405,7 @@ func (x *Redrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redrive.ProtoReflect.Descriptor instead.
 func (*Redrive) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Redrive) GetSubscription() string {
@@ -2330,7 +2440,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2452,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2465,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Settle) GetSubscription() string {
@@ -2426,7 +2536,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2438,7 +2548,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2451,7 +2561,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SendRequest) GetStream() string {
@@ -2529,7 +2639,7 @@ type Once struct {
 
 func (x *Once) Reset() {
 	*x = Once{}
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2651,7 @@ func (x *Once) String() string {
 func (*Once) ProtoMessage() {}
 
 func (x *Once) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2664,7 @@ func (x *Once) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Once.ProtoReflect.Descriptor instead.
 func (*Once) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Once) GetKey() string {
@@ -2593,7 +2703,7 @@ type Respond struct {
 
 func (x *Respond) Reset() {
 	*x = Respond{}
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2605,7 +2715,7 @@ func (x *Respond) String() string {
 func (*Respond) ProtoMessage() {}
 
 func (x *Respond) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2728,7 @@ func (x *Respond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Respond.ProtoReflect.Descriptor instead.
 func (*Respond) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Respond) GetRequest() uint64 {
@@ -2661,7 +2771,7 @@ type ClaimRequest struct {
 
 func (x *ClaimRequest) Reset() {
 	*x = ClaimRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2673,7 +2783,7 @@ func (x *ClaimRequest) String() string {
 func (*ClaimRequest) ProtoMessage() {}
 
 func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2686,7 +2796,7 @@ func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRequest.ProtoReflect.Descriptor instead.
 func (*ClaimRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ClaimRequest) GetSubscription() string {
@@ -2727,7 +2837,7 @@ type RequestClaimed struct {
 
 func (x *RequestClaimed) Reset() {
 	*x = RequestClaimed{}
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2849,7 @@ func (x *RequestClaimed) String() string {
 func (*RequestClaimed) ProtoMessage() {}
 
 func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2862,7 @@ func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestClaimed.ProtoReflect.Descriptor instead.
 func (*RequestClaimed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RequestClaimed) GetTimeLeft() int64 {
@@ -2778,7 +2888,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2900,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2913,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WithdrawRequest) GetKey() string {
@@ -2837,7 +2947,7 @@ type RequestWithdrawn struct {
 
 func (x *RequestWithdrawn) Reset() {
 	*x = RequestWithdrawn{}
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2959,7 @@ func (x *RequestWithdrawn) String() string {
 func (*RequestWithdrawn) ProtoMessage() {}
 
 func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2972,7 @@ func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestWithdrawn.ProtoReflect.Descriptor instead.
 func (*RequestWithdrawn) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RequestWithdrawn) GetMadeAt() uint64 {
@@ -2883,7 +2993,7 @@ type SubscriptionChanged struct {
 
 func (x *SubscriptionChanged) Reset() {
 	*x = SubscriptionChanged{}
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +3005,7 @@ func (x *SubscriptionChanged) String() string {
 func (*SubscriptionChanged) ProtoMessage() {}
 
 func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +3018,7 @@ func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionChanged.ProtoReflect.Descriptor instead.
 func (*SubscriptionChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SubscriptionChanged) GetGeneration() uint64 {
@@ -2934,7 +3044,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2946,7 +3056,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2959,7 +3069,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Redriven) GetCount() uint32 {
@@ -2978,7 +3088,7 @@ type Dismissed struct {
 
 func (x *Dismissed) Reset() {
 	*x = Dismissed{}
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3100,7 @@ func (x *Dismissed) String() string {
 func (*Dismissed) ProtoMessage() {}
 
 func (x *Dismissed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3113,7 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
 func (*Dismissed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Dismissed) GetCount() uint32 {
@@ -3025,7 +3135,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3147,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3160,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Settled) GetPosition() uint64 {
@@ -3081,7 +3191,7 @@ type RequestSent struct {
 
 func (x *RequestSent) Reset() {
 	*x = RequestSent{}
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3093,7 +3203,7 @@ func (x *RequestSent) String() string {
 func (*RequestSent) ProtoMessage() {}
 
 func (x *RequestSent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3106,7 +3216,7 @@ func (x *RequestSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestSent.ProtoReflect.Descriptor instead.
 func (*RequestSent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RequestSent) GetPosition() uint64 {
@@ -3143,7 +3253,7 @@ type Responded struct {
 
 func (x *Responded) Reset() {
 	*x = Responded{}
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3155,7 +3265,7 @@ func (x *Responded) String() string {
 func (*Responded) ProtoMessage() {}
 
 func (x *Responded) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3168,7 +3278,7 @@ func (x *Responded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Responded.ProtoReflect.Descriptor instead.
 func (*Responded) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Responded) GetPosition() uint64 {
@@ -3209,7 +3319,7 @@ type CommitResult struct {
 
 func (x *CommitResult) Reset() {
 	*x = CommitResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +3331,7 @@ func (x *CommitResult) String() string {
 func (*CommitResult) ProtoMessage() {}
 
 func (x *CommitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3344,7 @@ func (x *CommitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResult.ProtoReflect.Descriptor instead.
 func (*CommitResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CommitResult) GetSession() uint64 {
@@ -3313,7 +3423,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3325,7 +3435,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3338,7 +3448,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *OpResult) GetResult() isOpResult_Result {
@@ -3710,7 +3820,7 @@ type Appended struct {
 
 func (x *Appended) Reset() {
 	*x = Appended{}
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3722,7 +3832,7 @@ func (x *Appended) String() string {
 func (*Appended) ProtoMessage() {}
 
 func (x *Appended) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3735,7 +3845,7 @@ func (x *Appended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Appended.ProtoReflect.Descriptor instead.
 func (*Appended) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Appended) GetPosition() uint64 {
@@ -3768,7 +3878,7 @@ type SessionOpened struct {
 
 func (x *SessionOpened) Reset() {
 	*x = SessionOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +3890,7 @@ func (x *SessionOpened) String() string {
 func (*SessionOpened) ProtoMessage() {}
 
 func (x *SessionOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +3903,7 @@ func (x *SessionOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOpened.ProtoReflect.Descriptor instead.
 func (*SessionOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SessionOpened) GetSession() uint64 {
@@ -3814,7 +3924,7 @@ type ProducerOpened struct {
 
 func (x *ProducerOpened) Reset() {
 	*x = ProducerOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3826,7 +3936,7 @@ func (x *ProducerOpened) String() string {
 func (*ProducerOpened) ProtoMessage() {}
 
 func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3839,7 +3949,7 @@ func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerOpened.ProtoReflect.Descriptor instead.
 func (*ProducerOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ProducerOpened) GetSession() uint64 {
@@ -3865,7 +3975,7 @@ type CommitFrame struct {
 
 func (x *CommitFrame) Reset() {
 	*x = CommitFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3877,7 +3987,7 @@ func (x *CommitFrame) String() string {
 func (*CommitFrame) ProtoMessage() {}
 
 func (x *CommitFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3890,7 +4000,7 @@ func (x *CommitFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFrame.ProtoReflect.Descriptor instead.
 func (*CommitFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CommitFrame) GetCommits() []*Commit {
@@ -3909,7 +4019,7 @@ type CommitResultFrame struct {
 
 func (x *CommitResultFrame) Reset() {
 	*x = CommitResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3921,7 +4031,7 @@ func (x *CommitResultFrame) String() string {
 func (*CommitResultFrame) ProtoMessage() {}
 
 func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3934,7 +4044,7 @@ func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResultFrame.ProtoReflect.Descriptor instead.
 func (*CommitResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CommitResultFrame) GetResults() []*CommitResult {
@@ -3975,7 +4085,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3987,7 +4097,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4000,7 +4110,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Error) GetCode() string {
@@ -4098,7 +4208,7 @@ type Violation struct {
 
 func (x *Violation) Reset() {
 	*x = Violation{}
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4110,7 +4220,7 @@ func (x *Violation) String() string {
 func (*Violation) ProtoMessage() {}
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4123,7 +4233,7 @@ func (x *Violation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Violation.ProtoReflect.Descriptor instead.
 func (*Violation) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Violation) GetOp() uint32 {
@@ -4182,7 +4292,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4194,7 +4304,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4207,7 +4317,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReadRequest) GetStream() string {
@@ -4376,7 +4486,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4388,7 +4498,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4511,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReadResponse) GetEvents() []*RecordedEvent {
@@ -4454,7 +4564,7 @@ type RecordedEvent struct {
 
 func (x *RecordedEvent) Reset() {
 	*x = RecordedEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4466,7 +4576,7 @@ func (x *RecordedEvent) String() string {
 func (*RecordedEvent) ProtoMessage() {}
 
 func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4479,7 +4589,7 @@ func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedEvent.ProtoReflect.Descriptor instead.
 func (*RecordedEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RecordedEvent) GetPosition() uint64 {
@@ -4556,7 +4666,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4568,7 +4678,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4581,7 +4691,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetRequest) GetPosition() uint64 {
@@ -4620,7 +4730,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4632,7 +4742,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4645,7 +4755,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListStreamsRequest) GetPrefix() string {
@@ -4694,7 +4804,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4706,7 +4816,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4719,7 +4829,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*Stream {
@@ -4748,7 +4858,7 @@ type Stream struct {
 
 func (x *Stream) Reset() {
 	*x = Stream{}
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +4870,7 @@ func (x *Stream) String() string {
 func (*Stream) ProtoMessage() {}
 
 func (x *Stream) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +4883,7 @@ func (x *Stream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stream.ProtoReflect.Descriptor instead.
 func (*Stream) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Stream) GetName() string {
@@ -4811,7 +4921,7 @@ type ListProducersRequest struct {
 
 func (x *ListProducersRequest) Reset() {
 	*x = ListProducersRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4933,7 @@ func (x *ListProducersRequest) String() string {
 func (*ListProducersRequest) ProtoMessage() {}
 
 func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +4946,7 @@ func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersRequest.ProtoReflect.Descriptor instead.
 func (*ListProducersRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListProducersRequest) GetPrefix() string {
@@ -4878,7 +4988,7 @@ type ListProducersResponse struct {
 
 func (x *ListProducersResponse) Reset() {
 	*x = ListProducersResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4890,7 +5000,7 @@ func (x *ListProducersResponse) String() string {
 func (*ListProducersResponse) ProtoMessage() {}
 
 func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4903,7 +5013,7 @@ func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersResponse.ProtoReflect.Descriptor instead.
 func (*ListProducersResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListProducersResponse) GetProducers() []*Producer {
@@ -4933,7 +5043,7 @@ type Producer struct {
 
 func (x *Producer) Reset() {
 	*x = Producer{}
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4945,7 +5055,7 @@ func (x *Producer) String() string {
 func (*Producer) ProtoMessage() {}
 
 func (x *Producer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4958,7 +5068,7 @@ func (x *Producer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producer.ProtoReflect.Descriptor instead.
 func (*Producer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Producer) GetName() string {
@@ -4990,7 +5100,7 @@ type DeleteProducerResponse struct {
 
 func (x *DeleteProducerResponse) Reset() {
 	*x = DeleteProducerResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5002,7 +5112,7 @@ func (x *DeleteProducerResponse) String() string {
 func (*DeleteProducerResponse) ProtoMessage() {}
 
 func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5015,7 +5125,7 @@ func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteProducerResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
 }
 
 type GetRetentionRequest struct {
@@ -5029,7 +5139,7 @@ type GetRetentionRequest struct {
 
 func (x *GetRetentionRequest) Reset() {
 	*x = GetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5041,7 +5151,7 @@ func (x *GetRetentionRequest) String() string {
 func (*GetRetentionRequest) ProtoMessage() {}
 
 func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5054,7 +5164,7 @@ func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetRetentionRequest) GetConsistency() Consistency {
@@ -5088,7 +5198,7 @@ type SetRetentionRequest struct {
 
 func (x *SetRetentionRequest) Reset() {
 	*x = SetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5100,7 +5210,7 @@ func (x *SetRetentionRequest) String() string {
 func (*SetRetentionRequest) ProtoMessage() {}
 
 func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5113,7 +5223,7 @@ func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SetRetentionRequest) GetAge() int64 {
@@ -5152,7 +5262,7 @@ type SetRetentionRuleRequest struct {
 
 func (x *SetRetentionRuleRequest) Reset() {
 	*x = SetRetentionRuleRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5164,7 +5274,7 @@ func (x *SetRetentionRuleRequest) String() string {
 func (*SetRetentionRuleRequest) ProtoMessage() {}
 
 func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5177,7 +5287,7 @@ func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRuleRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRuleRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetRetentionRuleRequest) GetStreamPrefix() string {
@@ -5215,7 +5325,7 @@ type RetentionRule struct {
 
 func (x *RetentionRule) Reset() {
 	*x = RetentionRule{}
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5337,7 @@ func (x *RetentionRule) String() string {
 func (*RetentionRule) ProtoMessage() {}
 
 func (x *RetentionRule) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5350,7 @@ func (x *RetentionRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionRule.ProtoReflect.Descriptor instead.
 func (*RetentionRule) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RetentionRule) GetStreamPrefix() string {
@@ -5295,7 +5405,7 @@ type RetentionResponse struct {
 
 func (x *RetentionResponse) Reset() {
 	*x = RetentionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5307,7 +5417,7 @@ func (x *RetentionResponse) String() string {
 func (*RetentionResponse) ProtoMessage() {}
 
 func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5320,7 +5430,7 @@ func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionResponse.ProtoReflect.Descriptor instead.
 func (*RetentionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RetentionResponse) GetAge() int64 {
@@ -5398,7 +5508,7 @@ type RetentionHolder struct {
 
 func (x *RetentionHolder) Reset() {
 	*x = RetentionHolder{}
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5410,7 +5520,7 @@ func (x *RetentionHolder) String() string {
 func (*RetentionHolder) ProtoMessage() {}
 
 func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5423,7 +5533,7 @@ func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionHolder.ProtoReflect.Descriptor instead.
 func (*RetentionHolder) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RetentionHolder) GetStreamPrefix() string {
@@ -5472,7 +5582,7 @@ type PurgeStreamRequest struct {
 
 func (x *PurgeStreamRequest) Reset() {
 	*x = PurgeStreamRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5484,7 +5594,7 @@ func (x *PurgeStreamRequest) String() string {
 func (*PurgeStreamRequest) ProtoMessage() {}
 
 func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5497,7 +5607,7 @@ func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PurgeStreamRequest) GetStream() string {
@@ -5522,7 +5632,7 @@ type PurgeStreamResponse struct {
 
 func (x *PurgeStreamResponse) Reset() {
 	*x = PurgeStreamResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5534,7 +5644,7 @@ func (x *PurgeStreamResponse) String() string {
 func (*PurgeStreamResponse) ProtoMessage() {}
 
 func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5547,7 +5657,7 @@ func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
 }
 
 type EraseRequest struct {
@@ -5558,7 +5668,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5570,7 +5680,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5583,7 +5693,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
 }
 
 type EraseResponse struct {
@@ -5596,7 +5706,7 @@ type EraseResponse struct {
 
 func (x *EraseResponse) Reset() {
 	*x = EraseResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5608,7 +5718,7 @@ func (x *EraseResponse) String() string {
 func (*EraseResponse) ProtoMessage() {}
 
 func (x *EraseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5621,7 +5731,7 @@ func (x *EraseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseResponse.ProtoReflect.Descriptor instead.
 func (*EraseResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *EraseResponse) GetPosition() uint64 {
@@ -5639,7 +5749,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5651,7 +5761,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5664,7 +5774,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
 }
 
 type StatusResponse struct {
@@ -5710,7 +5820,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5722,7 +5832,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5735,7 +5845,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -5910,7 +6020,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5922,7 +6032,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5935,7 +6045,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Member) GetServerId() string {
@@ -6011,7 +6121,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6023,7 +6133,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6036,7 +6146,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MemberChange) GetText() string {
@@ -6084,7 +6194,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6096,7 +6206,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6109,7 +6219,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -6138,7 +6248,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6150,7 +6260,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6163,7 +6273,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -6194,7 +6304,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6206,7 +6316,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6219,7 +6329,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -6251,7 +6361,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6263,7 +6373,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6276,7 +6386,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 type ResumeResponse struct {
@@ -6287,7 +6397,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6299,7 +6409,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6312,7 +6422,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 type MemberResponse struct {
@@ -6325,7 +6435,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6337,7 +6447,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6350,7 +6460,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -6392,7 +6502,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6404,7 +6514,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6417,7 +6527,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -6519,7 +6629,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6531,7 +6641,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6544,7 +6654,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -6582,7 +6692,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6594,7 +6704,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6607,7 +6717,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -6640,7 +6750,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6652,7 +6762,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6665,7 +6775,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -6689,7 +6799,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6701,7 +6811,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6714,7 +6824,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -6759,7 +6869,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6771,7 +6881,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6784,7 +6894,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -6825,7 +6935,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6837,7 +6947,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6850,7 +6960,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -6900,14 +7010,16 @@ type Subscription struct {
 	// Where it was asked for.
 	Backlog *SubscriptionBacklog `protobuf:"bytes,18,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	// The principal who has given it its config; empty: nobody with a name.
-	Actor         string `protobuf:"bytes,19,opt,name=actor,proto3" json:"actor,omitempty"`
+	Actor string `protobuf:"bytes,19,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Why the answering node cannot hand events to the target at present.
+	TargetError   string `protobuf:"bytes,20,opt,name=target_error,json=targetError,proto3" json:"target_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6919,7 +7031,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6932,7 +7044,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Subscription) GetName() string {
@@ -7068,6 +7180,13 @@ func (x *Subscription) GetActor() string {
 	return ""
 }
 
+func (x *Subscription) GetTargetError() string {
+	if x != nil {
+		return x.TargetError
+	}
+	return ""
+}
+
 // SubscriptionBacklog is what a subscription has not done.
 type SubscriptionBacklog struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -7083,7 +7202,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7095,7 +7214,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7108,7 +7227,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -7153,7 +7272,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7165,7 +7284,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7178,7 +7297,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -7243,7 +7362,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7255,7 +7374,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7268,7 +7387,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -7310,7 +7429,7 @@ type SubscriptionHandled struct {
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7322,7 +7441,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7335,7 +7454,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -7380,7 +7499,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7392,7 +7511,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7405,7 +7524,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -7446,7 +7565,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7458,7 +7577,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7471,7 +7590,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -7502,7 +7621,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7514,7 +7633,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7527,7 +7646,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -7569,7 +7688,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7581,7 +7700,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7594,7 +7713,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -7641,7 +7760,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7653,7 +7772,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7666,7 +7785,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -7742,7 +7861,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7754,7 +7873,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7767,7 +7886,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -7800,7 +7919,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7812,7 +7931,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7825,7 +7944,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -7862,7 +7981,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7874,7 +7993,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7887,7 +8006,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -7931,7 +8050,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7943,7 +8062,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7956,7 +8075,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -8021,7 +8140,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8033,7 +8152,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8046,7 +8165,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -8088,7 +8207,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8100,7 +8219,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8113,7 +8232,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -8154,7 +8273,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8166,7 +8285,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8179,7 +8298,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -8203,7 +8322,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8215,7 +8334,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8228,7 +8347,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -8264,7 +8383,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8276,7 +8395,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8289,7 +8408,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -8318,7 +8437,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8330,7 +8449,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8343,7 +8462,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -8372,7 +8491,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8384,7 +8503,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8397,7 +8516,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -8425,7 +8544,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8437,7 +8556,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8450,7 +8569,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -8476,7 +8595,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8488,7 +8607,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8501,7 +8620,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -8523,7 +8642,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8535,7 +8654,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8548,7 +8667,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -8587,7 +8706,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8599,7 +8718,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8612,7 +8731,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -8753,7 +8872,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x0e\n" +
 	"\fCloseSession\"$\n" +
 	"\x0eDeleteProducer\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x8e\x04\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xc3\x04\n" +
 	"\x12SubscriptionConfig\x12\x16\n" +
 	"\x06filter\x18\x01 \x01(\tR\x06filter\x12!\n" +
 	"\fordering_key\x18\x02 \x01(\tR\vorderingKey\x12\x19\n" +
@@ -8774,7 +8893,16 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x0emax_hold_bytes\x18\r \x01(\x03R\fmaxHoldBytes\x12\x17\n" +
 	"\aon_dead\x18\x0e \x01(\tR\x06onDead\x12\x16\n" +
 	"\x06stream\x18\x0f \x01(\tR\x06stream\x12#\n" +
-	"\rstream_prefix\x18\x10 \x01(\tR\fstreamPrefix\"\x9b\x01\n" +
+	"\rstream_prefix\x18\x10 \x01(\tR\fstreamPrefix\x123\n" +
+	"\x06target\x18\x11 \x01(\v2\x1b.edri.v1.SubscriptionTargetR\x06target\"\xc4\x01\n" +
+	"\x12SubscriptionTarget\x12\x12\n" +
+	"\x04push\x18\x01 \x01(\tR\x04push\x12\x16\n" +
+	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x16\n" +
+	"\x06binary\x18\x03 \x01(\bR\x06binary\x12%\n" +
+	"\x0estart_workflow\x18\x04 \x01(\tR\rstartWorkflow\x12\x16\n" +
+	"\x06signal\x18\x05 \x01(\tR\x06signal\x12\x15\n" +
+	"\x06run_id\x18\x06 \x01(\tR\x05runId\x12\x14\n" +
+	"\x05maker\x18\a \x01(\tR\x05maker\"\x9b\x01\n" +
 	"\x12CreateSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x06config\x18\x02 \x01(\v2\x1b.edri.v1.SubscriptionConfigR\x06config\x12$\n" +
@@ -9148,7 +9276,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"l\n" +
 	"\x19ListSubscriptionsResponse\x12;\n" +
 	"\rsubscriptions\x18\x01 \x03(\v2\x15.edri.v1.SubscriptionR\rsubscriptions\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xc5\x04\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xe8\x04\n" +
 	"\fSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x06config\x18\x02 \x01(\v2\x1b.edri.v1.SubscriptionConfigR\x06config\x12\x1e\n" +
@@ -9171,7 +9299,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\fblocking_key\x18\x10 \x01(\tR\vblockingKey\x12\x1a\n" +
 	"\bwarnings\x18\x11 \x03(\tR\bwarnings\x126\n" +
 	"\abacklog\x18\x12 \x01(\v2\x1c.edri.v1.SubscriptionBacklogR\abacklog\x12\x14\n" +
-	"\x05actor\x18\x13 \x01(\tR\x05actor\"v\n" +
+	"\x05actor\x18\x13 \x01(\tR\x05actor\x12!\n" +
+	"\ftarget_error\x18\x14 \x01(\tR\vtargetError\"v\n" +
 	"\x13SubscriptionBacklog\x12\x1a\n" +
 	"\bmatching\x18\x01 \x01(\rR\bmatching\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12/\n" +
@@ -9350,7 +9479,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 104)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -9364,142 +9493,143 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*CloseSession)(nil),               // 9: edri.v1.CloseSession
 	(*DeleteProducer)(nil),             // 10: edri.v1.DeleteProducer
 	(*SubscriptionConfig)(nil),         // 11: edri.v1.SubscriptionConfig
-	(*CreateSubscription)(nil),         // 12: edri.v1.CreateSubscription
-	(*Start)(nil),                      // 13: edri.v1.Start
-	(*UpdateSubscription)(nil),         // 14: edri.v1.UpdateSubscription
-	(*DeleteSubscription)(nil),         // 15: edri.v1.DeleteSubscription
-	(*DeleteSubscriptionResponse)(nil), // 16: edri.v1.DeleteSubscriptionResponse
-	(*PauseSubscription)(nil),          // 17: edri.v1.PauseSubscription
-	(*SeekSubscription)(nil),           // 18: edri.v1.SeekSubscription
-	(*Dismiss)(nil),                    // 19: edri.v1.Dismiss
-	(*Redrive)(nil),                    // 20: edri.v1.Redrive
-	(*Settle)(nil),                     // 21: edri.v1.Settle
-	(*SendRequest)(nil),                // 22: edri.v1.SendRequest
-	(*Once)(nil),                       // 23: edri.v1.Once
-	(*Respond)(nil),                    // 24: edri.v1.Respond
-	(*ClaimRequest)(nil),               // 25: edri.v1.ClaimRequest
-	(*RequestClaimed)(nil),             // 26: edri.v1.RequestClaimed
-	(*WithdrawRequest)(nil),            // 27: edri.v1.WithdrawRequest
-	(*RequestWithdrawn)(nil),           // 28: edri.v1.RequestWithdrawn
-	(*SubscriptionChanged)(nil),        // 29: edri.v1.SubscriptionChanged
-	(*Redriven)(nil),                   // 30: edri.v1.Redriven
-	(*Dismissed)(nil),                  // 31: edri.v1.Dismissed
-	(*Settled)(nil),                    // 32: edri.v1.Settled
-	(*RequestSent)(nil),                // 33: edri.v1.RequestSent
-	(*Responded)(nil),                  // 34: edri.v1.Responded
-	(*CommitResult)(nil),               // 35: edri.v1.CommitResult
-	(*OpResult)(nil),                   // 36: edri.v1.OpResult
-	(*Appended)(nil),                   // 37: edri.v1.Appended
-	(*SessionOpened)(nil),              // 38: edri.v1.SessionOpened
-	(*ProducerOpened)(nil),             // 39: edri.v1.ProducerOpened
-	(*CommitFrame)(nil),                // 40: edri.v1.CommitFrame
-	(*CommitResultFrame)(nil),          // 41: edri.v1.CommitResultFrame
-	(*Error)(nil),                      // 42: edri.v1.Error
-	(*Violation)(nil),                  // 43: edri.v1.Violation
-	(*ReadRequest)(nil),                // 44: edri.v1.ReadRequest
-	(*ReadResponse)(nil),               // 45: edri.v1.ReadResponse
-	(*RecordedEvent)(nil),              // 46: edri.v1.RecordedEvent
-	(*GetRequest)(nil),                 // 47: edri.v1.GetRequest
-	(*ListStreamsRequest)(nil),         // 48: edri.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),        // 49: edri.v1.ListStreamsResponse
-	(*Stream)(nil),                     // 50: edri.v1.Stream
-	(*ListProducersRequest)(nil),       // 51: edri.v1.ListProducersRequest
-	(*ListProducersResponse)(nil),      // 52: edri.v1.ListProducersResponse
-	(*Producer)(nil),                   // 53: edri.v1.Producer
-	(*DeleteProducerResponse)(nil),     // 54: edri.v1.DeleteProducerResponse
-	(*GetRetentionRequest)(nil),        // 55: edri.v1.GetRetentionRequest
-	(*SetRetentionRequest)(nil),        // 56: edri.v1.SetRetentionRequest
-	(*SetRetentionRuleRequest)(nil),    // 57: edri.v1.SetRetentionRuleRequest
-	(*RetentionRule)(nil),              // 58: edri.v1.RetentionRule
-	(*RetentionResponse)(nil),          // 59: edri.v1.RetentionResponse
-	(*RetentionHolder)(nil),            // 60: edri.v1.RetentionHolder
-	(*PurgeStreamRequest)(nil),         // 61: edri.v1.PurgeStreamRequest
-	(*PurgeStreamResponse)(nil),        // 62: edri.v1.PurgeStreamResponse
-	(*EraseRequest)(nil),               // 63: edri.v1.EraseRequest
-	(*EraseResponse)(nil),              // 64: edri.v1.EraseResponse
-	(*StatusRequest)(nil),              // 65: edri.v1.StatusRequest
-	(*StatusResponse)(nil),             // 66: edri.v1.StatusResponse
-	(*Member)(nil),                     // 67: edri.v1.Member
-	(*MemberChange)(nil),               // 68: edri.v1.MemberChange
-	(*Replacement)(nil),                // 69: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 70: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 71: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 72: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 73: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 74: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 75: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 76: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 77: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 78: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 79: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 80: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 81: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 82: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 83: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 84: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 85: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 86: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 87: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 88: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 89: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 90: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 91: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 92: edri.v1.Held
-	(*Settlement)(nil),                 // 93: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 94: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 95: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 96: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 97: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 98: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 99: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 100: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 101: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 102: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 103: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 104: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 105: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 106: edri.v1.RequestOutcome
-	(*CreateBucket)(nil),               // 107: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 108: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 109: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 110: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 111: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 112: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 113: edri.v1.KeyTransaction
-	(*CreateSchedule)(nil),             // 114: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 115: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 116: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 117: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 118: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 119: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 120: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 121: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 122: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 123: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 124: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 125: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 126: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 127: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 128: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 129: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 130: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 131: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 132: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 133: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 134: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 135: edri.v1.CompleteStep
-	(*CloudEvent)(nil),                 // 136: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 137: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 138: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 139: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 140: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 141: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 142: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 143: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 144: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 145: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 146: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 147: edri.v1.RunAdvanced
+	(*SubscriptionTarget)(nil),         // 12: edri.v1.SubscriptionTarget
+	(*CreateSubscription)(nil),         // 13: edri.v1.CreateSubscription
+	(*Start)(nil),                      // 14: edri.v1.Start
+	(*UpdateSubscription)(nil),         // 15: edri.v1.UpdateSubscription
+	(*DeleteSubscription)(nil),         // 16: edri.v1.DeleteSubscription
+	(*DeleteSubscriptionResponse)(nil), // 17: edri.v1.DeleteSubscriptionResponse
+	(*PauseSubscription)(nil),          // 18: edri.v1.PauseSubscription
+	(*SeekSubscription)(nil),           // 19: edri.v1.SeekSubscription
+	(*Dismiss)(nil),                    // 20: edri.v1.Dismiss
+	(*Redrive)(nil),                    // 21: edri.v1.Redrive
+	(*Settle)(nil),                     // 22: edri.v1.Settle
+	(*SendRequest)(nil),                // 23: edri.v1.SendRequest
+	(*Once)(nil),                       // 24: edri.v1.Once
+	(*Respond)(nil),                    // 25: edri.v1.Respond
+	(*ClaimRequest)(nil),               // 26: edri.v1.ClaimRequest
+	(*RequestClaimed)(nil),             // 27: edri.v1.RequestClaimed
+	(*WithdrawRequest)(nil),            // 28: edri.v1.WithdrawRequest
+	(*RequestWithdrawn)(nil),           // 29: edri.v1.RequestWithdrawn
+	(*SubscriptionChanged)(nil),        // 30: edri.v1.SubscriptionChanged
+	(*Redriven)(nil),                   // 31: edri.v1.Redriven
+	(*Dismissed)(nil),                  // 32: edri.v1.Dismissed
+	(*Settled)(nil),                    // 33: edri.v1.Settled
+	(*RequestSent)(nil),                // 34: edri.v1.RequestSent
+	(*Responded)(nil),                  // 35: edri.v1.Responded
+	(*CommitResult)(nil),               // 36: edri.v1.CommitResult
+	(*OpResult)(nil),                   // 37: edri.v1.OpResult
+	(*Appended)(nil),                   // 38: edri.v1.Appended
+	(*SessionOpened)(nil),              // 39: edri.v1.SessionOpened
+	(*ProducerOpened)(nil),             // 40: edri.v1.ProducerOpened
+	(*CommitFrame)(nil),                // 41: edri.v1.CommitFrame
+	(*CommitResultFrame)(nil),          // 42: edri.v1.CommitResultFrame
+	(*Error)(nil),                      // 43: edri.v1.Error
+	(*Violation)(nil),                  // 44: edri.v1.Violation
+	(*ReadRequest)(nil),                // 45: edri.v1.ReadRequest
+	(*ReadResponse)(nil),               // 46: edri.v1.ReadResponse
+	(*RecordedEvent)(nil),              // 47: edri.v1.RecordedEvent
+	(*GetRequest)(nil),                 // 48: edri.v1.GetRequest
+	(*ListStreamsRequest)(nil),         // 49: edri.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),        // 50: edri.v1.ListStreamsResponse
+	(*Stream)(nil),                     // 51: edri.v1.Stream
+	(*ListProducersRequest)(nil),       // 52: edri.v1.ListProducersRequest
+	(*ListProducersResponse)(nil),      // 53: edri.v1.ListProducersResponse
+	(*Producer)(nil),                   // 54: edri.v1.Producer
+	(*DeleteProducerResponse)(nil),     // 55: edri.v1.DeleteProducerResponse
+	(*GetRetentionRequest)(nil),        // 56: edri.v1.GetRetentionRequest
+	(*SetRetentionRequest)(nil),        // 57: edri.v1.SetRetentionRequest
+	(*SetRetentionRuleRequest)(nil),    // 58: edri.v1.SetRetentionRuleRequest
+	(*RetentionRule)(nil),              // 59: edri.v1.RetentionRule
+	(*RetentionResponse)(nil),          // 60: edri.v1.RetentionResponse
+	(*RetentionHolder)(nil),            // 61: edri.v1.RetentionHolder
+	(*PurgeStreamRequest)(nil),         // 62: edri.v1.PurgeStreamRequest
+	(*PurgeStreamResponse)(nil),        // 63: edri.v1.PurgeStreamResponse
+	(*EraseRequest)(nil),               // 64: edri.v1.EraseRequest
+	(*EraseResponse)(nil),              // 65: edri.v1.EraseResponse
+	(*StatusRequest)(nil),              // 66: edri.v1.StatusRequest
+	(*StatusResponse)(nil),             // 67: edri.v1.StatusResponse
+	(*Member)(nil),                     // 68: edri.v1.Member
+	(*MemberChange)(nil),               // 69: edri.v1.MemberChange
+	(*Replacement)(nil),                // 70: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 71: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 72: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 73: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 74: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 75: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 76: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 77: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 78: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 79: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 80: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 81: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 82: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 83: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 84: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 85: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 86: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 87: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 88: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 89: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 90: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 91: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 92: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 93: edri.v1.Held
+	(*Settlement)(nil),                 // 94: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 95: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 96: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 97: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 98: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 99: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 100: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 101: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 102: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 103: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 104: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 105: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 106: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 107: edri.v1.RequestOutcome
+	(*CreateBucket)(nil),               // 108: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 109: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 110: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 111: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 112: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 113: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 114: edri.v1.KeyTransaction
+	(*CreateSchedule)(nil),             // 115: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 116: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 117: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 118: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 119: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 120: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 121: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 122: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 123: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 124: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 125: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 126: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 127: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 128: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 129: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 130: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 131: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 132: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 133: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 134: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 135: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 136: edri.v1.CompleteStep
+	(*CloudEvent)(nil),                 // 137: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 138: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 139: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 140: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 141: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 142: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 143: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 144: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 145: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 146: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 147: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 148: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -9508,213 +9638,214 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	8,   // 3: edri.v1.Op.open_producer:type_name -> edri.v1.OpenProducer
 	9,   // 4: edri.v1.Op.close_session:type_name -> edri.v1.CloseSession
 	10,  // 5: edri.v1.Op.delete_producer:type_name -> edri.v1.DeleteProducer
-	12,  // 6: edri.v1.Op.create_subscription:type_name -> edri.v1.CreateSubscription
-	14,  // 7: edri.v1.Op.update_subscription:type_name -> edri.v1.UpdateSubscription
-	15,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
-	17,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
-	18,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
-	20,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
-	21,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
-	19,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
-	22,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
-	24,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
-	23,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	107, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	108, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	109, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	110, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	111, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	112, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	113, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	114, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	115, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	116, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	117, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	118, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	119, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	120, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	121, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	122, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	123, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	124, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	125, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	126, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	127, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	128, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	129, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	130, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	131, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	132, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	133, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	134, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	135, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	25,  // 46: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
-	27,  // 47: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	136, // 48: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	11,  // 49: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	13,  // 50: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 51: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	13,  // 52: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 53: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	136, // 54: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	23,  // 55: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	136, // 56: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	36,  // 57: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	42,  // 58: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	37,  // 59: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	38,  // 60: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	39,  // 61: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	29,  // 62: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	30,  // 63: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	32,  // 64: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	31,  // 65: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	33,  // 66: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	34,  // 67: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	137, // 68: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	138, // 69: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	139, // 70: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	42,  // 71: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	140, // 72: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	141, // 73: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	142, // 74: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	143, // 75: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	144, // 76: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	145, // 77: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	146, // 78: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	147, // 79: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	26,  // 80: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	28,  // 81: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	3,   // 82: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	35,  // 83: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	43,  // 84: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	42,  // 85: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 86: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	46,  // 87: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	136, // 88: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 89: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 90: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	50,  // 91: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 92: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	53,  // 93: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 94: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	58,  // 95: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	60,  // 96: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	67,  // 97: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	68,  // 98: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	69,  // 99: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	75,  // 100: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	77,  // 101: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 102: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 103: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	82,  // 104: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 105: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	83,  // 106: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	84,  // 107: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	90,  // 108: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 109: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	89,  // 110: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	46,  // 111: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	90,  // 112: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	92,  // 113: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	93,  // 114: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	92,  // 115: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	92,  // 116: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	21,  // 117: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 118: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	95,  // 119: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	96,  // 120: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	92,  // 121: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	46,  // 122: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	35,  // 123: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	42,  // 124: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	95,  // 125: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	92,  // 126: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	92,  // 127: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	92,  // 128: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	103, // 129: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	22,  // 130: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	105, // 131: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	106, // 132: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	42,  // 133: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 134: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	46,  // 135: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 136: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	40,  // 137: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	44,  // 138: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	44,  // 139: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	47,  // 140: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	48,  // 141: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	51,  // 142: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 143: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	65,  // 144: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	70,  // 145: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	71,  // 146: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	72,  // 147: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	55,  // 148: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	56,  // 149: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	57,  // 150: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	61,  // 151: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	63,  // 152: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	12,  // 153: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	14,  // 154: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	15,  // 155: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	17,  // 156: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	18,  // 157: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	79,  // 158: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	80,  // 159: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	87,  // 160: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	20,  // 161: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	19,  // 162: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	85,  // 163: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	91,  // 164: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	97,  // 165: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	99,  // 166: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	22,  // 167: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	22,  // 168: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	102, // 169: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	101, // 170: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	76,  // 171: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	35,  // 172: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	41,  // 173: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	45,  // 174: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	45,  // 175: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	46,  // 176: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	49,  // 177: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	52,  // 178: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	54,  // 179: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	66,  // 180: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	74,  // 181: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	74,  // 182: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	73,  // 183: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	59,  // 184: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	59,  // 185: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	59,  // 186: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	62,  // 187: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	64,  // 188: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	82,  // 189: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	82,  // 190: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	16,  // 191: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	82,  // 192: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	82,  // 193: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	82,  // 194: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	81,  // 195: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	88,  // 196: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	30,  // 197: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	31,  // 198: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	86,  // 199: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	94,  // 200: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	98,  // 201: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	100, // 202: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	33,  // 203: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	106, // 204: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	104, // 205: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	106, // 206: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	78,  // 207: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	172, // [172:208] is the sub-list for method output_type
-	136, // [136:172] is the sub-list for method input_type
-	136, // [136:136] is the sub-list for extension type_name
-	136, // [136:136] is the sub-list for extension extendee
-	0,   // [0:136] is the sub-list for field type_name
+	13,  // 6: edri.v1.Op.create_subscription:type_name -> edri.v1.CreateSubscription
+	15,  // 7: edri.v1.Op.update_subscription:type_name -> edri.v1.UpdateSubscription
+	16,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
+	18,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
+	19,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
+	21,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
+	22,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
+	20,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
+	23,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
+	25,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
+	24,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
+	108, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	109, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	110, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	111, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	112, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	113, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	114, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	115, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	116, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	117, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	118, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	119, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	120, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	121, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	122, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	123, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	124, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	125, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	126, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	127, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	128, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	129, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	130, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	131, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	132, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	133, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	134, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	135, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	136, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	26,  // 46: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
+	28,  // 47: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
+	137, // 48: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	12,  // 49: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	11,  // 50: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 51: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 52: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 53: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 54: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	137, // 55: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	24,  // 56: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	137, // 57: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	37,  // 58: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	43,  // 59: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	38,  // 60: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	39,  // 61: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	40,  // 62: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	30,  // 63: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	31,  // 64: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	33,  // 65: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	32,  // 66: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	34,  // 67: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	35,  // 68: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	138, // 69: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	139, // 70: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	140, // 71: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	43,  // 72: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	141, // 73: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	142, // 74: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	143, // 75: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	144, // 76: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	145, // 77: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	146, // 78: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	147, // 79: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	148, // 80: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	27,  // 81: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	29,  // 82: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	3,   // 83: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	36,  // 84: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	44,  // 85: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	43,  // 86: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 87: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	47,  // 88: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	137, // 89: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 90: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 91: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	51,  // 92: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 93: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	54,  // 94: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 95: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	59,  // 96: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	61,  // 97: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	68,  // 98: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	69,  // 99: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	70,  // 100: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	76,  // 101: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	78,  // 102: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 103: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 104: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	83,  // 105: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 106: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	84,  // 107: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	85,  // 108: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	91,  // 109: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 110: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	90,  // 111: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	47,  // 112: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	91,  // 113: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	93,  // 114: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	94,  // 115: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	93,  // 116: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	93,  // 117: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	22,  // 118: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 119: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	96,  // 120: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	97,  // 121: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	93,  // 122: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	47,  // 123: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	36,  // 124: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	43,  // 125: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	96,  // 126: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	93,  // 127: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	93,  // 128: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	93,  // 129: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	104, // 130: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	23,  // 131: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	106, // 132: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	107, // 133: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	43,  // 134: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 135: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	47,  // 136: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 137: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	41,  // 138: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	45,  // 139: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	45,  // 140: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	48,  // 141: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	49,  // 142: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	52,  // 143: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 144: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	66,  // 145: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	71,  // 146: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	72,  // 147: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	73,  // 148: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	56,  // 149: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	57,  // 150: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	58,  // 151: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	62,  // 152: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	64,  // 153: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	13,  // 154: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	15,  // 155: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	16,  // 156: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	18,  // 157: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	19,  // 158: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	80,  // 159: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	81,  // 160: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	88,  // 161: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	21,  // 162: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	20,  // 163: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	86,  // 164: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	92,  // 165: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	98,  // 166: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	100, // 167: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	23,  // 168: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	23,  // 169: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	103, // 170: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	102, // 171: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	77,  // 172: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	36,  // 173: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	42,  // 174: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	46,  // 175: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	46,  // 176: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	47,  // 177: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	50,  // 178: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	53,  // 179: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	55,  // 180: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	67,  // 181: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	75,  // 182: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	75,  // 183: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	74,  // 184: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	60,  // 185: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	60,  // 186: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	60,  // 187: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	63,  // 188: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	65,  // 189: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	83,  // 190: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	83,  // 191: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	17,  // 192: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	83,  // 193: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	83,  // 194: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	83,  // 195: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	82,  // 196: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	89,  // 197: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	31,  // 198: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	32,  // 199: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	87,  // 200: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	95,  // 201: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	99,  // 202: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	101, // 203: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	34,  // 204: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	107, // 205: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	105, // 206: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	107, // 207: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	79,  // 208: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	173, // [173:209] is the sub-list for method output_type
+	137, // [137:173] is the sub-list for method input_type
+	137, // [137:137] is the sub-list for extension type_name
+	137, // [137:137] is the sub-list for extension extendee
+	0,   // [0:137] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -9779,14 +9910,14 @@ func file_edriv1_edri_proto_init() {
 		(*Append_Exists)(nil),
 		(*Append_Revision)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[10].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[11].OneofWrappers = []any{
 		(*Start_First)(nil),
 		(*Start_Position)(nil),
 		(*Start_Time)(nil),
 		(*Start_Now)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[18].OneofWrappers = []any{}
-	file_edriv1_edri_proto_msgTypes[33].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[19].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[34].OneofWrappers = []any{
 		(*OpResult_Appended)(nil),
 		(*OpResult_SessionOpened)(nil),
 		(*OpResult_ProducerOpened)(nil),
@@ -9811,14 +9942,14 @@ func file_edriv1_edri_proto_init() {
 		(*OpResult_RequestClaimed)(nil),
 		(*OpResult_RequestWithdrawn)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[53].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   104,
+			NumMessages:   105,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

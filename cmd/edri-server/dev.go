@@ -19,7 +19,7 @@ import (
 // differ.
 var devSettings = []struct{ name, preset string }{
 	{"data-dir", "edri-dev"}, {"secrets", ""}, {"listen", ""}, {"raft-listen", ""}, {"allow-hosts", ""}, {"log-level", "warn"}, {"log-format", ""},
-	{"site", ""}, {"gateway-listen", ""},
+	{"site", ""}, {"gateway-listen", ""}, {"push-allow", "127.0.0.0/8,::1"},
 }
 
 func (p *program) devCommand() *cobra.Command {

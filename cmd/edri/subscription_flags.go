@@ -15,6 +15,7 @@ import (
 // subscriptionFlags are the flags that make up a subscription.
 type subscriptionFlags struct {
 	config                      event.Subscription
+	target                      event.Target
 	filter, prefix, source, sub string
 	types                       []string
 }
@@ -31,6 +32,7 @@ func (f *subscriptionFlags) register(cmd *cobra.Command) {
 	for _, field := range s.Fields() {
 		fieldVar(flags, field)
 	}
+	registerTarget(flags, &f.target)
 	for _, other := range []string{"type", "type-prefix", "source", "subject"} {
 		cmd.MarkFlagsMutuallyExclusive("filter", other)
 	}
@@ -44,6 +46,9 @@ func (f *subscriptionFlags) register(cmd *cobra.Command) {
 func (f *subscriptionFlags) parse(name string) (event.Subscription, error) {
 	s := f.config
 	s.Name = name
+	if !f.target.IsZero() {
+		s.Target = &f.target
+	}
 	var err error
 	s.Filter, err = f.parseFilter()
 	return s, err
@@ -110,7 +115,7 @@ func (f *subscriptionFlags) merge(flags *pflag.FlagSet, s *event.Subscription) e
 			changed = true
 		}
 	}
-	if !changed {
+	if !mergeTarget(flags, f.target, s) && !changed {
 		return usagef("nothing to change")
 	}
 	return nil

@@ -14,9 +14,10 @@ type subscriptionJSON client.SubscriptionInfo
 // MarshalJSON implements json.Marshaler. The object has the members of its parts in their order.
 func (s subscriptionJSON) MarshalJSON() ([]byte, error) {
 	parts := []any{struct {
-		Name   string       `json:"name"`
-		Filter event.Filter `json:"filter"`
-	}{s.Name, s.Filter}}
+		Name   string        `json:"name"`
+		Filter event.Filter  `json:"filter"`
+		Target *event.Target `json:"target,omitempty"`
+	}{s.Name, s.Filter, s.Target}}
 	for _, f := range s.Fields() {
 		if fieldText(f) != "" {
 			parts = append(parts, map[string]any{f.Name: fieldJSON(f)})
@@ -55,6 +56,7 @@ type standingJSON struct {
 	Matched        event.Position `json:"matched,string"`
 	Blocked        bool           `json:"blocked"`
 	BlockingKey    string         `json:"blocking_key,omitempty"`
+	TargetError    string         `json:"target_error,omitempty"`
 	Backlog        *backlogJSON   `json:"backlog,omitempty"`
 }
 
@@ -97,7 +99,7 @@ func newStandingJSON(s *subscriptionJSON) standingJSON {
 	j := standingJSON{
 		Generation: s.Generation, Paused: s.Paused, Note: s.Note, Actor: s.Actor, Cursor: s.Cursor, Behind: s.Behind,
 		Pending: s.Pending, Dead: s.Dead, OldestPosition: s.OldestPosition,
-		Members: s.Members, InFlight: s.InFlight, Warnings: s.Warnings,
+		Members: s.Members, InFlight: s.InFlight, Warnings: s.Warnings, TargetError: s.TargetError,
 		Matched: s.Matched, Blocked: s.Blocked, BlockingKey: s.BlockingKey, Backlog: newBacklogJSON(s.Backlog),
 	}
 	if !s.OldestStamp.IsZero() {

@@ -46,6 +46,8 @@ func state(s client.SubscriptionInfo) string {
 	switch {
 	case s.Paused:
 		return "paused"
+	case s.TargetError != "":
+		return "down"
 	case s.Blocked:
 		return "blocked"
 	}

@@ -20,10 +20,15 @@ func (a *app) subscriptionsCreateCommand() *cobra.Command {
 may be redelivered, but its effects are committed only once. Without a filter, all
 events match except edri's own events and dead letters.
 
+With --push, --start-workflow or --signal, the nodes handle the events themselves, with
+your rights. Such a subscription needs no program.
+
 A node's configuration file can also define a worker's subscription. Its keys have the
-names of these flags, such as ack-wait.`,
+names of the other flags, such as ack-wait.`,
 		Example: `  edri subscriptions create orders --type-prefix order. --ordering-key subject
-  edri subscriptions create audit --from first --filter '{"not":{"exact":{"source":"/test"}}}'`,
+  edri subscriptions create audit --from first --filter '{"not":{"exact":{"source":"/test"}}}'
+  edri subscriptions create bills --type order.placed --push https://billing.example.org/events --secret billing.key
+  edri subscriptions create paid --type payment.received --signal paid --run-id /order/id`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
 			s, err := f.parse(args[0])

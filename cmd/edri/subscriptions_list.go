@@ -19,13 +19,14 @@ func (a *app) subscriptionsListCommand() *cobra.Command {
 		Long: `List subscriptions. Only the leader knows IN FLIGHT and MEMBERS, so they are 0 if the
 answer comes from a follower.
 
-  STATE      active, paused, or blocked by too many pending events
+  STATE      active, paused, blocked by too many pending events, or down if the target takes none
   CURSOR     every matching event up to here is done, pending or dead
   BEHIND     positions from the cursor to the journal's end, matching or not
   PENDING    unfinished events up to the cursor
   IN FLIGHT  deliveries that members hold
   DEAD       dead letters
-  MEMBERS    connections that take deliveries`,
+  MEMBERS    connections that take deliveries
+  NAME       with the target in parentheses, if the nodes handle the events themselves`,
 		Example: `  edri subscriptions ls --prefix order`,
 		Args:    cobra.NoArgs,
 		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.listSubscriptions(ctx, prefix, actor, limit) }),
@@ -43,8 +44,12 @@ func (a *app) listSubscriptions(ctx context.Context, prefix, actor string, limit
 		},
 		fmt.Sprintf("%-7s  %10s  %10s  %8s  %9s  %8s  %7s  %s", "STATE", "CURSOR", "BEHIND", "PENDING", "IN FLIGHT", "DEAD", "MEMBERS", "NAME"),
 		func(b []byte, s client.SubscriptionInfo) []byte {
-			return fmt.Appendf(b, "%-7s  %10d  %10d  %8d  %9d  %8d  %7d  %s",
+			b = fmt.Appendf(b, "%-7s  %10d  %10d  %8d  %9d  %8d  %7d  %s",
 				state(s), s.Cursor, s.Behind, s.Pending, s.InFlight, s.Dead, s.Members, printable(s.Name))
+			if s.Target != nil {
+				b = fmt.Appendf(b, "  (%s)", printable(targetText(s.Target)))
+			}
+			return b
 		},
 		func(s client.SubscriptionInfo) any { return subscriptionJSON(s) },
 	)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -85,6 +86,16 @@ func (a *app) writeSubscription(s client.SubscriptionInfo) error {
 	row("filter", formatFilter(s.Filter))
 	for _, warning := range s.Warnings {
 		row("warning", warning)
+	}
+	if t := s.Target; t != nil {
+		row("target", targetText(t))
+		row("target error", s.TargetError)
+		row("secret", t.Secret)
+		if t.Binary {
+			row("mode", "binary")
+		}
+		row("run id", t.RunID)
+		row("maker", cmp.Or(t.Maker, "anonymous"))
 	}
 	for _, f := range s.Fields() {
 		switch f.Name {

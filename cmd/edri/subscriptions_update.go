@@ -19,7 +19,10 @@ func (a *app) subscriptionsUpdateCommand() *cobra.Command {
 		Long: `Change the given settings and keep the others. A new filter replaces the whole old one
 and applies to events after the cursor. You can change the ordering key only while no
 event is pending. Lowering the version needs --force, and lets workers with the older
-definition connect again.`,
+definition connect again.
+
+A flag of the target, such as --push, makes you its maker: the nodes then act with your
+rights. An empty --push, --start-workflow or --signal removes that part of the target.`,
 		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,
 		Args:    cobra.ExactArgs(1),
 	}

@@ -130,6 +130,8 @@ const (
 	// NarrowHolds makes a state machine hold back only those retention rules that would end events
 	// which it needs. Below it, every rule stops at the machine's first pin.
 	NarrowHolds = 4
+	// Targets lets a subscription push its events to a URL, or start and signal runs.
+	Targets = 4
 	// EraseResults makes an erasure drop the results that sessions keep.
 	EraseResults = 4
 	// EraseReasons makes an erasure empty the reasons of failed attempts whose events are gone.

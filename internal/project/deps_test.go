@@ -30,6 +30,8 @@ var layers = map[string][]string{
 	"internal/forward":    {"event"},
 	"internal/jsonwrite":  {"event"},
 	"internal/origin":     {"event"},
+	"internal/cehttp":     {"event"},
+	"internal/hosted":     {"managers"},
 	"internal/sse":        {"event"},
 	"schema":              {"event"},
 	"schema/check":        {"event", "internal/...", "schema"},
@@ -47,6 +49,7 @@ var layers = map[string][]string{
 	"router":           {"event", "store", "log", "internal/...", "core", "timers"},
 	"managers":         {"event", "internal/...", "schema"},
 	"managers/kv":      {"event", "store", "log", "internal/...", "core", "timers"},
+	"managers/push":    {"event", "internal/...", "internal/hosted", "managers"},
 	"cron":             {"event", "store", "log", "internal/...", "core", "timers", "router", "managers/kv"},
 	"workflows":        {"event", "managers", "internal/..."},
 	"workflows/wire":   {"event", "internal/...", "managers", "workflows", "api/edriv1/..."},
@@ -59,14 +62,14 @@ var layers = map[string][]string{
 	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":          {"api/edriv1/..."},
 	"api":                     {"event", "internal/...", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema/check", "timers", "router", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"client":                  {"event", "internal/abort", "internal/forward", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
+	"client":                  {"event", "internal/abort", "internal/forward", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/internal/...":    {"event"},
 	"gateway/live":            {"event", "internal/...", "client"},
 	"gateway":                 {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
 	"bench":                   {"event", "managers", "workflows", "client", "gateway"},
 	"server/login":            {"event", "store"},
 	"server": {"event", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
-		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "managers", "managers/kv", "cron", "workflows", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
+		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "managers", "managers/kv", "managers/push", "internal/hosted", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":     {"internal/freeport", "server"},
 	"cmd/...":               {"event", "internal/pki", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":      {"internal/spelling"},
@@ -393,7 +396,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && dir == machineList {
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/hosted") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

@@ -50,7 +50,7 @@ func newServer(t testing.TB, settings map[string]string) (*server.Server, error)
 	}
 	preset := map[string]string{
 		"node-id": "n1", "peers": "n1=" + raft, "data-dir": filepath.Join(t.TempDir(), "node"),
-		"listen": "127.0.0.1:0", "raft-listen": raft,
+		"listen": "127.0.0.1:0", "raft-listen": raft, "push-allow": "127.0.0.0/8,::1",
 	}
 	maps.Copy(preset, settings)
 	loaded, err := server.Load(server.Sources{Preset: preset})

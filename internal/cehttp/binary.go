@@ -1,6 +1,8 @@
-package api
+package cehttp
 
 import (
+	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,10 +15,10 @@ import (
 
 const cePrefix = "Ce-" // as net/http writes it
 
-// decodeBinary reads an event in binary mode: attributes are headers that begin
+// DecodeBinary reads an event in binary mode: attributes are headers that begin
 // with ce-, the content type is datacontenttype, and the body is the data.
 // Extensions are strings, since a header has no type.
-func decodeBinary(header http.Header, body []byte) (event.Event, error) {
+func DecodeBinary(header http.Header, body []byte) (event.Event, error) {
 	e := event.Event{DataContentType: header.Get("Content-Type")}
 	if len(body) > 0 {
 		e.Data = body
@@ -30,7 +32,7 @@ func decodeBinary(header http.Header, body []byte) (event.Event, error) {
 		if len(values) != 1 {
 			return e, event.Errorf(event.CodeInvalid, "header ce-%s: given %d times; give it once", name, len(values))
 		}
-		value, err := decodeHeader(name, values[0])
+		value, err := DecodeHeader(name, values[0])
 		if err != nil {
 			return e, err
 		}
@@ -83,9 +85,9 @@ func setAttribute(e *event.Event, name, value string) error {
 	return nil
 }
 
-// decodeHeader undoes the binding's percent-encoding, and before it the double quotes in
+// DecodeHeader undoes the binding's percent-encoding, and before it the double quotes in
 // which earlier versions of it write text with spaces.
-func decodeHeader(name, value string) (string, error) {
+func DecodeHeader(name, value string) (string, error) {
 	decoded, err := url.PathUnescape(unquoteHeader(value))
 	if err != nil || !utf8.ValidString(decoded) {
 		return "", event.Errorf(event.CodeInvalid, "header ce-%s %q: is not percent-encoded UTF-8", name, value)
@@ -112,4 +114,56 @@ func unquoteHeader(value string) string {
 		text = append(text, value[i])
 	}
 	return value
+}
+
+// EncodeBinary sets the headers of an event in binary mode, whose body is the event's data. The
+// attributes are the same as in Recorded.AppendJSON.
+func EncodeBinary(header http.Header, e *event.Recorded) {
+	set := func(name, value string) {
+		if value != "" {
+			header.Set(cePrefix+name, EncodeHeader(value))
+		}
+	}
+	for name, value := range e.Extensions {
+		if name != event.AttrActor && name != event.AttrCause { // only the server's word counts
+			set(name, value.String())
+		}
+	}
+	set("specversion", "1.0")
+	set("id", e.ID)
+	set("source", e.Source)
+	set("type", e.Type)
+	set("subject", e.Subject)
+	set("dataschema", e.DataSchema)
+	if !e.Time.IsZero() {
+		set("time", e.Time.UTC().Format(time.RFC3339Nano))
+	}
+	set(event.AttrStream, e.Stream)
+	set(event.AttrPosition, e.Position.String())
+	set(event.AttrRevision, e.Revision.String())
+	set(event.AttrStamp, e.Stamp.UTC().Format(time.RFC3339Nano))
+	set(event.AttrActor, e.Actor)
+	if e.Cause != 0 {
+		set(event.AttrCause, e.Cause.String())
+	}
+	if e.DataContentType != "" || len(e.Data) > 0 {
+		header.Set("Content-Type", cmp.Or(e.DataContentType, "application/json"))
+	}
+}
+
+// EncodeHeader percent-encodes spaces, double quotes, percent signs and all bytes that are not printable ASCII.
+func EncodeHeader(value string) string {
+	odd := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '%' }
+	if !strings.ContainsFunc(value, odd) {
+		return value
+	}
+	var text []byte
+	for _, c := range []byte(value) {
+		if odd(rune(c)) {
+			text = fmt.Appendf(text, "%%%02X", c)
+		} else {
+			text = append(text, c)
+		}
+	}
+	return string(text)
 }

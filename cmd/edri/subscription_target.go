@@ -1,0 +1,68 @@
+package main
+
+import (
+	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/event"
+)
+
+// registerTarget registers the flags of a subscription's target.
+func registerTarget(flags *pflag.FlagSet, t *event.Target) {
+	flags.StringVar(&t.Push, "push", "", "let the nodes post each event to this URL")
+	flags.StringVar(&t.Secret, "secret", "", "sign pushes with the key in this file of each node's secrets directory")
+	flags.BoolVar(&t.Binary, "binary", false, "push the data as the body and the attributes as headers; not with --secret")
+	flags.StringVar(&t.StartWorkflow, "start-workflow", "", "start a run of this workflow with each event's data")
+	flags.StringVar(&t.Signal, "signal", "", "send each event's data to a run as this signal; with --start-workflow, start the run if needed")
+	flags.StringVar(&t.RunID, "run-id", "", "where an event has the id of its run: partitionkey, stream, subject, or a JSON pointer into the data")
+}
+
+// mergeTarget changes a subscription's target as the flags say, and reports whether one was given.
+// Without such a flag the target becomes nil, so that the cluster keeps it and its maker.
+func mergeTarget(flags *pflag.FlagSet, given event.Target, s *event.Subscription) (changed bool) {
+	var t event.Target
+	if s.Target != nil {
+		t = *s.Target
+	}
+	ordersByRun := t.Signal != "" && s.OrderingKey == t.RunID && !flags.Changed("ordering-key")
+	set := func(flag string, to *string, value string) {
+		if flags.Changed(flag) {
+			*to, changed = value, true
+		}
+	}
+	set("push", &t.Push, given.Push)
+	set("start-workflow", &t.StartWorkflow, given.StartWorkflow)
+	set("signal", &t.Signal, given.Signal)
+	if t.Push == "" { // these go with the settings that they belong to
+		t.Secret, t.Binary = "", false
+	}
+	if t.StartWorkflow == "" && t.Signal == "" {
+		t.RunID = ""
+	}
+	set("secret", &t.Secret, given.Secret)
+	set("run-id", &t.RunID, given.RunID)
+	if flags.Changed("binary") {
+		t.Binary, changed = given.Binary, true
+	}
+	if s.Target = nil; changed {
+		s.Target = &t
+	}
+	if ordersByRun && t.Signal != "" {
+		s.OrderingKey = t.RunID
+	}
+	return changed
+}
+
+// targetText returns a target in a few words, empty for none.
+func targetText(t *event.Target) string {
+	switch {
+	case t.IsZero():
+		return ""
+	case t.Push != "":
+		return "push " + t.Push
+	case t.Signal == "":
+		return "start " + t.StartWorkflow
+	case t.StartWorkflow == "":
+		return "signal " + t.Signal
+	}
+	return "start " + t.StartWorkflow + " and signal " + t.Signal
+}

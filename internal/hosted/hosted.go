@@ -1,0 +1,23 @@
+package hosted
+
+import "github.com/edri-io/edri/managers"
+
+const (
+	// GiveBack is the verb that hands a delivery back without counting an attempt. The leader delivers
+	// the event again at once, so the member must stop taking deliveries, or wait first.
+	GiveBack managers.Verb = -1 - iota
+	ackWith
+)
+
+// AckWith returns an acknowledgement whose effects are any operations, encoded as the field ops of a commit.
+func AckWith(ops []byte) managers.Settlement {
+	return managers.Settlement{Verb: ackWith, Reason: string(ops)}
+}
+
+// Ops returns the operations of a settlement that AckWith made, and false for any other settlement.
+func Ops(s managers.Settlement) ([]byte, bool) {
+	if s.Verb != ackWith {
+		return nil, false
+	}
+	return []byte(s.Reason), true
+}

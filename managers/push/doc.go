@@ -1,0 +1,25 @@
+// Package push is a member of a subscription that posts each event to a URL, and commits the answer
+// with the acknowledgement. Every node runs one for each subscription with such a target; docs/push.md
+// describes it for users.
+//
+// A member takes many deliveries at a time while the receiver is up. When the receiver is down, the
+// member hands its deliveries back and leaves, so that a node which reaches the receiver gets them.
+//
+//	        no connection, 429, 503            backoff, Retry-After
+//	up ───────────────────────────▶ waiting ───────────────────────▶ probing: one delivery
+//	▲                                  ▲                               │  │
+//	│                                  └──────── still down ───────────┘  │
+//	└──────────────────────────────── any other outcome ──────────────────┘
+//
+// Invariants:
+//
+//   - An event that the receiver could not get is never charged with an attempt. That also holds
+//     while the secret is missing or the maker lacks a right.
+//   - No request leaves unsigned if the target has a secret.
+//   - The guard checks the address that is dialled, for each connection. Nothing resolves a name again
+//     after the check. There is no proxy, and no redirect is followed.
+//   - Reasons and troubles name the receiver's host, never its path or query, which may be secret.
+//
+// Nothing here is replicated. A receiver may get an event twice, always with the same effect id; the
+// cluster commits one answer.
+package push

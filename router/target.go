@@ -1,0 +1,244 @@
+package router
+
+import (
+	"bytes"
+	"fmt"
+	"iter"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/secrets"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// A subscription with a target is delivered like any other: each node joins it as a member (package
+// server). The router only keeps the target, lists such subscriptions, and says when one has changed.
+//
+// A config without the field target keeps the stored target, so that older clients do not drop it.
+// An empty target removes it. Whoever sends a target becomes its maker.
+
+const (
+	// fieldTarget is the number of the target in an edri.v1.SubscriptionConfig.
+	fieldTarget = 17
+	// maxTargets is how many subscriptions may have a target. Each has a member in every node.
+	maxTargets = 1000
+)
+
+// noteTarget says that a subscription has changed that has a target, or had one.
+type noteTarget struct{}
+
+// decodeTarget reads an edri.v1.SubscriptionTarget.
+func decodeTarget(b []byte) (*event.Target, error) {
+	t := new(event.Target)
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetString(&t.Push)
+		case 2:
+			f.SetString(&t.Secret)
+		case 3:
+			f.SetBool(&t.Binary)
+		case 4:
+			f.SetString(&t.StartWorkflow)
+		case 5:
+			f.SetString(&t.Signal)
+		case 6:
+			f.SetString(&t.RunID)
+		case 7:
+			f.SetString(&t.Maker)
+		default:
+			f.Unknown()
+		}
+	}
+	return t, f.Err()
+}
+
+// withTarget returns a copy of a valid config that has this target, or none if it is zero.
+func withTarget(config []byte, t *event.Target) []byte {
+	var out []byte
+	for len(config) > 0 {
+		number, _, size := protowire.ConsumeField(config)
+		if size < 0 {
+			break // decodeConfig has read the config
+		}
+		if number != fieldTarget {
+			out = append(out, config[:size]...)
+		}
+		config = config[size:]
+	}
+	if t.IsZero() {
+		return out
+	}
+	b := wire.AppendBool(wire.AppendBytes(wire.AppendBytes(nil, 1, t.Push), 2, t.Secret), 3, t.Binary)
+	b = wire.AppendBytes(wire.AppendBytes(wire.AppendBytes(b, 4, t.StartWorkflow), 5, t.Signal), 6, t.RunID)
+	return wire.AppendMessage(out, fieldTarget, wire.AppendBytes(b, 7, t.Maker))
+}
+
+// targetOf returns the target of a config, nil if it has none.
+func targetOf(name, config []byte) (*event.Target, error) {
+	s, _, err := decodeConfig(config)
+	if err != nil {
+		return nil, fmt.Errorf("%w: config of %q: %w", errRow, name, err)
+	}
+	return s.Target, nil
+}
+
+// retarget returns the config to store when a client's config replaces the stored one, which is nil
+// for a new subscription. It keeps the list of the subscriptions with targets.
+func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
+	was, err := targetOf(name, stored)
+	if err != nil {
+		return nil, err
+	}
+	is, err := targetOf(name, config)
+	switch {
+	case err != nil || was == nil && is == nil:
+		return config, err
+	case is == nil:
+		is = was
+		// The node that checked the rights may not have known this target.
+		for _, r := range targetRights(was) {
+			if !tx.Granted().Allows(r.Verb, r.Object, r.Name) {
+				return nil, event.Errorf(event.CodeCheckFailed, "the target of subscription %q has changed since the rights were checked; try again", name)
+			}
+		}
+	case is.IsZero():
+		return withTarget(config, nil), unlistTarget(tx, name)
+	default:
+		is.Maker = tx.Principal()
+	}
+	if was == nil {
+		if err := countRows(tx, targetCountKey, "subscriptions with a target", +1, maxTargets); err != nil {
+			return nil, err
+		}
+		tx.Put(targetKey(name), []byte{rowVersion})
+	}
+	tx.Note(noteTarget{})
+	return withTarget(config, is), nil
+}
+
+// tellTarget notes a change of a subscription if it has a target, and reports whether it has.
+func tellTarget(tx *core.Tx, name []byte) (bool, error) {
+	row, err := tx.Get(targetKey(name))
+	if row != nil {
+		tx.Note(noteTarget{})
+	}
+	return row != nil, err
+}
+
+// unlistTarget notes that a subscription has no target any more, if it had one.
+func unlistTarget(tx *core.Tx, name []byte) error {
+	if had, err := tellTarget(tx, name); !had {
+		return err
+	}
+	tx.Delete(targetKey(name))
+	return countRows(tx, targetCountKey, "subscriptions with a target", -1, maxTargets)
+}
+
+// checkSecret refuses a target whose secret is not the name of a file.
+func checkSecret(t *event.Target) error {
+	if t == nil || t.Secret == "" {
+		return nil
+	}
+	if err := secrets.CheckName(t.Secret); err != nil {
+		return event.Errorf(event.CodeInvalid, "secret: %v", err)
+	}
+	return nil
+}
+
+// targetRights returns the rights that it takes to choose the events of a target. The right to signal
+// a run without starting it is checked with each signal, since the workflow is not known before.
+func targetRights(t *event.Target) (rights []core.Right) {
+	need := func(verb core.Verb, object core.Object, name string) {
+		if name != "" {
+			rights = append(rights, core.Right{Verb: verb, Object: object, Name: name})
+		}
+	}
+	need(core.Push, core.URLs, t.Push)
+	need(core.Use, core.Secrets, t.Secret)
+	need(core.Start, core.Workflows, t.StartWorkflow)
+	if t.Signal != "" {
+		need(core.Signal, core.Workflows, t.StartWorkflow)
+	}
+	return rights
+}
+
+// redefines returns the rights of a config that may replace a stored one, and keep its target.
+func redefines(v *core.View, name, config []byte) ([]core.Right, error) {
+	rights := defines(name, config)
+	if given, _ := targetOf(name, config); given != nil || v == nil { // check refuses a config that cannot be read
+		return rights, nil
+	}
+	s, _, err := SubscriptionOf(v, string(name))
+	if s.Config.Target != nil {
+		for _, r := range targetRights(s.Config.Target) {
+			rights = append(rights, core.Found(r)...)
+		}
+	}
+	return rights, err
+}
+
+// restoredNote is why the pushes of a restored cluster are paused.
+const restoredNote = "the cluster was restored, and the original may still push"
+
+// pausePushes implements core.StateMachine.Restored.
+func pausePushes(tx *core.Tx) error {
+	var names [][]byte
+	it := tx.Scan([]byte{kindTarget}, []byte{kindTarget + 1}, false)
+	for it.Next() {
+		names = append(names, bytes.Clone(it.Key()[1:]))
+	}
+	err := it.Err()
+	if it.Close(); err != nil {
+		return err
+	}
+	for _, name := range names {
+		s, err := ownSubscription(tx, name)
+		if err != nil {
+			return err
+		}
+		t, err := targetOf(name, s.config)
+		if err != nil {
+			return err
+		}
+		if t.Push != "" && !s.paused {
+			s.paused, s.note = true, []byte(restoredNote)
+			putSubscription(tx, name, &s)
+		}
+	}
+	return nil
+}
+
+// Targets yields the subscriptions that have a target. The sequence ends with an error.
+func Targets(v *core.View) iter.Seq2[Subscription, error] {
+	return func(yield func(Subscription, error) bool) {
+		it := v.Scan(machineName, []byte{kindTarget}, []byte{kindTarget + 1}, false)
+		defer it.Close()
+		for it.Next() {
+			s, ok, err := SubscriptionOf(v, string(it.Key()[1:]))
+			if err == nil && (!ok || s.Config.Target == nil) {
+				err = fmt.Errorf("%w: subscription %q is listed with a target, and has none", errRow, it.Key()[1:])
+			}
+			if !yield(s, err) || err != nil {
+				return
+			}
+		}
+		if err := it.Err(); err != nil {
+			yield(Subscription{}, err)
+		}
+	}
+}
+
+// TargetsChanged gets a token when Targets may yield something else. It has one receiver. The token of
+// a snapshot comes before views show the snapshot, so make a linearizable read first.
+func (r *Router) TargetsChanged() <-chan struct{} { return r.targets }
+
+func (r *Router) tellTargets() {
+	select {
+	case r.targets <- struct{}{}:
+	default:
+	}
+}

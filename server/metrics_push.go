@@ -1,0 +1,38 @@
+package server
+
+import "github.com/prometheus/client_golang/prometheus"
+
+// pushCollector reports this node's pushes for the subscriptions that one caller may read.
+type pushCollector struct {
+	targets *targets
+	hides   func(name string) bool // nil: none
+}
+
+var (
+	descPushes = gaugeDesc("push_requests_total",
+		"Pushes of this node, by outcome: succeeded, failed (an attempt), or returned (the receiver was down).", "subscription", "outcome")
+	descPushSeconds = gaugeDesc("push_seconds_total", "Time that the pushes of this node took together.", "subscription")
+	descPushDown    = gaugeDesc("push_down", "1 if events wait because this node cannot push them.", "subscription")
+)
+
+// Describe implements prometheus.Collector.
+func (c pushCollector) Describe(ch chan<- *prometheus.Desc) {
+	ch <- descPushes
+	ch <- descPushSeconds
+	ch <- descPushDown
+}
+
+// Collect implements prometheus.Collector. The names of subscriptions are valid labels, since they are UTF-8.
+func (c pushCollector) Collect(ch chan<- prometheus.Metric) {
+	for name, m := range c.targets.all() {
+		if m.push == nil || c.hides != nil && c.hides(name) {
+			continue
+		}
+		s := m.push.Status()
+		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Succeeded), name, "succeeded")
+		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Failed), name, "failed")
+		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Returned), name, "returned")
+		ch <- prometheus.MustNewConstMetric(descPushSeconds, prometheus.CounterValue, s.Spent.Seconds(), name)
+		ch <- prometheus.MustNewConstMetric(descPushDown, prometheus.GaugeValue, oneIf(c.targets.trouble(name) != ""), name)
+	}
+}

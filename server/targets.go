@@ -1,0 +1,280 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/managers/push"
+	"github.com/edri-io/edri/router"
+)
+
+const (
+	// targetAgain is how long the node waits before it reads the targets again, or joins again, after an error.
+	targetAgain = time.Second
+	// targetAlarm and a subscription's name are the subject of its alarm.
+	targetAlarm = "target of "
+	// goneNote is the note of a subscription that a 410 has paused. The alarm lasts as long as that pause.
+	goneNote = "the receiver answered 410 Gone"
+)
+
+// targets makes this node a member of every subscription that has a target.
+type targets struct {
+	server  *Server
+	running sync.WaitGroup
+
+	mu      sync.Mutex
+	members map[string]*targetMember // by subscription
+	clients map[string]*makerClient  // by maker
+}
+
+// targetMember serves one definition of a subscription. A change of the definition replaces it.
+type targetMember struct {
+	router.Subscription
+	push *push.Member // nil: the target is a run
+	stop context.CancelFunc
+	err  error // why it is no member at present; under targets.mu
+}
+
+// makerClient is the client that the members of one maker share.
+type makerClient struct {
+	*client.Client
+	users int
+}
+
+func newTargets(s *Server) *targets {
+	return &targets{server: s, members: map[string]*targetMember{}, clients: map[string]*makerClient{}}
+}
+
+// run follows the subscriptions until ctx ends, and then waits for its members.
+func (t *targets) run(ctx context.Context) {
+	defer t.running.Wait()
+	var again <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.server.machines.Router.TargetsChanged():
+		case <-again:
+		}
+		again = nil
+		if err := t.follow(ctx); err != nil {
+			t.server.logger.Debug("the targets of subscriptions are not known yet", "error", err)
+			again = time.After(targetAgain)
+		}
+	}
+}
+
+// follow starts and stops members, so that they are those of the present state.
+func (t *targets) follow(ctx context.Context) error {
+	// A node that has just started must not push to the URL of an old definition.
+	if err := t.server.node.Await(ctx, true, 0); err != nil {
+		return err
+	}
+	v := t.server.node.View()
+	defer v.Close()
+	wanted := map[string]router.Subscription{}
+	for s, err := range router.Targets(v) {
+		if err != nil {
+			return err
+		}
+		s.Cursor = 0 // no part of the definition
+		wanted[s.Config.Name] = s
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for name, m := range t.members {
+		if !reflect.DeepEqual(m.Subscription, wanted[name]) {
+			m.stop()
+			delete(t.members, name)
+			t.server.node.ClearAlarm(targetAlarm + name)
+		}
+	}
+	for name, s := range wanted {
+		if t.members[name] == nil {
+			t.members[name] = t.startLocked(ctx, s)
+			t.alarmLocked(t.members[name])
+		}
+	}
+	return nil
+}
+
+func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targetMember {
+	m := &targetMember{Subscription: s}
+	ctx, m.stop = context.WithCancel(ctx)
+	target, cfg := s.Config.Target, t.server.cfg
+	if target.Push != "" {
+		m.push, m.err = push.New(push.Config{
+			Subscription: s.Config, Name: cfg.NodeID, Allow: cfg.PushAllow,
+			Secret:  cfg.secretsDir().Reader(target.Secret),
+			Permit:  func() error { return t.permit(target) },
+			Changed: func() { t.fail(m, nil) },
+		})
+	}
+	if m.err == nil && !s.Paused {
+		t.running.Go(func() { t.keepServing(ctx, m) })
+	}
+	return m
+}
+
+// keepServing is a member until ctx ends. An error is an alarm, since the maker's rights may come back.
+func (t *targets) keepServing(ctx context.Context, m *targetMember) {
+	for {
+		works := time.AfterFunc(managersWait, func() { t.fail(m, nil) })
+		err := t.serve(ctx, m)
+		works.Stop()
+		if ctx.Err() != nil {
+			return
+		}
+		if event.CodeOf(err) != event.CodeNotFound { // then follow is about to stop the member
+			t.fail(m, err)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(targetAgain):
+		}
+	}
+}
+
+func (t *targets) serve(ctx context.Context, m *targetMember) error {
+	err := t.as(m.Config.Target.Maker, func(c *client.Client) error {
+		cluster := oneGeneration{c, m.Generation}
+		if m.push == nil {
+			return serveRuns(ctx, cluster, &m.Config, t.server.cfg.NodeID)
+		}
+		return m.push.Run(ctx, cluster)
+	})
+	if !errors.Is(err, push.ErrGone) {
+		return err
+	}
+	return t.as(access.Local, func(c *client.Client) error { // the maker need not have the right to pause
+		_, err := c.PauseSubscription(ctx, m.Config.Name, goneNote)
+		return err
+	})
+}
+
+// as calls use with the client of a maker.
+func (t *targets) as(maker string, use func(*client.Client) error) error {
+	t.mu.Lock()
+	c := t.clients[maker]
+	if c == nil {
+		made, err := t.server.clientAs(maker)
+		if err != nil {
+			t.mu.Unlock()
+			return err
+		}
+		c = &makerClient{Client: made}
+		t.clients[maker] = c
+	}
+	c.users++
+	t.mu.Unlock()
+	err := use(c.Client)
+	t.mu.Lock()
+	c.users--
+	last := c.users == 0
+	if last {
+		delete(t.clients, maker)
+	}
+	t.mu.Unlock()
+	if last {
+		_ = c.Close() // never fails
+	}
+	return err
+}
+
+// permit returns the right to a URL or a secret that the maker of a push has lost.
+func (t *targets) permit(target *event.Target) error {
+	maker := cmp.Or(target.Maker, access.Anonymous)
+	grants, _ := t.server.rights.GrantsOf(maker)
+	if !grants.Allows(core.Right{Verb: core.Push, Object: core.URLs, Name: target.Push}) {
+		return fmt.Errorf("its maker %s lacks the right push on the URL", maker) // whose path may be secret
+	}
+	if use := (core.Right{Verb: core.Use, Object: core.Secrets, Name: target.Secret}); target.Secret != "" && !grants.Allows(use) {
+		return fmt.Errorf("its maker %s lacks the right %s", maker, use)
+	}
+	return nil
+}
+
+// fail notes why a member is none, or nil, and brings its alarm up to date.
+func (t *targets) fail(m *targetMember, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if m.err = err; t.members[m.Config.Name] == m {
+		t.alarmLocked(m)
+	}
+}
+
+func (t *targets) alarmLocked(m *targetMember) {
+	name := m.Config.Name
+	if what, alarm := m.troubleLocked(); alarm {
+		t.server.node.Alarm(targetAlarm+name, fmt.Sprintf("subscription %q: %s", name, what))
+	} else {
+		t.server.node.ClearAlarm(targetAlarm + name)
+	}
+}
+
+// troubleLocked says why events do not reach the target, and whether a person must act.
+func (m *targetMember) troubleLocked() (what string, alarm bool) {
+	switch {
+	case m.Paused && m.Note == goneNote:
+		return "is paused because " + goneNote + "; change its URL and resume it, or remove it", true
+	case m.err != nil:
+		return m.err.Error(), true
+	case m.push != nil:
+		s := m.push.Status()
+		return s.Trouble, s.Alarm
+	}
+	return "", false
+}
+
+// trouble implements api.Config.TargetError.
+func (t *targets) trouble(subscription string) (what string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if m := t.members[subscription]; m != nil {
+		what, _ = m.troubleLocked()
+	}
+	return what
+}
+
+// all returns the members by subscription.
+func (t *targets) all() map[string]*targetMember {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.members)
+}
+
+// oneGeneration is a cluster whose members handle only the events of one generation. While this node
+// lags, another subscription may have taken the name, and its events are not for this target.
+type oneGeneration struct {
+	*client.Client
+	generation uint64
+}
+
+// Consume implements managers.Cluster.
+func (c oneGeneration) Consume(member context.Context, subscription string, k managers.Consumer) error {
+	handle := k.Handle
+	k.Handle = func(ctx context.Context, d managers.Delivery) managers.Settlement {
+		if d.Generation == c.generation {
+			return handle(ctx, d)
+		}
+		select { // follow is about to stop the member
+		case <-member.Done():
+		case <-ctx.Done():
+		}
+		return managers.Settlement{Verb: hosted.GiveBack}
+	}
+	return c.Client.Consume(member, subscription, k)
+}

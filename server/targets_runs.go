@@ -1,0 +1,83 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/pointer"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows"
+	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+// maxRunDeliveries is how many deliveries a node takes at a time to start or signal runs.
+const maxRunDeliveries = 256
+
+// serveRuns is a member that commits a start or a signal with each acknowledgement.
+func serveRuns(ctx context.Context, c managers.Cluster, s *event.Subscription, member string) error {
+	return c.Consume(ctx, s.Name, managers.Consumer{
+		Member: member, Concurrency: min(s.MaxInFlight, maxRunDeliveries), Grace: 100 * time.Millisecond,
+		Handle: func(_ context.Context, d managers.Delivery) managers.Settlement {
+			op, err := runOp(s.Target, &d)
+			if err != nil { // another attempt would fail alike
+				return managers.Settlement{Verb: managers.Park, Reason: err.Error()}
+			}
+			return hosted.AckWith(op)
+		},
+	})
+}
+
+// runOp returns the encoded start or signal for an event.
+func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
+	if len(d.Data) > 0 && (!event.IsJSONType(d.DataContentType) || event.CheckData("application/json", d.Data) != nil) {
+		return nil, errors.New("the event's data is not JSON, which the input of a run must be")
+	}
+	id := runID(t.RunID, d)
+	if id == "" {
+		return nil, fmt.Errorf("the event has no run id at %s", t.RunID)
+	}
+	signal := &workflows.Signal{Name: t.Signal, Input: d.Data}
+	if t.StartWorkflow == "" {
+		return runwire.EncodeOp(ops.SignalRun, &edriv1.SignalRun{Id: id, Signal: runwire.SignalMessage(signal)})
+	}
+	start := workflows.Start{ID: id, Type: t.StartWorkflow, Input: d.Data}
+	if t.Signal != "" {
+		start.Signal, start.Conflict = signal, workflows.ConflictUse
+	}
+	if c, ok := d.Extensions[event.AttrCorrelation]; ok && len(c.String()) <= event.MaxNameBytes {
+		start.Correlation = c.String()
+	}
+	m, err := runwire.StartMessage(start)
+	if err != nil {
+		return nil, err
+	}
+	return runwire.EncodeOp(ops.StartRun, m)
+}
+
+// runID returns the id that an event has where a target says, empty if it has none.
+func runID(where string, d *managers.Delivery) string {
+	switch where {
+	case "":
+		return d.EffectID()
+	case event.OrderByStream:
+		return d.Stream
+	case event.OrderBySubject:
+		return d.Subject
+	case event.OrderByPartitionKey:
+		if key, ok := d.Extensions[event.AttrPartitionKey]; ok {
+			return key.String()
+		}
+		return ""
+	}
+	id := pointer.At(d.Data, pointer.Parse(where))
+	if string(id) == "null" { // else all events without an id would share one run
+		return ""
+	}
+	return string(id)
+}
