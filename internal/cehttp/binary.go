@@ -116,6 +116,9 @@ func unquoteHeader(value string) string {
 	return value
 }
 
+// HiddenExtensions are names of the server that a producer may give to extensions too.
+var HiddenExtensions = []string{event.AttrActor, event.AttrCause, event.AttrOrigin, event.AttrRoute}
+
 // EncodeBinary sets the headers of an event in binary mode, whose body is the event's data. The
 // attributes are the same as in Recorded.AppendJSON.
 func EncodeBinary(header http.Header, e *event.Recorded) {
@@ -125,7 +128,7 @@ func EncodeBinary(header http.Header, e *event.Recorded) {
 		}
 	}
 	for name, value := range e.Extensions {
-		if name != event.AttrActor && name != event.AttrCause { // only the server's word counts
+		if !slices.Contains(HiddenExtensions, name) { // only the server's word counts
 			set(name, value.String())
 		}
 	}
@@ -143,6 +146,8 @@ func EncodeBinary(header http.Header, e *event.Recorded) {
 	set(event.AttrRevision, e.Revision.String())
 	set(event.AttrStamp, e.Stamp.UTC().Format(time.RFC3339Nano))
 	set(event.AttrActor, e.Actor)
+	set(event.AttrOrigin, e.Origin)
+	set(event.AttrRoute, strings.Join(e.Route, ","))
 	if e.Cause != 0 {
 		set(event.AttrCause, e.Cause.String())
 	}
