@@ -73,6 +73,14 @@ func printedMetrics(t *testing.T) map[string]bool {
 	_, err := connect(t, leader(t, c).URL()).CreateSubscription(within(t, 20*time.Second), event.Subscription{Name: "s"}, managers.Start{})
 	must(t, err)
 	w, _ := load(t, c, 8)
+	pushes := connect(t, c.URLs()...)
+	unused := event.Subscription{Name: "push", Stream: "empty", Target: &event.Target{Push: "http://127.0.0.1"}} // it has no events
+	for ctx := within(t, time.Minute); ; time.Sleep(100 * time.Millisecond) {                                    // until the feature level has risen
+		if _, err := pushes.EnsureSubscription(ctx, unused, managers.Start{}); err == nil || ctx.Err() != nil {
+			must(t, err)
+			break
+		}
+	}
 	waitLast(t, c, 2_000)
 	leads := leader(t, c)
 	_, err = leads.Terminate(within(t, 20*time.Second))

@@ -118,7 +118,7 @@ func scrapesOf(t *testing.T, config string) (commands []string) {
 // build binaries that the shell has already.
 func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 	t.Parallel()
-	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "schedules", "types", "workflows"} {
+	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "push", "schedules", "types", "workflows"} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
 			chapters, err := guide.Read("../docs/" + page + ".md")
@@ -144,7 +144,9 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 				t.Fatalf("found only %d commands", len(commands)-before)
 			}
 			commands = slices.DeleteFunc(commands, isBuild)
-			if _, err := exec.LookPath("python3"); err != nil {
+			if _, err := exec.LookPath("python3"); err != nil && page == "push" {
+				t.Skipf("the receiver needs Python: %v", err)
+			} else if err != nil {
 				t.Logf("commands in Python are left out: %v", err)
 				commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "python3 ") })
 			}

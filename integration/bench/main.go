@@ -136,6 +136,7 @@ var all = []struct {
 	{"scrub", (*bench).scrub, "appends with and without the scrub"},
 	{"replacement", (*bench).replacement, "a node with an empty disk fetches 2 million events under load"},
 	{"subscriptions", (*bench).subscriptions, "deliveries beside 9,999 idle subscriptions, and beside a stuck one"},
+	{"push", (*bench).push, "pushes divided by the deliveries of a Go handler that posts to the same receiver"},
 	{"schedules", (*bench).schedules, "lateness of 10,000 schedules"},
 	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
 	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs; the replay of 10,000 steps"},

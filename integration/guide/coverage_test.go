@@ -35,6 +35,8 @@ var runBy = map[blocks]string{
 	{"operations.md", "ini"}:           "TestSystemdUnitOfTheGuideIsValid",
 	{"operations.md", "sh"}:            "TestCommandsOfTheOperationsGuideRun",
 	{"operations.md", "yaml"}:          "TestCommandsOfTheOperationsGuideRun",
+	{"push.md", "sh"}:                  "TestCommandsOfTheUsersPagesRun",
+	{"push.md", "yaml"}:                "TestCommandsOfTheUsersPagesRun",
 	{"python.md", "python"}:            "TestSDK",
 	{"python.md", "sh"}:                "TestSDK",
 	{"python.md", "text"}:              "TestSDK",

@@ -8,6 +8,7 @@ from ._consumer import Delivery, Handler, Reject, Retry
 from ._errors import Error, OutcomeUnknown, Problem, RunFailed
 from ._json import ExactFloat
 from ._ops import Append, Appended, Delete, Op, Put, Respond, Signal, Start
+from ._subscribe import Target
 from ._values import Entry, Event, Recorded, Run
 
 __all__ = [
@@ -33,4 +34,5 @@ __all__ = [
     "RunFailed",
     "Signal",
     "Start",
+    "Target",
 ]

@@ -16,7 +16,7 @@ from ._ops import Append, Appended, Delete, Op, Put, Signal, Start, encode_op, e
 from ._reader import read_events
 from ._servers import TLS, Server, Token, token_from_environment
 from ._sessions import Sessions
-from ._subscribe import subscribe
+from ._subscribe import Target, subscribe, target_settings
 from ._transport import Transport, Tries
 from ._values import (
     PROBLEM_TYPE,
@@ -142,10 +142,12 @@ class Client:
         ack_wait: float | None = None,
         max_deliver: int | None = None,
         backoff: Sequence[float] = (),
+        target: Target | None = None,
     ) -> None:
         """Creates a subscription, or sets these settings of it. start applies only to a new one.
 
-        An option that is left out gets its default. Settings without an option stay as they are.
+        An option that is left out gets its default. Settings without an option stay as they are, and
+        so does a target that is left out.
         """
         named = {
             "streamPrefix": stream_prefix,
@@ -154,6 +156,8 @@ class Client:
             "maxDeliver": max_deliver,
             "backoff": [nanoseconds(wait) for wait in backoff],
         }
+        if target is not None:
+            named.update(target_settings(target, ordering_key))
         first: Message = {start: True} if isinstance(start, str) else {"position": start}
         listed = [types] if isinstance(types, str) else list(types)
         subscribe(self._transport, self._sessions, name, listed, named, first)

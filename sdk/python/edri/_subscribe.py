@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import dataclass
 
 from ._errors import Error
 from ._json import to_json
@@ -18,6 +19,34 @@ from ._values import Message, nanoseconds
 
 # The cluster shows these in the place of missing settings. If they were wrong, each call would write.
 _DEFAULTS = {"ackWait": nanoseconds(30), "maxDeliver": 10, "backoff": [nanoseconds(s) for s in (1, 5, 30, 60, 300)]}
+
+
+@dataclass(frozen=True)
+class Target:
+    """Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md."""
+
+    push: str = ""
+    secret: str = ""
+    binary: bool = False
+    start_workflow: str = ""
+    signal: str = ""
+    run_id: str = ""
+
+
+def target_settings(target: Target, ordering_key: str) -> Message:
+    """Returns the settings that a target stands for, as the cluster shows them."""
+    fields = {
+        "push": target.push,
+        "secret": target.secret,
+        "binary": target.binary,
+        "startWorkflow": target.start_workflow,
+        "signal": target.signal,
+        "runId": target.run_id,
+    }
+    return {
+        "target": {name: value for name, value in fields.items() if value},
+        "orderingKey": ordering_key or (target.run_id if target.signal else ""),
+    }
 
 
 def subscribe(
@@ -37,7 +66,9 @@ def subscribe(
             if not hidden and error.code != "not_found":
                 raise
         was = found.get("config", {})
-        config = {**was, **named, "filter": _with_types(was.get("filter", ""), types)}
+        was.get("target", {}).pop("maker", None)
+        kept = {k: v for k, v in was.items() if k != "target"}  # the cluster keeps the target, and its maker
+        config = {**kept, **named, "filter": _with_types(was.get("filter", ""), types)}
         if found and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter")):
             break
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
@@ -55,6 +86,8 @@ def subscribe(
         with suppress(Error):  # the write has taken effect
             found = get()
         break
+    if found and named.get("target") and "target" not in found["config"]:
+        raise Error("invalid", f"subscription {name} was made without its target: upgrade the nodes, and call again")
     for warning in found.get("warnings", []):
         logger.warning("subscription %s may select nothing: %s", name, warning)
 

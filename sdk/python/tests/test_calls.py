@@ -7,6 +7,24 @@ from harness import Case
 import edri
 
 
+class Targets(Case):
+    def config(self):
+        request = {"name": self.name, "consistency": "CONSISTENCY_LINEARIZABLE"}
+        return self.client._transport.call("Subscriptions/Get", request)["config"]
+
+    def test_a_target_is_set_kept_and_removed(self):
+        target = edri.Target(start_workflow="w", signal="s", run_id="subject")
+        self.client.subscribe(self.name, types=self.name, target=target)
+        with patch.object(self.client._sessions, "commit") as commit:
+            self.client.subscribe(self.name, types=self.name, target=target)
+        commit.assert_not_called()
+        self.client.subscribe(self.name, types=self.name, max_deliver=3)
+        want = {"startWorkflow": "w", "signal": "s", "runId": "subject", "maker": "token/sdk"}
+        self.assertEqual((self.config()["target"], self.config()["maxDeliver"]), (want, 3))
+        self.client.subscribe(self.name, types=self.name, target=edri.Target())
+        self.assertNotIn("target", self.config())
+
+
 class Events(Case):
     def test_data_and_attributes_come_back(self):
         values = [{"ü": [1, None]}, "text", 0, b"\xff\x00", None]

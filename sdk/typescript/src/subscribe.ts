@@ -7,10 +7,10 @@ import { EdriError, hasCode } from "./errors.js";
 import { toJSON } from "./json.js";
 import type { Sessions } from "./sessions.js";
 import { type Transport, Tries } from "./transport.js";
-import type { SubscribeOptions } from "./types.js";
+import type { SubscribeOptions, Target } from "./types.js";
 import { nanoseconds } from "./wire.js";
 
-type Config = Record<string, unknown> & { filter?: string };
+type Config = Record<string, unknown> & { filter?: string; target?: Target };
 
 interface Subscription {
   config?: Config;
@@ -36,7 +36,7 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types = [], start = "first", ...options }: SubscribeOptions,
+  { types = [], start = "first", target, ...options }: SubscribeOptions,
 ): Promise<void> {
   const get = (): Promise<Subscription> =>
     transport.call("Subscriptions/Get", { name, consistency: "CONSISTENCY_LINEARIZABLE" });
@@ -55,13 +55,15 @@ export async function subscribe(
     const named: Config = {
       filter: withTypes(was?.filter ?? "", types),
       streamPrefix: options.streamPrefix,
-      orderingKey: options.orderingKey,
+      orderingKey: options.orderingKey || (target?.signal ? target.runId : undefined),
       ackWait: nanoseconds(options.ackWaitMs),
       maxDeliver: options.maxDeliver,
       backoff: options.backoffMs?.map(nanoseconds),
     };
-    if (was && Object.keys(named).every((k) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was[k] ?? ""))) break;
-    const createSubscription = { name, config: { ...was, ...named }, start: first, ensure: was !== undefined };
+    const same = (k: string) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was?.[k] ?? "");
+    if (was && Object.keys(named).every(same) && (!target || targetText(target) === targetText(was.target))) break;
+    // Without a target the cluster keeps the stored one, and its maker.
+    const createSubscription = { name, config: { ...was, ...named, target }, start: first, ensure: was !== undefined };
     try {
       await sessions.commit([{ createSubscription }]);
       found = await get().catch(() => ({})); // the write has taken effect
@@ -72,7 +74,14 @@ export async function subscribe(
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));
     }
   }
+  if (found.config && !found.config.target && targetText(target) !== targetText())
+    throw new EdriError("invalid", `subscription ${name} was made without its target: upgrade the nodes, and call again`);
   for (const warning of found.warnings ?? []) warn(`may select nothing: ${warning}`);
+}
+
+/** Returns a text that is the same for targets that do the same. */
+function targetText({ push, secret, binary, startWorkflow, signal, runId }: Target = {}): string {
+  return toJSON([push, secret, binary, startWorkflow, signal, runId].map((value) => value || ""));
 }
 
 /** Returns a filter that selects these types, and keeps its other conditions. */

@@ -123,6 +123,18 @@ export interface SubscribeOptions {
   ackWaitMs?: number;
   maxDeliver?: number;
   backoffMs?: readonly number[];
+  /** If it is left out, a stored target stays. An empty one removes it. */
+  target?: Target;
+}
+
+/** Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md. */
+export interface Target {
+  push?: string;
+  secret?: string;
+  binary?: boolean;
+  startWorkflow?: string;
+  signal?: string;
+  runId?: string;
 }
 
 export interface ConsumeOptions {

@@ -119,3 +119,15 @@ test("a token in the place of its file is not repeated", async (t) => {
 test("a token needs TLS", async () => {
   throws(() => new Client({ servers: "http://edri.invalid" }), /plain text/); // the constructor does not connect
 });
+
+test("a target is set, kept and removed", async ({ client, name }) => {
+  const types = [name];
+  const target = { signal: "paid", runId: "/id" };
+  await client.subscribe(name, { types, target });
+  await client.subscribe(name, { types, maxDeliver: 1 });
+  await client.append(name, { type: name, data: {} }); // it has no run id, so the nodes give it up
+  const [dead] = await take(client.follow({ stream: "dead/" + name }), 1);
+  deepEqual(JSON.stringify(dead.data).includes("no run id at /id"), true);
+  await client.subscribe(name, { types, target: {} });
+  await rejects(client.subscribe(name, { types, target: { signal: "paid" } }), /needs run_id/);
+});
