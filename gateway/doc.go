@@ -13,7 +13,7 @@
 // A request takes these steps:
 //
 //	limits, origin, rate   handler.go, origin.go, rate.go, prefix.go, method.go
-//	guard                  guard.go
+//	guard                  guard.go, account.go
 //	fields                 body.go, query.go, params.go, data.go, convert.go
 //	event or request       send.go, once.go, trace.go, buckets.go
 //	answer                 answer.go, later.go, message.go

@@ -38,6 +38,10 @@ func (x *exchange) showProblem(p problem, err error) {
 		p.write(x.w, true)
 		return
 	}
+	if x.site.accounts != nil && x.user == nil && p.Status == http.StatusNotFound {
+		_ = x.identify() // no route has done so. The page also works without the user.
+		defer x.end()
+	}
 	html, failed := x.render(own, map[string]any{
 		"Status": p.Status, "Title": p.Title, "Problem": p.Detail, "RequestID": x.id,
 		"User": x.user.view(), "Values": map[string]string{}, "Errors": map[string]string{},

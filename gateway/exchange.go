@@ -32,6 +32,8 @@ type exchange struct {
 	route  *route // nil: not known yet, or there is none
 	fields fields
 	once   *client.Once // nil: the client sent no idempotency key
+	// showsMessage: the page has the message of a redirect.
+	showsMessage bool
 	// uncached: the guard must be asked, even if its answer is known.
 	uncached bool
 

@@ -104,10 +104,11 @@ func newQuestion(r *http.Request) question {
 // pass asks the guard who the client is, and then whether the route is allowed. False: the client has
 // an answer already.
 func (x *exchange) pass(open bool, allow *eventType) (passed bool, err error) {
-	if allow == nil && (open || x.site.guard == nil) {
-		return true, nil
-	}
-	if guard := x.site.guard; guard != nil && !open {
+	if x.site.accounts != nil {
+		if passed, err = x.passAccount(open); !passed {
+			return false, err
+		}
+	} else if guard := x.site.guard; guard != nil && !open {
 		if x.user, passed, err = x.askGuard(guard, nil); err != nil || !passed {
 			return false, err
 		}

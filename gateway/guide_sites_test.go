@@ -17,6 +17,7 @@ func guideSites(t *testing.T, f fragments) {
 		"pages/order.html":   f.take(t, "Functions: html"),
 	}
 	guideNotes(t, f)
+	guideLogin(t, f)
 	list := f.take(t, "JSON reads: json")
 	t.Run("lists and functions", func(t *testing.T) {
 		t.Parallel()
@@ -59,5 +60,23 @@ func guideNotes(t *testing.T, f fragments) {
 		s.do(t, "GET", "/none", "", browser...).want(t, 404, "Nothing here")
 		wrong := s.do(t, "GET", "/notes/7", "", browser...)
 		wrong.want(t, 405, "Sorry: 405 method not allowed", "this path allows only DELETE", "quote "+wrong.Header.Get("Edri-Request-Id"))
+	})
+}
+
+func guideLogin(t *testing.T, f fragments) {
+	files := map[string]string{
+		"site.yaml": f.take(t, "Login: yaml"), "pages/login.html": "Log in", "pages/notes.html": "{{.User}}:{{range .notes}} {{.Data.text}}{{end}}.",
+	}
+	t.Run("login", func(t *testing.T) {
+		t.Parallel()
+		s := openSite(t, gateway.Options{}, files)
+		s.do(t, "GET", "/", "", browser...).wantHeader(t, "Location", "/login")
+		ann := s.do(t, "POST", "/signup", "name=ann&password=secret+of+ann").withCookies()
+		bob := s.do(t, "POST", "/signup", "name=bob&password=secret+of+bob").withCookies()
+		s.do(t, "POST", "/", "text=mine", ann...).want(t, 303)
+		s.do(t, "GET", "/?owner=ann", "", bob...).want(t, 200, "bob:.")
+		s.do(t, "GET", "/", "", ann...).want(t, 200, "ann: mine.")
+		s.do(t, "POST", "/logout", "", ann...).wantHeader(t, "Location", "/login")
+		s.do(t, "GET", "/", "", ann...).want(t, 303)
 	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/accounts"
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/linger"
 	"github.com/edri-io/edri/internal/remote"
@@ -57,6 +58,7 @@ type Handler struct {
 	client  *client.Client
 	logger  *slog.Logger
 	rate    *rate
+	logins  *accounts.Limiter
 	serving atomic.Pointer[served]
 	// mistakes replace the whole site in development mode.
 	mistakes atomic.Pointer[mistakes]
@@ -99,7 +101,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: rate, develops: o.Develop, tasks: newTasks(), recheckInterval: keepAnswer}
+	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop, tasks: newTasks(), recheckInterval: keepAnswer}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
 		h.mistakes.Store(&mistakes{err})

@@ -46,6 +46,7 @@ func (x *exchange) takeMessage(p *page) string {
 	if err != nil || !prefersHTML(x.r) {
 		return ""
 	}
+	x.showsMessage = true
 	x.setMessage("", -1)
 	text, _ := url.QueryUnescape(cookie.Value)
 	return strings.ToValidUTF8(text, "")

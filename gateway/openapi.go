@@ -66,6 +66,9 @@ func (s *Site) openAPI() object {
 			// Only the guard knows its credentials. It may read a token, or anything else that the request has.
 			parts["securitySchemes"] = object{"token": object{"type": "http", "scheme": "bearer"}}
 			operation["security"] = []any{object{"token": []any{}}, object{}}
+			if s.accounts != nil {
+				parts["securitySchemes"] = object{"token": object{"type": "apiKey", "in": "cookie", "name": hostOnly + s.accounts.cookie()}}
+			}
 		}
 		parts["responses"] = object{"problem": content("a problem (RFC 9457)", contentProblem, problemSchema)}
 		paths[first[pattern].describedPath()].(object)[strings.ToLower(rt.method)] = operation
@@ -81,6 +84,9 @@ func (rt *route) describedPath() string {
 func (rt *route) describe(c components, pathNames []string) object {
 	about := object{"summary": "a page", "responses": rt.responses(c)}
 	t := cmp.Or(rt.request, rt.notify)
+	if rt.account != "" {
+		t = accountForms()[rt.account]
+	}
 	parameters := []any{}
 	for i, name := range rt.wildcards {
 		parameters = append(parameters, object{"name": pathNames[i], "in": "path", "required": true, "schema": c.field(t, name)})
@@ -148,6 +154,8 @@ func (rt *route) responses(c components) object {
 		all["200"] = content("events as they happen", "text/event-stream", textSchema)
 	case rt.then != nil:
 		all["303"] = object{"description": "redirects to " + rt.then.text}
+	case rt.account != "":
+		all["204"] = object{"description": "done; a login sets the session's cookie"}
 	case rt.notify != nil:
 		all["202"] = object{"description": "the event is recorded"}
 	case rt.request != nil:

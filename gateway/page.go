@@ -126,7 +126,7 @@ func (l *loader) pageOf(r reader, m member) *page {
 func (x *exchange) show(of *route, status int, more map[string]any) error {
 	html, err := x.makePage(of, x.givenTo(of), more)
 	if err == nil {
-		html.send(x.w, x.r, status)
+		x.sendPage(html, status)
 	}
 	return err
 }

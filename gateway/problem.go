@@ -128,7 +128,7 @@ var problemPage = template.Must(template.New("problem").Parse(`<!doctype html>
 
 func (p problem) setHeaders(h http.Header) {
 	h.Set("Cache-Control", "no-store")
-	if p.Status == http.StatusServiceUnavailable || p.Status == http.StatusTooManyRequests {
+	if (p.Status == http.StatusServiceUnavailable || p.Status == http.StatusTooManyRequests) && h.Get("Retry-After") == "" {
 		h.Set("Retry-After", strconv.Itoa(1))
 	}
 }

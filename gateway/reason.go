@@ -37,6 +37,9 @@ var fieldRules = []rule{
 	newRule("minLength", `must have at least (\d+) characters`, ""),
 	newRule("maxLength", `must have at most (\d+) characters`, ""),
 	newRule("pattern", "must match the pattern .*", "is not in the expected format"),
+	newRule("pattern", regexp.QuoteMeta(reasonNoName), ""),
+	newRule("taken", reasonTaken, ""),
+	newRule("wrong", reasonWrong+"|"+reasonNoLogin+"|"+reasonMismatch, ""),
 	newRule("enum", "must be one of (.*)", ""),
 	newRule("minimum", "must be at least (.*)", ""),
 	newRule("maximum", "must be at most (.*)", ""),
@@ -63,6 +66,7 @@ func parseReasons(r reader, of member) ownReasons {
 	for _, rule := range fieldRules {
 		names = append(names, rule.name)
 	}
+	names = slices.Compact(names)
 	own := ownReasons{}
 	for _, field := range r.members(of.value) {
 		if field.value.Kind != yaml.MappingNode {

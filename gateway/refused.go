@@ -48,7 +48,7 @@ func (x *exchange) showForm(of *route, err error) error {
 		html = pinBlocks(html, of, dot, given)
 	}
 	x.setProblemHeaders(err)
-	newRendered(bytes.Replace(html, []byte(scriptMark), []byte(script), 1)).send(x.w, x.r, p.Status)
+	x.sendPage(newRendered(bytes.Replace(html, []byte(scriptMark), []byte(script), 1)), p.Status)
 	return nil
 }
 

@@ -3,7 +3,6 @@ package gateway
 import (
 	"bytes"
 	"crypto/rand"
-	"net/http"
 	"strconv"
 )
 
@@ -39,14 +38,17 @@ func (p *rendered) withKeys() []byte {
 	return body
 }
 
-func (p *rendered) send(w http.ResponseWriter, r *http.Request, status int) {
-	h, body := w.Header(), p.withKeys()
-	if p.compressed != nil && takesGzip(r) {
+func (x *exchange) sendPage(p *rendered, status int) {
+	h, body := x.w.Header(), p.withKeys()
+	if p.compressed != nil && takesGzip(x.r) {
 		h["Content-Encoding"], body = gzipped, p.compressed
 	}
 	h["Content-Type"] = typeHTML
 	h["Cache-Control"] = privateNoCache
+	if x.showsMessage || x.site.accounts != nil && x.user != nil {
+		h["Cache-Control"] = noStore // else the back button shows the message again, or the page after a logout
+	}
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
-	writeStatus(w, status)
-	_, _ = w.Write(body) // fails only if the client has left
+	writeStatus(x.w, status)
+	_, _ = x.w.Write(body) // fails only if the client has left
 }

@@ -25,6 +25,7 @@ type route struct {
 	request, notify *eventType
 	events          *blanks
 	tunnel          *eventType
+	account         string // an action such as login
 	// socket has a route for each type that the client of a WebSocket may send. events may be set too.
 	socket map[string]*route
 
@@ -102,6 +103,7 @@ var routeOptions = map[string]func(*loader, reader, *route, member){
 	"then":    func(_ *loader, r reader, made *route, m member) { made.then = r.blanks(m) },
 	"message": func(_ *loader, r reader, made *route, m member) { made.message = r.blanks(m) },
 	"errors":  func(_ *loader, r reader, made *route, m member) { made.reasons = parseReasons(r, m) },
+	"account": parseAccountAction,
 	"from":    func(_ *loader, r reader, made *route, m member) { made.from = parseSources(r, m) },
 	"wait":    func(_ *loader, r reader, made *route, m member) { made.wait = r.duration(m, maxWait) },
 	"form":    func(_ *loader, r reader, made *route, m member) { made.formAt = r.text(m) },
@@ -137,7 +139,7 @@ func (r *route) faults(options []member) (faults []string) {
 	given := map[string]bool{}
 	for _, o := range options {
 		given[o.name] = true
-		if slices.Contains([]string{"request", "notify", "events", "tunnel", "socket"}, o.name) && (o.name != "events" || r.socket == nil) {
+		if slices.Contains([]string{"request", "notify", "events", "tunnel", "socket", "account"}, o.name) && (o.name != "events" || r.socket == nil) {
 			actions = append(actions, o.name)
 		}
 	}
@@ -158,8 +160,8 @@ func (r *route) faults(options []member) (faults []string) {
 		fault("GET must change nothing, since other sites can make browsers send it: use POST, or a request with recorded: false")
 	}
 	for name, of := range map[string][]string{
-		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket"}, "then": {"request", "notify"}, "from": {"request", "notify", "page", "with", "socket"},
-		"wait": {"request"}, "form": {"request", "notify"},
+		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket"},
+		"wait": {"request"}, "form": {"request", "notify", "account"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {
 			fault("%s needs %s", name, strings.Join(of, " or "))

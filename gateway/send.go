@@ -25,6 +25,9 @@ func (x *exchange) follow(rt *route) error {
 	if err := x.takeMethod(rt); err != nil {
 		return err
 	}
+	if rt.account != "" {
+		return x.showForm(rt.form, x.serveAccount(rt, wrong))
+	}
 	if x.once, err = x.takeKey(rt); err != nil {
 		return err
 	}
@@ -46,7 +49,7 @@ func (x *exchange) follow(rt *route) error {
 	default:
 		html, err := x.pageFor(rt, x.fields)
 		if err == nil {
-			html.send(x.w, x.r, http.StatusOK)
+			x.sendPage(html, http.StatusOK)
 		}
 		return err
 	}

@@ -51,9 +51,10 @@ type Site struct {
 	assets  []*assets
 	buckets []bucket
 
-	errorPages     map[int]*page // by status, or otherErrors
-	reasons        ownReasons    // for wrong fields
-	hasFormMethods bool          // a route has one of formMethods
+	accounts       *accountSettings // nil: none. Otherwise guard stands for them, and is no type.
+	errorPages     map[int]*page    // by status, or otherErrors
+	reasons        ownReasons       // for wrong fields
+	hasFormMethods bool             // a route has one of formMethods
 
 	siteText  []byte   // site.yaml
 	typesText []byte   // types.yaml
@@ -145,7 +146,7 @@ func (l *loader) loadSite() {
 	l.site.siteText = text
 	r := reader{siteFile, &l.faults}
 	top := map[string]*yaml.Node{}
-	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers", "errors", "error_pages") {
+	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers", "errors", "error_pages", "accounts") {
 		top[m.name] = m.value
 		switch m.name {
 		case "guard":
@@ -159,6 +160,8 @@ func (l *loader) loadSite() {
 			l.site.origins.parse(r, m)
 		case "buckets":
 			l.parseBuckets(r, m)
+		case "accounts":
+			l.parseAccounts(r, m)
 		case "errors":
 			l.site.reasons = parseReasons(r, m)
 		case "error_pages":
@@ -183,10 +186,12 @@ func (l *loader) loadSite() {
 	for _, m := range r.members(top["workers"]) {
 		l.parseWorker(r, m)
 	}
+	l.completeAccounts(r)
 	for _, route := range l.site.routes {
 		l.findForm(r, route)
 		l.site.hasFormMethods = l.site.hasFormMethods || slices.Contains(formMethods, route.method)
 	}
+	l.findLoginPage(r)
 }
 
 // register notes a fault if a pattern is wrong or in conflict with an earlier one.

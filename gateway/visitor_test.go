@@ -133,6 +133,7 @@ func messages(t *testing.T, s *shop) {
 	s.do(t, "GET", "/notes/m", "", saved.withCookies()[:2]...).wantHeader(t, "Set-Cookie", "") // a script's request
 	shown := s.do(t, "GET", "/notes/m", "", saved.withCookies()...)
 	shown.want(t, 200, "(Saved &lt;b&gt; Köln;\r\n)")
+	shown.wantHeader(t, "Cache-Control", "no-store")
 	shown.wantHeader(t, "Set-Cookie", "edri-message=; Path=/; Max-Age=0")
 	s.do(t, "GET", "/notes/m", "", browser...).want(t, 200, "()")
 	s.do(t, "GET", "/notes/m?Message=forged", "", append(browser, "Cookie", "edri-message=%zz")...).want(t, 200, "()")

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -69,33 +71,56 @@ func (a *app) writeFaults(dir string, err error) error {
 	return event.Errorf(event.CodeInvalid, "%s has %s", dir, event.FormatCount(len(faults), "mistake"))
 }
 
-//go:embed newsite
-var newSite embed.FS
+// newSites has the example site, and the files that a login adds or replaces.
+//
+//go:embed all:newsite all:newsite-login
+var newSites embed.FS
 
 func (a *app) gatewayNewCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "new DIR",
 		Short: "Create a small example site",
 		Long: `Create a small site in a new folder: a guestbook with a form and a page of entries. The
-site needs only a running node.`,
+site needs only a running node. With --login, visitors sign up and log in before they write.`,
 		Example: `  edri gateway new guestbook
+  edri gateway new club --login
   edri gateway run guestbook`,
 		Args: cobra.ExactArgs(1),
-		RunE: a.does(func(_ context.Context, args []string) error {
-			files, err := fs.Sub(newSite, "newsite")
-			if err != nil {
-				return err
-			}
-			if err := os.Mkdir(args[0], 0o777); errors.Is(err, fs.ErrExist) {
-				return event.Errorf(event.CodeExists, "%s already exists: name a new folder", args[0])
-			} else if err != nil {
-				return fmt.Errorf("make folder: %w", err)
-			}
-			if err := os.CopyFS(args[0], files); err != nil {
-				return fmt.Errorf("write site: %w", err)
-			}
-			_, err = fmt.Fprintf(a.stdout, "wrote %s: serve it with 'edri gateway run %s'\n", printable(args[0]), printable(args[0]))
-			return wrapWrite(err)
-		}),
 	}
+	login := cmd.Flags().Bool("login", false, "add accounts, with pages to sign up, log in and change the password")
+	cmd.RunE = a.does(func(_ context.Context, args []string) error {
+		if err := os.Mkdir(args[0], 0o777); errors.Is(err, fs.ErrExist) {
+			return event.Errorf(event.CodeExists, "%s already exists: name a new folder", args[0])
+		} else if err != nil {
+			return fmt.Errorf("make folder: %w", err)
+		}
+		err := writeSite(args[0], "newsite")
+		if err == nil && *login {
+			err = writeSite(args[0], "newsite-login")
+		}
+		if err != nil {
+			return fmt.Errorf("write site: %w", err)
+		}
+		_, err = fmt.Fprintf(a.stdout, "wrote %s: serve it with 'edri gateway run %s'\n", printable(args[0]), printable(args[0]))
+		return wrapWrite(err)
+	})
+	return cmd
+}
+
+// writeSite copies a folder of newSites into dir. Unlike os.CopyFS, it replaces files.
+func writeSite(dir, folder string) error {
+	return fs.WalkDir(newSites, folder, func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		to := filepath.Join(dir, strings.TrimPrefix(name, folder))
+		if d.IsDir() {
+			return os.MkdirAll(to, 0o777)
+		}
+		text, err := newSites.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(to, text, 0o666)
+	})
 }

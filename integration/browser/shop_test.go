@@ -14,14 +14,14 @@ import (
 	"time"
 )
 
-// programs is the folder of edri-server and shop.
+// programs is the folder of edri-server, shop and tickets.
 var programs string
 
 func TestMain(m *testing.M) {
 	code := 1
 	dir, err := os.MkdirTemp("", "edri-browser-*")
 	if err == nil {
-		build := exec.Command("go", "build", "-ldflags=-w", "-o", dir+"/", "./cmd/edri-server", "./examples/shop")
+		build := exec.Command("go", "build", "-ldflags=-w", "-o", dir+"/", "./cmd/edri-server", "./examples/shop", "./examples/tickets")
 		build.Dir, build.Stderr = "../..", os.Stderr
 		build.Env = append(os.Environ(), "CGO_ENABLED=0")
 		err = build.Run()

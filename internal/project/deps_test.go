@@ -80,6 +80,8 @@ var layers = map[string][]string{
 	"integration/...":       {"event", "internal/freeport", "managers", "workflows", "client", "server", "bench", "integration/..."},
 	// A node as edri-server is one, with something about it that tests need.
 	"integration/trial": {"event", "managers", "server", "core", "consensus"},
+
+	"gateway/internal/accounts": {"event", "client"},
 }
 
 // testLayers lists the imports that the tests of a folder may have beyond
@@ -105,7 +107,7 @@ var testLayers = map[string][]string{
 	"gateway":             {"server/servertest"},
 	"server":              {"schema", "managers/managerstest", "client/clienttest"},
 	"integration/...":     {"managers", "managers/managerstest"},
-	"examples/...":        {"workflows/workflowstest", "server/servertest"},
+	"examples/...":        {"workflows/workflowstest", "server/servertest", "gateway"},
 	"cmd/...":             {"api/edriv1/...", "server/servertest"},
 }
 

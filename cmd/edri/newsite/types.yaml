@@ -7,5 +7,5 @@ types:
       type: object
       required: [name, text]
       properties:
-        name: {type: string, minLength: 1, maxLength: 50}
+        name: {type: string, minLength: 1, maxLength: 100}
         text: {type: string, minLength: 1, maxLength: 500}

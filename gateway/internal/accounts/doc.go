@@ -1,0 +1,23 @@
+// Package accounts keeps the users of a site, their passwords and their login sessions in a bucket.
+//
+//	users/NAME            a JSON object with the user's fields. Its existence reserves the name.
+//	passwords/NAME        pbkdf2_sha256$ITERATIONS$SALT$BASE64, as Django writes it
+//	sessions/NAME/DIGEST  the SHA-256 of the password's hash at login. The key's time to live ends the session.
+//
+// A token is NAME:SECRET, and DIGEST is the SHA-256 of its random secret. So neither the bucket nor the
+// history has anything with which a reader could log in.
+//
+// # Invariants
+//
+//   - A session is valid only while all three keys exist and the password is unchanged. So one put ends all
+//     sessions of a user, also a session that begins at the same time with the old password.
+//   - Each check reads the keys linearizably. No gateway admits a session after its end.
+//   - Only the store chooses tokens, and each login gets a new token.
+//   - Each change is one commit.
+//   - A wrong name costs the same time and gets the same error as a wrong password.
+//
+// # Limits
+//
+// A hash takes about a tenth of a second, and a gateway may run inside a node. So a [Limiter] gives the hashes
+// at most half of the processors, and bounds the callers that wait. It also counts wrong passwords.
+package accounts
