@@ -27,13 +27,14 @@ type (
 	listFrame         = wire.Frame[edriv1.ListStreamsRequest]
 )
 
-// service is the handlers' common state; it has none of its own.
+// service is the handlers' common state.
 type service struct {
 	cfg      Config
 	failures failures
 	metrics  *metrics
 	leader   *http.Client  // for calls that only the leader can answer
 	progress time.Duration // progressInterval, but in tests
+	files    fileRelay
 }
 
 // Handler returns the handler of a node's whole HTTP interface.

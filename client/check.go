@@ -27,6 +27,7 @@ var waiting = map[string]bool{
 	edriv1connect.RequestsCallProcedure: true, edriv1connect.RequestsCallStreamProcedure: true, edriv1connect.RequestsAttachProcedure: true,
 	edriv1connect.WorkflowsWaitProcedure: true, edriv1connect.WorkflowsWaitManyProcedure: true,
 	edriv1connect.WorkflowsUpdateProcedure: true, edriv1connect.WorkflowsQueryProcedure: true,
+	edriv1connect.FilesOfferProcedure: true, edriv1connect.FilesReadProcedure: true,
 	edriv1connect.WorkflowsWorkProcedure: true, edriv1connect.AdminBackupProcedure: true,
 }
 

@@ -99,15 +99,19 @@ func (rt *route) own(r *http.Request, user *User) fields {
 }
 
 // receive reads the fields of a request: of its path, its query and its body, and those that the route
-// takes from elsewhere. wrong has those that cannot be used.
-func (rt *route) receive(r *http.Request, user *User) (fields, invalid, error) {
+// takes from elsewhere. wrong has those that cannot be used. files is nil unless the route takes files.
+func (rt *route) receive(r *http.Request, user *User, files *upload) (fields, invalid, error) {
 	g := &received{route: rt, fields: rt.own(r, user)}
 	for _, name := range rt.wildcards {
 		if reason := reasonNoPart(r.PathValue(name)); reason != "" && !strings.Contains(rt.path, "{"+name+"...}") {
 			g.refuse(pointerTo(name), reason)
 		}
 	}
-	if !isRead(r) && r.Body != http.NoBody {
+	if files != nil {
+		if err := g.addUpload(r, files); err != nil {
+			return nil, nil, err
+		}
+	} else if !isRead(r) && r.Body != http.NoBody {
 		if err := g.addBody(r); err != nil {
 			return nil, nil, err
 		}
@@ -127,7 +131,7 @@ func isForm(r *http.Request) bool {
 var errMedia = refusal{http.StatusUnsupportedMediaType, "the body must be a form or JSON, and not compressed"}
 
 func (g *received) addBody(r *http.Request) error {
-	body, err := io.ReadAll(r.Body) // which has a limit
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBody)) // the limit of a path with files is higher
 	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
 		return event.TooLarge("body in bytes", max(r.ContentLength, large.Limit+1), large.Limit)
 	}
@@ -173,7 +177,7 @@ func (g *received) addParts(parts *multipart.Reader) error {
 			return event.Errorf(event.CodeInvalid, "form: %v", err)
 		}
 		if part.FileName() != "" {
-			g.refuse(pointerTo(part.FormName()), "is a file, but this version of edri does not support uploads")
+			g.refuse(pointerTo(part.FormName()), "is a file, but the route has no max_body")
 			continue
 		}
 		values.Add(part.FormName(), string(text))

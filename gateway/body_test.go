@@ -16,7 +16,7 @@ func TestFewWrongFieldsAreTold(t *testing.T) {
 	}
 	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(form.String()+"--x--\r\n"))
 	r.Header.Set("Content-Type", "multipart/form-data; boundary=x")
-	if _, wrong, err := (&route{method: http.MethodPost}).receive(r, nil); err != nil || len(wrong) != maxWrong {
+	if _, wrong, err := (&route{method: http.MethodPost}).receive(r, nil, nil); err != nil || len(wrong) != maxWrong {
 		t.Errorf("got %d wrong fields and %v, want %d", len(wrong), err, maxWrong)
 	}
 }

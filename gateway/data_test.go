@@ -42,7 +42,7 @@ func dataOfForm(t *eventType, form string) string {
 		r.Header.Set("Content-Type", contentJSON)
 	}
 	r.URL.RawQuery = query
-	f, wrong, err := (&route{method: http.MethodPost, notify: t}).receive(r, nil)
+	f, wrong, err := (&route{method: http.MethodPost, notify: t}).receive(r, nil, nil)
 	if err != nil {
 		return err.Error()
 	}

@@ -8,7 +8,7 @@
 //	static/      files that are served unchanged
 //
 // [Load] checks the whole folder and reports every mistake with its file and line. A [Handler] serves a
-// site. It has caches but no other state, so any number of gateways can serve one site.
+// site. It has caches and the files of open requests, but no other state, so any number of gateways can serve one site.
 //
 // A request takes these steps:
 //
@@ -21,6 +21,11 @@
 //	page                   cache.go, page.go, functions.go, number.go, live.go
 //	data under with        read.go, list.go, paging.go, json.go
 //
+// Some routes then keep the connection (session.go), or take files:
+//
+//	socket                 socket*.go, internal/ws
+//	max_body               upload*.go, internal/spool
+//
 // # Data
 //
 // The fields of the path, the query and the body become the data of an event. The type's schema converts
@@ -31,5 +36,6 @@
 //
 // A client can only fill in the placeholders of the key, stream and run names in site.yaml. Its values
 // cannot contain a slash, ".." or a control character, so they cannot reach other names. GET and HEAD
-// only read, because any site can make a browser send them.
+// only read, because any site can make a browser send them. A WebSocket or a tunnel begins with a GET, so
+// its origin is checked like the origin of a POST.
 package gateway

@@ -32,6 +32,7 @@ type exchange struct {
 	route  *route // nil: not known yet, or there is none
 	fields fields
 	once   *client.Once // nil: the client sent no idempotency key
+	upload *upload      // nil: the route takes no files, or offerFiles has them
 	// showsMessage: the page has the message of a redirect.
 	showsMessage bool
 	// uncached: the guard must be asked, even if its answer is known.
@@ -54,8 +55,9 @@ func (x *exchange) context() context.Context {
 	return x.ctx
 }
 
-// end releases the context.
+// end releases the context and the spool.
 func (x *exchange) end() {
+	x.upload.close()
 	if x.cancel != nil {
 		x.cancel()
 	}

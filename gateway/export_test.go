@@ -4,3 +4,6 @@ import "time"
 
 // RecheckEvery sets how often the guard is asked about the client of a session. Call it before serving.
 func (h *Handler) RecheckEvery(d time.Duration) { h.recheckInterval = d }
+
+// SpoolUsed returns the bytes of uploads that the gateway holds.
+func (h *Handler) SpoolUsed() int64 { return h.spool.Used() }

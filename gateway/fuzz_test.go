@@ -58,7 +58,7 @@ func FuzzFields(f *testing.F) {
 		r.SetPathValue("id", "7")
 		r.URL.RawQuery = query
 		r.Header.Set("Content-Type", media)
-		fields, wrong, err := rt.receive(r, nil)
+		fields, wrong, err := rt.receive(r, nil, nil)
 		for _, of := range []*eventType{typed, {name: "any", open: true}} {
 			var data json.RawMessage
 			if err == nil {

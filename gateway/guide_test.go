@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,12 +21,13 @@ import (
 	"github.com/edri-io/edri/server/servertest"
 )
 
-// fragments are the blocks of docs/gateway.md that are no commands, by "CHAPTER: LANGUAGE".
+// fragments are the blocks of a page under docs, by "CHAPTER: LANGUAGE".
 type fragments map[string]string
 
-func readFragments(t *testing.T) fragments {
+// readFragments returns the blocks of a page, except those in languages that other tests run.
+func readFragments(t *testing.T, name string, skipped ...string) fragments {
 	t.Helper()
-	page, err := os.ReadFile("../docs/gateway.md")
+	page, err := os.ReadFile("../docs/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +39,7 @@ func readFragments(t *testing.T) fragments {
 			if f[name] != "" {
 				t.Errorf("there are two fragments %q, and only one is tested", name)
 			}
-			if block[1] != "sh" && block[1] != "nginx" { // package integration runs those
+			if !slices.Contains(skipped, block[1]) {
 				f[name] = block[2]
 			}
 		}
@@ -59,7 +61,7 @@ func (f fragments) take(t *testing.T, name string) string {
 // Each fragment becomes a part of a site, and does as the guide says.
 func TestFragmentsOfTheGuideWork(t *testing.T) {
 	t.Parallel()
-	f, s := readFragments(t), openShop(t)
+	f, s := readFragments(t, "gateway.md", "sh", "nginx"), openShop(t)
 	orders := &shop{cluster: s.cluster}
 	orders.url, _ = openGateway(t, s.cluster, siteOf(t, map[string]string{
 		"site.yaml":         f.take(t, "Routes: yaml") + f.take(t, "Other origins: yaml") + f.take(t, "Buckets: yaml"),

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/accounts"
+	"github.com/edri-io/edri/gateway/internal/spool"
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/linger"
 	"github.com/edri-io/edri/internal/remote"
@@ -50,6 +51,13 @@ type Options struct {
 	// Develop turns on development mode. After each change, Follow also applies types.yaml, restarts the
 	// workers of site.yaml and reloads live pages. Browsers see the site's mistakes, and the details of errors.
 	Develop bool
+	// Spool is the folder for uploaded files. Default: $TMPDIR, or else /var/tmp.
+	Spool string
+	// SpoolQuota limits the bytes of all files in the spool. An upload that does not fit gets 507. Default: 10 GiB.
+	SpoolQuota int64
+	// SpoolReserve is how many bytes of the spool's disk must stay free. The default and minimum is 2 GiB, or
+	// a tenth of the disk if that is less.
+	SpoolReserve int64
 }
 
 // Handler serves the site in a folder. It is safe for concurrent use. Call Close when done.
@@ -64,6 +72,7 @@ type Handler struct {
 	mistakes atomic.Pointer[mistakes]
 	develops bool
 	tasks    *tasks
+	spool    *spool.Spool
 	// recheckInterval is how often the guard is asked about the client of a session.
 	recheckInterval time.Duration
 
@@ -101,7 +110,10 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop, tasks: newTasks(), recheckInterval: keepAnswer}
+	h := &Handler{
+		dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop,
+		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer,
+	}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
 		h.mistakes.Store(&mistakes{err})
@@ -165,7 +177,8 @@ func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 	x.fail(refusal{http.StatusMethodNotAllowed, "this path allows only " + strings.Join(allowed, ", ")})
 }
 
-// Close ends the event streams and WebSockets that browsers have open. Other requests are served as before.
+// Close ends the event streams and WebSockets that browsers have open, and gives handlers 5 s to read uploaded
+// files. Afterwards uploads get 503. Other requests are served as before.
 func (h *Handler) Close() {
 	h.tasks.close()
 	h.mu.Lock()
@@ -217,18 +230,19 @@ func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header[requestID] = []string{rand.Text()}
 	header["X-Content-Type-Options"] = noSniff
+	s := h.serving.Load()
+	limit := s.bodyLimit(r)
 	if r.Body != http.NoBody {
 		// This comes before any refusal, because net/http reads the rest of a body before it answers.
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTime)) // not every writer has deadlines
-		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
+		r.Body = http.MaxBytesReader(w, r.Body, limit)
 	}
 	if m := h.mistakes.Load(); m != nil {
 		m.show(w)
 		return
 	}
-	s := h.serving.Load()
 	s.site.origins.share(header, r) // errors too
-	switch err := s.admit(r); {
+	switch err := s.admit(r, limit); {
 	case err != nil:
 		s.newExchange(w, r).fail(err)
 	case isPreflight(r):
@@ -239,14 +253,14 @@ func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 }
 
 // admit makes the checks that need neither a route nor the cluster.
-func (s *served) admit(r *http.Request) error {
+func (s *served) admit(r *http.Request, bodyLimit int64) error {
 	switch {
 	case strings.ContainsFunc(r.URL.Path, unicode.IsControl) || hasDots(r.URL.Path):
 		return refusal{http.StatusBadRequest, `the path must not contain a control character or the segments "." and ".."`}
 	case r.Header.Get("Content-Encoding") != "":
 		return errMedia
-	case r.ContentLength > maxBody:
-		return event.TooLarge("body in bytes", r.ContentLength, maxBody)
+	case r.ContentLength > bodyLimit:
+		return event.TooLarge("body in bytes", r.ContentLength, bodyLimit)
 	case !s.site.origins.allow(r):
 		return originRefusal(r)
 	case isWebSocket(r) && !s.routeOf(r).takesWebSocket():

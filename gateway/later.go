@@ -44,6 +44,7 @@ func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
 	if err != nil {
 		return err
 	}
+	x.offerUntilAnswered(position)
 	if x.once != nil { // the request may be an earlier one
 		made, err := x.client.Get(x.context(), position, client.ReadOptions{MinPosition: position})
 		if err != nil {

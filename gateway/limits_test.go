@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"bufio"
 	"bytes"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -10,6 +11,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -127,4 +129,38 @@ func TestEachAddressHasItsRate(t *testing.T) {
 		time.Sleep(time.Second)
 		get("127.0.0.1:3", 200)
 	})
+}
+
+// An upload may take longer than any other request, as long as it keeps its pace.
+func TestAnUploadMustKeepItsPace(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "site.yaml"), "routes: {POST /: {request: a.b, max_body: 1GiB, stream: 'a/{missing}'}}")
+	h, err := gateway.Open(nil, dir, gateway.Options{Spool: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const pieces = 20
+	for pieceBytes, want := range map[int]string{32 << 10: "HTTP/1.1 422", 8 << 10: "HTTP/1.1 408"} { // 422 comes after the whole body
+		synctest.Test(t, func(t *testing.T) {
+			server, port := gateway.Server(h, slog.New(slog.DiscardHandler)), make(pipes)
+			go func() { _ = server.Serve(port) }()
+			defer server.Close()
+			ours, theirs := net.Pipe()
+			port <- theirs
+			var sending sync.WaitGroup
+			defer sending.Wait()
+			defer ours.Close()
+			sending.Go(func() {
+				_, err := fmt.Fprintf(ours, "POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: %d\r\n\r\n", pieces*pieceBytes)
+				for i := 0; i < pieces && err == nil; i++ {
+					time.Sleep(20 * time.Second)
+					_, err = ours.Write(make([]byte, pieceBytes))
+				}
+			})
+			if got, err := bufio.NewReader(ours).ReadString('\n'); !strings.HasPrefix(got, want) {
+				t.Errorf("pieces of %d bytes: got %q, %v; want %s", pieceBytes, got, err, want)
+			}
+		})
+	}
 }

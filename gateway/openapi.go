@@ -83,7 +83,7 @@ func (rt *route) describedPath() string {
 // describe returns the route's operation. pathNames are the names of its wildcards in the description.
 func (rt *route) describe(c components, pathNames []string) object {
 	about := object{"summary": "a page", "responses": rt.responses(c)}
-	t := cmp.Or(rt.request, rt.notify)
+	t := rt.sends()
 	if rt.account != "" {
 		t = accountForms()[rt.account]
 	}
@@ -109,19 +109,23 @@ func (rt *route) describe(c components, pathNames []string) object {
 	if rt.method == http.MethodGet {
 		parameters = append(parameters, rt.describeQuery(c)...)
 		parameters = rt.describeChoices(parameters)
-	} else {
+	} else if rt.framesOf == nil {
 		data := object{"schema": c.data(t, rt.ownNames())}
 		required := slices.ContainsFunc(t.required(), func(name string) bool { return !slices.Contains(rt.ownNames(), name) })
 		about["requestBody"] = object{"required": required, "content": object{contentJSON: data, contentForm: data}}
 	}
 	about["parameters"] = parameters
+	switch {
+	case rt.maxBody > 0:
+		about["requestBody"] = rt.describeUpload(c)
+	}
 	return about
 }
 
 // describeQuery returns the fields of the requests that a GET route makes.
 func (rt *route) describeQuery(c components) (parameters []any) {
 	var types []*eventType
-	for _, r := range append([]read{{request: rt.request}}, rt.with...) {
+	for _, r := range append([]read{{request: rt.sends()}}, rt.with...) {
 		if r.request != nil {
 			types = append(types, r.request)
 		}

@@ -28,6 +28,10 @@ type route struct {
 	account         string // an action such as login
 	// socket has a route for each type that the client of a WebSocket may send. events may be set too.
 	socket map[string]*route
+	// framesOf is the tunnel whose input this route takes. See addFrameRoutes.
+	framesOf *route
+	// maxBody is the limit of a body with files, in bytes. 0: the route takes no files.
+	maxBody int64
 
 	page *page
 	with []read
@@ -110,12 +114,10 @@ var routeOptions = map[string]func(*loader, reader, *route, member){
 	"open":    func(_ *loader, r reader, made *route, m member) { made.open = r.flag(m) },
 	"allow":   func(l *loader, r reader, made *route, m member) { made.allow = l.question(r, m.line, r.text(m)) },
 	"socket":  (*loader).parseSocket,
-	"tunnel": func(_ *loader, r reader, _ *route, m member) {
+	"tunnel": func(l *loader, r reader, made *route, m member) {
 		r.fault(m.line, "tunnel: this version of edri does not support tunnels")
 	},
-	"max_body": func(_ *loader, r reader, _ *route, m member) {
-		r.fault(m.line, "max_body: this version of edri does not support file uploads; a body is limited to %s", event.FormatSize(maxBody))
-	},
+	"max_body": (*loader).parseMaxBody,
 }
 
 // blanks reads a text with names in braces.
@@ -154,13 +156,17 @@ func (r *route) faults(options []member) (faults []string) {
 		fault("socket needs the method GET, and no page")
 	case len(actions) > 0 && given["with"] && !given["page"]:
 		fault("with needs page")
+	case r.tunnel != nil && (r.method != "GET" || given["page"]):
+		fault("tunnel needs the method GET, and no page")
+	case given["max_body"] && (r.method == "GET" || r.request == nil):
+		fault("max_body needs a request and a method other than GET, because the gateway keeps files only until their response")
 	case r.events != nil && r.method != "GET":
 		fault("events needs the method GET")
 	case r.method == "GET" && r.notify != nil, r.method == "GET" && r.request != nil && !r.request.isUnrecorded():
 		fault("GET must change nothing, since other sites can make browsers send it: use POST, or a request with recorded: false")
 	}
 	for name, of := range map[string][]string{
-		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket"},
+		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket", "tunnel"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket", "tunnel"},
 		"wait": {"request"}, "form": {"request", "notify", "account"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {
@@ -185,6 +191,9 @@ func (r *route) typeFaults() (faults []string) {
 	t, kind := r.notify, event.KindNotification
 	if r.request != nil {
 		t, kind = r.request, event.KindRequest
+	}
+	if r.tunnel != nil {
+		t, kind = r.tunnel, event.KindTunnel
 	}
 	if t != nil && t.checks != nil && t.checks.Kind() != kind {
 		faults = append(faults, fmt.Sprintf("%s is a %s in %s, not a %s", t.name, t.checks.Kind(), typesFile, kind))

@@ -17,9 +17,8 @@ import (
 func (x *exchange) follow(rt *route) error {
 	x.route = rt
 	x.varyByAccept()
-	var wrong invalid
-	var err error
-	if x.fields, wrong, err = rt.receive(x.r, x.user); err != nil {
+	wrong, err := x.receive(rt)
+	if err != nil {
 		return err
 	}
 	if err := x.takeMethod(rt); err != nil {
@@ -54,6 +53,18 @@ func (x *exchange) follow(rt *route) error {
 		return err
 	}
 	return x.showForm(rt.form, err)
+}
+
+// receive reads the request's fields, and its files if the route takes any.
+func (x *exchange) receive(rt *route) (wrong invalid, err error) {
+	if err := x.beginUpload(rt); err != nil {
+		return nil, err
+	}
+	x.fields, wrong, err = rt.receive(x.r, x.user, x.upload)
+	if x.upload != nil {
+		x.restartTimer() // the guard has started it
+	}
+	return wrong, err
 }
 
 // send makes an event of the fields, and passes it on with its stream.
@@ -130,8 +141,12 @@ func (x *exchange) notify(rt *route, stream string, e event.Event) error {
 }
 
 func (x *exchange) request(rt *route, stream string, e event.Event) error {
+	if x.upload.hasFiles() {
+		x.markFiles(stream, &e)
+	}
 	switch {
 	case rt.request.isUnrecorded():
+		x.offerWhileServed()
 		answer, err := x.call(x.context(), rt.request, stream, e)
 		if err != nil {
 			return err
@@ -140,8 +155,7 @@ func (x *exchange) request(rt *route, stream string, e event.Event) error {
 	case rt.wait > 0:
 		return x.requestLater(rt, stream, e)
 	}
-	// The call has its own timer.
-	outcome, err := x.client.CallOutcome(x.r.Context(), stream, e, client.CallOptions{Timeout: answerTime, Once: x.once})
+	outcome, err := x.callOutcome(stream, e)
 	if err != nil {
 		return err
 	}
@@ -156,4 +170,12 @@ func (x *exchange) request(rt *route, stream string, e event.Event) error {
 		return err
 	}
 	return x.answer(rt, answer)
+}
+
+func (x *exchange) callOutcome(stream string, e event.Event) (client.Outcome, error) {
+	if x.upload.hasFiles() {
+		return x.callWithFiles(stream, e)
+	}
+	// The call has its own timer.
+	return x.client.CallOutcome(x.r.Context(), stream, e, client.CallOptions{Timeout: answerTime, Once: x.once})
 }

@@ -120,7 +120,7 @@ func (x *exchange) keepAdmitted(ctx context.Context, rt *route) error {
 		again.end()
 		switch {
 		case err != nil && problemOf(err).Status >= http.StatusInternalServerError:
-			return err
+			return event.Errorf(event.CodeUnavailable, "ask the guard: %v", err)
 		case !passed || again.user.id() != x.user.id() || !bytes.Equal(rt.encodedOwn(again), rt.encodedOwn(x)):
 			return errNotAdmitted
 		}

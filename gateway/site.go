@@ -42,14 +42,15 @@ type Site struct {
 	version string
 	root    *os.Root // closed by the garbage collector, as a site may still serve when another has its place
 
-	types   map[string]*eventType
-	pages   map[string]*page
-	guard   *eventType // nil: everybody may do everything
-	docs    bool       // the site describes its routes
-	origins origins
-	routes  []*route
-	assets  []*assets
-	buckets []bucket
+	types      map[string]*eventType
+	pages      map[string]*page
+	guard      *eventType // nil: everybody may do everything
+	docs       bool       // the site describes its routes
+	origins    origins
+	takesFiles bool // a route has max_body
+	routes     []*route
+	assets     []*assets
+	buckets    []bucket
 
 	accounts       *accountSettings // nil: none. Otherwise guard stands for them, and is no type.
 	errorPages     map[int]*page    // by status, or otherErrors

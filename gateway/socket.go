@@ -61,8 +61,7 @@ type socket struct {
 // serveSocket upgrades the request, and serves the WebSocket until it ends.
 func (x *exchange) serveSocket(rt *route) error {
 	if !isWebSocket(x.r) {
-		x.w.Header().Set("Upgrade", "websocket")
-		return refusal{http.StatusUpgradeRequired, "this path takes only WebSocket connections; a proxy must pass on the headers Upgrade and Connection"}
+		return x.needUpgrade()
 	}
 	serveEvents, err := x.socketEvents(rt)
 	if err != nil {
@@ -90,6 +89,11 @@ func (x *exchange) serveSocket(rt *route) error {
 	s.drain()
 	x.closeSocket(conn, context.Cause(s.ctx))
 	return nil
+}
+
+func (x *exchange) needUpgrade() error {
+	x.w.Header().Set("Upgrade", "websocket")
+	return refusal{http.StatusUpgradeRequired, "the request must upgrade to WebSocket; a proxy must pass on the headers Upgrade and Connection"}
 }
 
 // read handles the client's messages until the session ends. Notifications are recorded in the client's

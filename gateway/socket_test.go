@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,6 +29,7 @@ func TestSockets(t *testing.T) {
 		"a logout ends the socket":                  socketLogout,
 		"new rules end the socket, new pages don't": socketReload,
 		"each message counts for the rate":          socketRate,
+		"the handshakes of other browsers":          socketBrowsers,
 		"wrong frames end the socket":               socketWrongFrames,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -145,7 +147,7 @@ func socketRefusals(t *testing.T, s *talk) {
 			t.Errorf("%s with %q: got status %d, want %d", c.path, c.headers, got, c.want)
 		}
 	}
-	s.do(t, "GET", "/open", "").want(t, 426, "only WebSocket")
+	s.do(t, "GET", "/open", "").want(t, 426, "must upgrade")
 }
 
 func socketLogout(t *testing.T, s *talk) {
@@ -197,4 +199,24 @@ func socketWrongFrames(t *testing.T, s *talk) {
 		_ = p.Write(p.ctx, c.kind, []byte(c.sent)) // the gateway may close first
 		p.wantClose(c.want)
 	}
+}
+
+// Firefox sends two words in Connection. Safari offers compression, and then fails to read it.
+func socketBrowsers(t *testing.T, s *talk) {
+	r, err := http.NewRequestWithContext(t.Context(), "GET", s.url+"/open", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Header = http.Header{
+		"Connection": {"keep-alive, Upgrade"}, "Upgrade": {"websocket"}, "Sec-Websocket-Version": {"13"}, "Accept-Encoding": {"gzip"},
+		"Sec-Websocket-Key": {"MDEyMzQ1Njc4OWFiY2RlZg=="}, "Sec-Websocket-Extensions": {"permessage-deflate, x-webkit-deflate-frame"},
+	}
+	response, err := http.DefaultTransport.RoundTrip(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	upgraded := answer{Response: response}
+	upgraded.want(t, 101)
+	upgraded.wantHeader(t, "Sec-WebSocket-Extensions", "")
 }

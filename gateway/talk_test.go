@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -29,6 +30,7 @@ const patience = time.Minute
 type talk struct {
 	*shop
 	loggedOut sync.Map // sessions that the guard refuses
+	gates     sync.Map // see gate
 }
 
 func openTalk(t *testing.T) *talk {
@@ -49,6 +51,7 @@ func openTalk(t *testing.T) *talk {
 	s.run(t, "talk", func(m *managers.Manager) {
 		managers.Handle(m, "session.check", s.checkSession)
 		s.handleOrders(m)
+		s.handleFiles(m)
 	})
 	s.shop = s.another(t, s.dir, gateway.Options{})
 	return s
@@ -57,7 +60,7 @@ func openTalk(t *testing.T) *talk {
 // run runs a manager until the test ends.
 func (s *talk) run(t *testing.T, name string, register func(*managers.Manager)) {
 	t.Helper()
-	m, err := managers.New(name, managers.Config{Concurrency: 50, Logger: slog.New(slog.DiscardHandler)})
+	m, err := managers.New(name, managers.Config{Concurrency: 50, Timeout: 2 * patience, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,6 +78,7 @@ func (s *talk) run(t *testing.T, name string, register func(*managers.Manager)) 
 func (s *talk) another(t *testing.T, dir string, o gateway.Options) *shop {
 	t.Helper()
 	o.Logger = slog.New(slog.NewTextHandler(t.Output(), nil))
+	o.Spool = t.TempDir()
 	h, err := gateway.Open(s.cluster, dir, o)
 	if err != nil {
 		t.Fatal(err)
@@ -120,6 +124,32 @@ func (s *talk) handleOrders(m *managers.Manager) {
 	managers.Handle(m, "order.print", func(context.Context, managers.Delivery) (managers.Effects, error) {
 		return managers.Effects{Response: &event.Event{Source: "/talk", Type: "order.printed", DataContentType: "image/png", Data: []byte{0x89}}}, nil
 	})
+}
+
+// gate returns the channel of a name, by which a test and a handler wait for each other.
+func (s *talk) gate(name string) chan struct{} {
+	c, _ := s.gates.LoadOrStore(name, make(chan struct{}))
+	return c.(chan struct{})
+}
+
+// meet waits until the other side has come to a gate too.
+func (s *talk) meet(ctx context.Context, name string) error {
+	select {
+	case s.gate(name) <- struct{}{}:
+	case <-s.gate(name):
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(patience):
+		return fmt.Errorf("nobody has come to the gate %s", name)
+	}
+	return nil
+}
+
+func (s *talk) mustMeet(t *testing.T, name string) {
+	t.Helper()
+	if err := s.meet(t.Context(), name); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func eventually(t *testing.T, what string, holds func() bool) {

@@ -49,6 +49,7 @@ func (m *Manager) runOn(ctx context.Context, c Cluster) error {
 		return m.ended(ctx, err)
 	}
 	keys, _ := c.(KeyReader)
+	ctx = context.WithValue(ctx, clusterKey{}, c)
 	r := m.start(ctx, keys)
 	defer r.close()
 	for {

@@ -80,6 +80,9 @@ type Gateway struct {
 	Develop   bool   // see gateway.Options; cannot be set by a setting
 
 	TrustedProxies string // see gateway.Options
+
+	Spool      string // folder for uploads; empty: "spool" in the data directory
+	SpoolQuota int64  // bytes
 }
 
 // CertFiles are the paths of a certificate, its key, and the authorities that sign the callers'

@@ -80,6 +80,8 @@ var samples = map[protoreflect.Name]string{
 	"FetchRequest":            `{"subscription":"s"}`,
 	"ExtendRequest":           `{"subscription":"s"}`,
 	"AttachRequest":           `{"position":1,"wait":1}`,
+	"OfferFilesRequest":       `{"stream":"s","key":"0123456789abcdef","wait":1}`,
+	"ReadFileRequest":         `{"subscription":"s","key":"0123456789abcdef","length":1,"wait":1}`,
 	"GetBucketRequest":        `{"name":"b"}`,
 	"GetKeyRequest":           `{"bucket":"b","key":"k"}`,
 	"GetManyKeysRequest":      `{"keys":[{"bucket":"b","key":"k"}]}`,

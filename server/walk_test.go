@@ -48,6 +48,7 @@ var allowed = []struct{ role, follows, may string }{
 	{role: access.Writer, follows: access.Reader, may: `
 		Events: Commit CommitStream DeleteProducer
 		Requests: Send Call CallStream
+		Files: Offer
 		Keys: Put Delete Transact
 		Schedules: AppendLater CancelLater
 		Workflows: Start Signal Update
@@ -58,6 +59,7 @@ var allowed = []struct{ role, follows, may string }{
 		Subscriptions: Create Update Delete Pause Seek Redrive Dismiss Deliver Fetch Extend
 		Keys: CreateBucket UpdateBucket DeleteBucket
 		Types: Apply
+		Files: Read
 		Schedules: Create Update Delete Pause Trigger Backfill StopBackfill
 		Workflows: Define SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
@@ -11,14 +13,19 @@ import (
 )
 
 // services are those that run beside the node: the gateway, if there is a site.
-func (p *program) services(g server.Gateway, logger *slog.Logger) []server.Service {
+func (p *program) services(cfg server.Config, logger *slog.Logger) []server.Service {
+	g := cfg.Gateway
 	if g.Site == "" {
 		return nil
 	}
 	return []server.Service{{Name: "gateway", Run: func(ctx context.Context, c *client.Client) error {
 		return gateway.Service{
 			Dir: g.Site, Listen: g.Listen, Cert: g.Cert, Key: g.Key,
-			Options: gateway.Options{Logger: logger, Rate: g.Rate, TrustedProxies: g.TrustedProxies, Develop: g.Develop},
+			Options: gateway.Options{
+				Logger: logger, Rate: g.Rate, TrustedProxies: g.TrustedProxies, Develop: g.Develop,
+				Spool: cmp.Or(g.Spool, filepath.Join(cfg.DataDir, "spool")), SpoolQuota: g.SpoolQuota,
+				SpoolReserve: 2 * int64(cfg.DiskReserve), // uploads must stop well before the node does
+			},
 			Ready: func(_ *gateway.Handler, url string) error {
 				logger.Info("site is served", "site", g.Site, "url", url)
 				if !g.Develop {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/internal/remote"
 	"github.com/edri-io/edri/server"
@@ -18,6 +19,8 @@ type gatewayFlags struct {
 	insecure  bool
 	rate      int
 	proxies   string
+	spool     string
+	quota     string
 }
 
 func (a *app) gatewayRunCommand() *cobra.Command {
@@ -43,6 +46,8 @@ gateway provides TLS.`,
 	flags.BoolVar(&f.insecure, "insecure", false, "allow serving without TLS on addresses other than loopback")
 	flags.IntVar(&f.rate, "rate", 0, "maximum requests per second from one address or IPv6 /64 network; 0 for no limit")
 	flags.StringVar(&f.proxies, "trusted-proxies", "", "addresses or networks of proxies, separated by commas; --rate counts their clients by X-Forwarded-For")
+	flags.StringVar(&f.spool, "spool", "", "folder for uploaded files (default $TMPDIR, or else /var/tmp)")
+	flags.StringVar(&f.quota, "spool-quota", "10GiB", "most space that uploaded files take together")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch {
 		case (f.cert == "") != (f.key == ""):
@@ -61,6 +66,10 @@ gateway provides TLS.`,
 }
 
 func (a *app) runGateway(ctx context.Context, dir string, f gatewayFlags) error {
+	quota, err := event.ParseSize(f.quota)
+	if err != nil || quota <= 0 {
+		return usagef("--spool-quota %q: must be a size, such as 10GiB", f.quota)
+	}
 	logger := a.workerLogger()
 	c, err := a.connectLogging(a.timeout, logger)
 	if err != nil {
@@ -68,7 +77,8 @@ func (a *app) runGateway(ctx context.Context, dir string, f gatewayFlags) error 
 	}
 	defer c.Close()
 	err = gateway.Service{
-		Dir: dir, Listen: f.listen, Cert: f.cert, Key: f.key, Options: gateway.Options{Logger: logger, Rate: f.rate, TrustedProxies: f.proxies},
+		Dir: dir, Listen: f.listen, Cert: f.cert, Key: f.key,
+		Options: gateway.Options{Logger: logger, Rate: f.rate, TrustedProxies: f.proxies, Spool: f.spool, SpoolQuota: quota},
 		Ready: func(h *gateway.Handler, url string) error {
 			_, err := fmt.Fprintf(a.stdout, "site %s is at %s\n", printable(h.Site().Name()), url)
 			return wrapWrite(err)

@@ -1,0 +1,56 @@
+package spool
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func create(t *testing.T, s *Spool) *File {
+	t.Helper()
+	f, err := s.Create(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(f.Close)
+	return f
+}
+
+func wantWrite(t *testing.T, f *File, size int, want error) {
+	t.Helper()
+	if _, err := f.Write(make([]byte, size)); !errors.Is(err, want) {
+		t.Errorf("write %d bytes: got %v, want %v", size, err, want)
+	}
+}
+
+func TestFilesShareTheQuotaAndLeaveNoName(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "new")
+	s := New(dir, 100, 0)
+	s.space = func(string) (int64, int64, error) { return 0, 0, nil }
+	first, second := create(t, s), create(t, s)
+	wantWrite(t, first, 60, nil)
+	wantWrite(t, second, 41, ErrFull)
+	wantWrite(t, second, 40, nil)
+	if _, err := s.Create(1); !errors.Is(err, ErrFull) {
+		t.Errorf("a full spool made a file: %v", err)
+	}
+	if names, err := os.ReadDir(dir); err != nil || len(names) > 0 {
+		t.Errorf("the folder has %v, %v", names, err)
+	}
+	first.Close()
+	first.Close()
+	if got := s.Used(); got != 40 {
+		t.Errorf("%d bytes are in use, want 40", got)
+	}
+}
+
+func TestTheDiskKeepsItsReserve(t *testing.T) {
+	for _, c := range []struct{ total, asked, want int64 }{{1000, 0, 100}, {1000, 300, 300}, {1 << 40, 0, 2 << 30}} {
+		s := New(t.TempDir(), 1<<40, c.asked)
+		s.space = func(string) (int64, int64, error) { return c.want + 50 - s.Used(), c.total, nil }
+		f := create(t, s)
+		wantWrite(t, f, 51, ErrFull)
+		wantWrite(t, f, 20, nil)
+	}
+}
