@@ -4,9 +4,10 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 )
 
-// The ready-made roles. Each cluster has them, and nobody changes them, but see OnCall.
+// The ready-made roles. Each cluster has them, and nobody changes them, but see later.
 const (
 	Admin    = "admin"    // everything
 	Operator = "operator" // the cluster itself, but neither its data nor its roles
@@ -14,13 +15,16 @@ const (
 	Reader   = "reader"   // all events, keys and lists
 	Writer   = "writer"   // programs that produce and read
 	Worker   = "worker"   // programs that also handle events and run workflows
-	// OnCall is for people who answer alarms. It is newer than the first clusters with roles, so a role of
-	// the users with this name takes its place.
-	OnCall = "oncall"
+	OnCall   = "oncall"   // people who answer alarms
+	Link     = "link"     // the other side of a link
 )
 
+// later has the ready-made roles that are newer than the first clusters with roles, with their feature
+// levels. A role of the users with such a name takes the ready-made role's place.
+var later = map[string]uint32{OnCall: feature.OnCallRole, Link: feature.Links}
+
 var (
-	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.Producers, core.EventTypes)
+	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.Producers, core.EventTypes, core.Links)
 	writes = grant([]core.Verb{core.Append, core.Respond, core.Write, core.Produce, core.Start, core.Signal},
 		core.Streams, core.Sources, core.Keys, core.Producers, core.Workflows)
 	works = grant([]core.Verb{core.Define, core.Control, core.Consume, core.Work},
@@ -38,7 +42,13 @@ var readyMade = map[string][]Grant{
 	OnCall: {
 		{May: []core.Verb{core.Read}, Names: map[core.Object][]string{core.Cluster: {core.PartStatus, core.PartMetrics}}},
 		grant([]core.Verb{core.Read}, core.Streams, core.Producers, core.EventTypes),
-		grant([]core.Verb{core.Read, core.Control}, core.Subscriptions, core.Schedules, core.Workflows),
+		grant([]core.Verb{core.Read, core.Control}, core.Subscriptions, core.Schedules, core.Workflows, core.Links),
+	},
+	Link: {
+		sees,
+		grant([]core.Verb{core.Connect}, core.Links),
+		grant([]core.Verb{core.Read, core.Append, core.Respond}, core.Streams, core.Sources),
+		{May: []core.Verb{core.Read, core.Define, core.Consume}, Names: map[core.Object][]string{core.Subscriptions: {"edri.answer.*"}}},
 	},
 	Reader: {sees, reads},
 	Writer: {sees, reads, writes},

@@ -59,7 +59,7 @@ func (r Role) Check() error {
 	if err := event.CheckName("name of a role", r.Name); err != nil {
 		return err
 	}
-	if _, ready := readyMade[r.Name]; ready && r.Name != OnCall {
+	if _, ready := readyMade[r.Name]; ready && later[r.Name] == 0 {
 		return event.Errorf(event.CodeInvalid, "role %q is ready-made and does not change", r.Name)
 	}
 	for i, g := range r.Grants {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -23,17 +22,17 @@ func Roles(v *core.View) (list []Role, err error) {
 
 // CheckRole returns not_found if there is no such role.
 func CheckRole(v *core.View, name string) error {
-	if _, ready := readyMade[name]; ready && name != OnCall {
+	if _, ready := readyMade[name]; ready && later[name] == 0 {
 		return nil
 	}
 	row, err := v.Get(machineName, kindRole.key(name))
 	switch {
 	case err != nil || row != nil:
 		return err
-	case name != OnCall:
+	case later[name] == 0:
 		return noRole(name)
-	case v.Feature < feature.OnCallRole:
-		return event.Errorf(event.CodeUnavailable, "role %q needs feature level %d, and the cluster has %d; upgrade all nodes first", name, feature.OnCallRole, v.Feature)
+	case v.Feature < later[name]:
+		return event.Errorf(event.CodeUnavailable, "role %q needs feature level %d, and the cluster has %d; upgrade all nodes first", name, later[name], v.Feature)
 	}
 	return nil
 }
@@ -78,7 +77,7 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	ready := row == nil && o.name == OnCall && tx.Feature() >= feature.OnCallRole
+	ready := row == nil && later[o.name] != 0 && tx.Feature() >= later[o.name]
 	switch {
 	case o.delete && ready:
 		return nil, event.Errorf(event.CodeInvalid, "role %q is ready-made and cannot be deleted", o.name)
@@ -103,8 +102,8 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 		// A version that cannot read them grants nothing by them.
 		grants, _ := decodeGrants(o.grants)
 		m = compile(grants)
-	} else if o.name == OnCall {
-		m = compile(readyMade[OnCall])
+	} else if later[o.name] != 0 {
+		m = compile(readyMade[o.name])
 	}
 	limit, _ := decodeLimit(o.grants) // it does not look into it either
 	note(tx, func(next *known) {

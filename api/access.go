@@ -100,7 +100,7 @@ func (s *service) listAccess(ctx context.Context, f *wire.Frame[edriv1.ListAcces
 	}
 	for _, r := range access.ReadyMade() {
 		if slices.ContainsFunc(roles, func(own access.Role) bool { return own.Name == r.Name }) {
-			continue // see access.OnCall
+			continue // a role of the users has taken its place
 		}
 		m := roleMessage(r)
 		m.ReadyMade = true

@@ -34,6 +34,8 @@ type Config struct {
 	Access *access.Access
 	// Types is the node's state machine of event types; nil: all requests are recorded.
 	Types *registry.Registry
+	// Links is the node's connector; nil: links are not served.
+	Links Links
 	// Limits are the node's; they bound the size of requests. Default:
 	// event.DefaultLimits.
 	Limits event.Limits

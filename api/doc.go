@@ -11,6 +11,7 @@
 //	Schedules      schedules and delayed events
 //	Workflows      definitions, versions, runs, and the workers' stream
 //	Types          event types and their schemas
+//	Links          links to other clusters, and the calls of their connectors
 //	Access         roles, tokens and revoked keys
 //	Cluster        status, members, retention and erasure
 //	Admin          backups

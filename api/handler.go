@@ -93,8 +93,12 @@ func (s *service) maxMessage() int { return 2*s.cfg.Limits.Commit + 64<<10 }
 // read.
 func (s *service) bounded(next http.Handler) http.Handler {
 	writer := connect.NewErrorWriter()
-	limit := int64(s.maxMessage())
+	limit, refuse := int64(s.maxMessage()), refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if e := s.checkLinkEpoch(r); e != nil {
+			refuse(w, r, e)
+			return
+		}
 		if r.ContentLength <= limit {
 			r = r.WithContext(withResponse(r.Context(), w))
 			if r.ContentLength < 0 && r.ProtoMajor == 1 { // in HTTP/2 it may be a stream of many messages

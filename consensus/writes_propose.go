@@ -17,6 +17,16 @@ func (w *writes) Propose(ctx context.Context, op uint32, body []byte) error {
 	})
 }
 
+// Waiting returns how many commits the leader has queued or in flight, 0 on a node that does not lead.
+func (w *writes) Waiting() int {
+	if w.raft.Load() == nil {
+		return 0
+	}
+	w.proposer.mu.Lock()
+	defer w.proposer.mu.Unlock()
+	return len(w.proposer.queue) + w.proposer.flying
+}
+
 // maxProposedBytes bounds an operation of Enqueue, so that state machines cannot make
 // larger entries than clients can.
 const maxProposedBytes = 4 << 20

@@ -36,6 +36,7 @@ func (s *Server) openHTTP(hosts []string) error {
 		Workflows:   s.machines.Workflows,
 		Access:      s.machines.Access,
 		Types:       s.machines.Types,
+		Links:       s.connector,
 		Limits:      s.cfg.Limits,
 		Version:     ReadBuild().Version,
 		Registerer:  registry,
@@ -90,13 +91,14 @@ func fromThisMachine(h http.Handler) http.Handler {
 	})
 }
 
-// metricsHandler serves the common series, and those of the subscriptions that the caller may
-// read: the right to read metrics alone reveals no subscription's name.
+// metricsHandler serves the common series, and the series of the subscriptions and links that the
+// caller may read: the right to read metrics alone reveals no name.
 func (s *Server) metricsHandler(common prometheus.Gatherer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		named := prometheus.NewRegistry()
 		named.MustRegister(&subscriptionsCollector{s.machines.Router, api.HiddenFrom(r, core.Subscriptions)})
 		named.MustRegister(pushCollector{s.targets, api.HiddenFrom(r, core.Subscriptions)})
+		named.MustRegister(&linksCollector{s.connector, api.HiddenFrom(r, core.Links)})
 		promhttp.HandlerFor(prometheus.Gatherers{common, named}, promhttp.HandlerOpts{
 			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at
 			ErrorLog:      metricsLog{s.logger},

@@ -37,6 +37,8 @@ func TestMonitoring(t *testing.T) {
 	for _, name := range []string{"billing", "secret"} {
 		check(c.CreateSubscription(t.Context(), event.Subscription{Name: name}, managers.Start{}))
 	}
+	// Without its secret, the link never dials.
+	check(c.CreateLink(t.Context(), "secret", client.LinkConfig{To: []string{s.URL()}, Token: "missing", Send: []string{"t"}}, managers.Start{}))
 	check(c.Append(t.Context(), "s", event.ExpectAny, event.Event{ID: "1", Source: "/s", Type: "t"}))
 	s.get(t, "/v1/events?follow=true&from=1&limit=1", isOK) // is not timed
 	s.get(t, "/v1/events?follow=false", isOK)
@@ -48,6 +50,7 @@ func TestMonitoring(t *testing.T) {
 		`edri_api_stream_commit_seconds_count 1`,
 		`edri_subscription_lag_positions{subscription="billing"} 1`,
 		`edri_subscription_lag_positions{subscription="secret"} 1`,
+		`edri_link_up{link="secret"} 0`, `edri_link_lag_positions{direction="sent",link="secret"} 1`,
 		`edri_disk_free_bytes{`, `edri_clock_skew_seconds{`,
 	}
 	printed := parseSeries(s.get(t, "/metrics", func(_ int, body string) bool {

@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/checking"
 	"github.com/edri-io/edri/internal/machines"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/router/connector"
 )
 
 // How long the parts of a graceful stop may take: together less than stopWithin,
@@ -65,6 +66,8 @@ type Server struct {
 
 	node       *consensus.Node
 	machines   *machines.Set
+	connector  *connector.Connector
+	connected  chan struct{} // closed when connector is set
 	latencies  []prometheus.Collector
 	managers   []*managers.Manager
 	services   []Service
@@ -124,6 +127,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
 	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
 	s.targets = newTargets(s)
+	s.openConnector()
 	if err := s.openHTTP(cfg.hosts()); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), handOver)
 		defer cancel()
@@ -140,7 +144,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 	if err != nil {
 		return fmt.Errorf("set up state machines: %w", err)
 	}
-	c.Machines = mux
+	c.Machines, s.connected = mux, make(chan struct{})
 	if s.certs != nil && !s.cfg.Insecure {
 		op, body := access.StartClosed()
 		c.First = [][]byte{core.InternalCommit(op, body, 0)}
@@ -153,6 +157,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Router.Lead(ctx, n) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Schedules.Lead(ctx, n) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Workflows.Lead(ctx, n) },
+		s.leadLinks,
 	}
 	return nil
 }

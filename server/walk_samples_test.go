@@ -103,6 +103,15 @@ var samples = map[protoreflect.Name]string{
 	"DeleteTokenRequest":      `{"hash":"` + sampleHash + `"}`,
 	"ApplyTypesRequest":       `{"dryRun":true,"file":"c2V0OiBzCnR5cGVzOiB7d2Fsay5hOiB7fX0="}`, // set: s, with a type
 	"GetTypeRequest":          `{"name":"none"}`,
+	"Receive":                 `{"link":"none"}`,
+	"CreateLinkRequest":       `{"name":"l","config":{"to":["127.0.0.1"],"token":"missing","send":["t"]}}`, // it never dials
+	"UpdateLinkRequest":       `{"name":"none"}`,
+	"LinkRequest":             `{"name":"none"}`,
+	"PauseLinkRequest":        `{"name":"none"}`,
+	"SkipLinkEventRequest":    `{"name":"none"}`,
+	"LinkGreeting":            `{"lineage":"AQEBAQEBAQEBAQEBAQEBAQA="}`,
+	"LinkPull":                `{"name":"none"}`,
+	"LinkPush":                `{"name":"none","batches":[{}]}`,
 	"RevokedKey":              `{"name":"k","key":"` + sampleHash + `"}`,
 }
 

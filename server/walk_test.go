@@ -36,6 +36,7 @@ var allowed = []struct{ role, follows, may string }{
 		Schedules: List Preview
 		Workflows: ListDefinitions ListVersions List
 		Types: List
+		Links: List
 		Op: open_session close_session
 		Paths: / GET/v1/events GET/v1/events/{position}`},
 	{role: access.Reader, follows: "any", may: `
@@ -43,6 +44,7 @@ var allowed = []struct{ role, follows, may string }{
 		Keys: GetBucket Get GetMany GetStream List History Watch
 		Schedules: Get
 		Types: Get
+		Links: Get
 		Workflows: Get Query Wait WaitMany
 		Op: compare_key`},
 	{role: access.Writer, follows: access.Reader, may: `
@@ -73,7 +75,11 @@ var allowed = []struct{ role, follows, may string }{
 	{role: access.Backup, follows: "any", may: `
 		Admin: Backup`},
 	{role: access.OnCall, follows: "any"}, // and onCall
+	{role: access.Link, follows: "any", may: `
+		Links: Greet Pull Push
+		Op: receive`}, // and overLinks
 	{role: access.Admin, may: `
+		Links: Create Update Pause Resume Skip Delete
 		Access: SetRole DeleteRole BindRole UnbindRole AddToken DeleteToken RevokeKey RestoreKey List`},
 }
 
@@ -82,10 +88,19 @@ const onCall = `
 	Subscriptions: Get ListDead Wait Pause Seek Redrive Dismiss
 	Schedules: Get Pause Trigger Backfill StopBackfill
 	Types: Get
+	Links: Get Pause Resume Skip
 	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
 	Op: pause_subscription seek_subscription redrive dismiss pause_schedule trigger_schedule backfill_schedule stop_backfill
 	Op: set_workflow_version complete_step cancel_run terminate_run pause_run retry_run reset_run delete_run
 	Paths: GET/metrics`
+
+// overLinks has the rights that the other side of a link shares with writers.
+const overLinks = `
+	Events: Commit CommitStream
+	Requests: Send Call CallStream
+	Schedules: AppendLater CancelLater
+	Op: append once send_request respond append_later cancel_later
+	Paths: POST/v1/events`
 
 // walked are the rows of the table: who may do each thing.
 func walked(t *testing.T) (may map[string][]string) {
@@ -107,10 +122,12 @@ func walked(t *testing.T) (may map[string][]string) {
 			}
 		}
 	}
-	for line := range strings.Lines(strings.TrimSpace(onCall)) {
-		kind, names, _ := strings.Cut(strings.TrimSpace(line), ": ")
-		for _, name := range strings.Fields(names) {
-			may[kind+"."+name] = append(may[kind+"."+name], access.OnCall)
+	for role, more := range map[string]string{access.OnCall: onCall, access.Link: overLinks} {
+		for line := range strings.Lines(strings.TrimSpace(more)) {
+			kind, names, _ := strings.Cut(strings.TrimSpace(line), ": ")
+			for _, name := range strings.Fields(names) {
+				may[kind+"."+name] = append(may[kind+"."+name], role)
+			}
 		}
 	}
 	return may
@@ -266,7 +283,7 @@ func TestEachRoleMayDoWhatTheTableSays(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
 	may := walked(t)
-	for _, role := range []string{access.Backup, access.Operator, access.Reader, access.Writer, access.OnCall, access.Worker} {
+	for _, role := range []string{access.Backup, access.Operator, access.Reader, access.Writer, access.Link, access.OnCall, access.Worker} {
 		g.bind(role, role)
 	}
 	g.bind("nobody")
@@ -283,7 +300,7 @@ func TestEachRoleMayDoWhatTheTableSays(t *testing.T) {
 	paths := pathsOf(t)
 	seen := map[string]bool{}
 	// Those who may change something come last.
-	for _, role := range []string{"nobody", access.Backup, access.Operator, access.Reader, access.Writer, access.OnCall, access.Worker, access.Admin} {
+	for _, role := range []string{"nobody", access.Backup, access.Operator, access.Reader, access.Writer, access.Link, access.OnCall, access.Worker, access.Admin} {
 		g.endedRun()
 		for i := range operations.Len() {
 			name := "Op." + string(operations.Get(i).Name())

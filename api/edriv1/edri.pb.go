@@ -405,6 +405,7 @@ type Op struct {
 	//	*Op_AdvanceRun
 	//	*Op_SetWorkflowVersion
 	//	*Op_CompleteStep
+	//	*Op_Receive
 	//	*Op_ClaimRequest
 	//	*Op_WithdrawRequest
 	Op            isOp_Op `protobuf_oneof:"op"`
@@ -854,6 +855,15 @@ func (x *Op) GetCompleteStep() *CompleteStep {
 	return nil
 }
 
+func (x *Op) GetReceive() *Receive {
+	if x != nil {
+		if x, ok := x.Op.(*Op_Receive); ok {
+			return x.Receive
+		}
+	}
+	return nil
+}
+
 func (x *Op) GetClaimRequest() *ClaimRequest {
 	if x != nil {
 		if x, ok := x.Op.(*Op_ClaimRequest); ok {
@@ -1058,6 +1068,10 @@ type Op_CompleteStep struct {
 	CompleteStep *CompleteStep `protobuf:"bytes,78,opt,name=complete_step,json=completeStep,proto3,oneof"`
 }
 
+type Op_Receive struct {
+	Receive *Receive `protobuf:"bytes,81,opt,name=receive,proto3,oneof"`
+}
+
 type Op_ClaimRequest struct {
 	ClaimRequest *ClaimRequest `protobuf:"bytes,88,opt,name=claim_request,json=claimRequest,proto3,oneof"`
 }
@@ -1155,6 +1169,8 @@ func (*Op_AdvanceRun) isOp_Op() {}
 func (*Op_SetWorkflowVersion) isOp_Op() {}
 
 func (*Op_CompleteStep) isOp_Op() {}
+
+func (*Op_Receive) isOp_Op() {}
 
 func (*Op_ClaimRequest) isOp_Op() {}
 
@@ -8790,7 +8806,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\x9f\x16\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\xcd\x16\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -8843,7 +8859,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vadvance_run\x18F \x01(\v2\x13.edri.v1.AdvanceRunH\x00R\n" +
 	"advanceRun\x12O\n" +
 	"\x14set_workflow_version\x18K \x01(\v2\x1b.edri.v1.SetWorkflowVersionH\x00R\x12setWorkflowVersion\x12<\n" +
-	"\rcomplete_step\x18N \x01(\v2\x15.edri.v1.CompleteStepH\x00R\fcompleteStep\x12<\n" +
+	"\rcomplete_step\x18N \x01(\v2\x15.edri.v1.CompleteStepH\x00R\fcompleteStep\x12,\n" +
+	"\areceive\x18Q \x01(\v2\x10.edri.v1.ReceiveH\x00R\areceive\x12<\n" +
 	"\rclaim_request\x18X \x01(\v2\x15.edri.v1.ClaimRequestH\x00R\fclaimRequest\x12E\n" +
 	"\x10withdraw_request\x18Y \x01(\v2\x18.edri.v1.WithdrawRequestH\x00R\x0fwithdrawRequestB\x04\n" +
 	"\x02op\"\x8f\x01\n" +
@@ -9678,174 +9695,175 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	134, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
 	135, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
 	136, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	26,  // 46: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
-	28,  // 47: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	137, // 48: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	12,  // 49: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	11,  // 50: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 51: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 52: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 53: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 54: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	137, // 55: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	24,  // 56: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	137, // 57: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	37,  // 58: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	43,  // 59: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	38,  // 60: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	39,  // 61: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	40,  // 62: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	30,  // 63: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	31,  // 64: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	33,  // 65: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	32,  // 66: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	34,  // 67: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	35,  // 68: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	138, // 69: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	139, // 70: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	140, // 71: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	43,  // 72: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	141, // 73: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	142, // 74: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	143, // 75: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	144, // 76: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	145, // 77: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	146, // 78: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	147, // 79: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	148, // 80: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	27,  // 81: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	29,  // 82: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	3,   // 83: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	36,  // 84: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	44,  // 85: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	43,  // 86: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 87: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	47,  // 88: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	137, // 89: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 90: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 91: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	51,  // 92: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 93: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	54,  // 94: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 95: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	59,  // 96: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	61,  // 97: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	68,  // 98: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	69,  // 99: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	70,  // 100: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	76,  // 101: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	78,  // 102: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 103: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 104: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	83,  // 105: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 106: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	84,  // 107: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	85,  // 108: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	91,  // 109: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 110: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	90,  // 111: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	47,  // 112: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	91,  // 113: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	93,  // 114: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	94,  // 115: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	93,  // 116: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	93,  // 117: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	22,  // 118: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 119: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	96,  // 120: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	97,  // 121: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	93,  // 122: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	47,  // 123: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	36,  // 124: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	43,  // 125: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	96,  // 126: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	93,  // 127: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	93,  // 128: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	93,  // 129: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	104, // 130: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	23,  // 131: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	106, // 132: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	107, // 133: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	43,  // 134: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 135: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	47,  // 136: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 137: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	41,  // 138: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	45,  // 139: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	45,  // 140: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	48,  // 141: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	49,  // 142: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	52,  // 143: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 144: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	66,  // 145: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	71,  // 146: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	72,  // 147: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	73,  // 148: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	56,  // 149: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	57,  // 150: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	58,  // 151: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	62,  // 152: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	64,  // 153: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	13,  // 154: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	15,  // 155: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	16,  // 156: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	18,  // 157: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	19,  // 158: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	80,  // 159: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	81,  // 160: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	88,  // 161: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	21,  // 162: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	20,  // 163: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	86,  // 164: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	92,  // 165: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	98,  // 166: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	100, // 167: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	23,  // 168: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	23,  // 169: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	103, // 170: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	102, // 171: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	77,  // 172: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	36,  // 173: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	42,  // 174: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	46,  // 175: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	46,  // 176: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	47,  // 177: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	50,  // 178: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	53,  // 179: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	55,  // 180: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	67,  // 181: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	75,  // 182: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	75,  // 183: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	74,  // 184: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	60,  // 185: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	60,  // 186: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	60,  // 187: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	63,  // 188: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	65,  // 189: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	83,  // 190: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	83,  // 191: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	17,  // 192: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	83,  // 193: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	83,  // 194: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	83,  // 195: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	82,  // 196: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	89,  // 197: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	31,  // 198: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	32,  // 199: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	87,  // 200: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	95,  // 201: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	99,  // 202: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	101, // 203: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	34,  // 204: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	107, // 205: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	105, // 206: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	107, // 207: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	79,  // 208: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	173, // [173:209] is the sub-list for method output_type
-	137, // [137:173] is the sub-list for method input_type
-	137, // [137:137] is the sub-list for extension type_name
-	137, // [137:137] is the sub-list for extension extendee
-	0,   // [0:137] is the sub-list for field type_name
+	6,   // 46: edri.v1.Op.receive:type_name -> edri.v1.Receive
+	26,  // 47: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
+	28,  // 48: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
+	137, // 49: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	12,  // 50: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	11,  // 51: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 52: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 53: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 54: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 55: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	137, // 56: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	24,  // 57: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	137, // 58: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	37,  // 59: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	43,  // 60: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	38,  // 61: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	39,  // 62: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	40,  // 63: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	30,  // 64: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	31,  // 65: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	33,  // 66: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	32,  // 67: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	34,  // 68: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	35,  // 69: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	138, // 70: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	139, // 71: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	140, // 72: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	43,  // 73: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	141, // 74: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	142, // 75: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	143, // 76: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	144, // 77: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	145, // 78: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	146, // 79: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	147, // 80: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	148, // 81: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	27,  // 82: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	29,  // 83: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	3,   // 84: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	36,  // 85: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	44,  // 86: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	43,  // 87: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 88: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	47,  // 89: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	137, // 90: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 91: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 92: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	51,  // 93: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 94: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	54,  // 95: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 96: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	59,  // 97: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	61,  // 98: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	68,  // 99: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	69,  // 100: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	70,  // 101: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	76,  // 102: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	78,  // 103: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 104: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 105: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	83,  // 106: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 107: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	84,  // 108: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	85,  // 109: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	91,  // 110: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 111: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	90,  // 112: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	47,  // 113: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	91,  // 114: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	93,  // 115: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	94,  // 116: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	93,  // 117: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	93,  // 118: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	22,  // 119: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 120: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	96,  // 121: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	97,  // 122: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	93,  // 123: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	47,  // 124: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	36,  // 125: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	43,  // 126: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	96,  // 127: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	93,  // 128: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	93,  // 129: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	93,  // 130: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	104, // 131: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	23,  // 132: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	106, // 133: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	107, // 134: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	43,  // 135: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 136: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	47,  // 137: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 138: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	41,  // 139: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	45,  // 140: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	45,  // 141: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	48,  // 142: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	49,  // 143: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	52,  // 144: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 145: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	66,  // 146: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	71,  // 147: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	72,  // 148: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	73,  // 149: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	56,  // 150: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	57,  // 151: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	58,  // 152: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	62,  // 153: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	64,  // 154: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	13,  // 155: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	15,  // 156: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	16,  // 157: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	18,  // 158: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	19,  // 159: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	80,  // 160: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	81,  // 161: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	88,  // 162: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	21,  // 163: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	20,  // 164: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	86,  // 165: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	92,  // 166: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	98,  // 167: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	100, // 168: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	23,  // 169: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	23,  // 170: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	103, // 171: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	102, // 172: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	77,  // 173: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	36,  // 174: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	42,  // 175: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	46,  // 176: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	46,  // 177: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	47,  // 178: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	50,  // 179: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	53,  // 180: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	55,  // 181: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	67,  // 182: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	75,  // 183: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	75,  // 184: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	74,  // 185: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	60,  // 186: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	60,  // 187: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	60,  // 188: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	63,  // 189: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	65,  // 190: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	83,  // 191: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	83,  // 192: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	17,  // 193: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	83,  // 194: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	83,  // 195: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	83,  // 196: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	82,  // 197: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	89,  // 198: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	31,  // 199: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	32,  // 200: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	87,  // 201: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	95,  // 202: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	99,  // 203: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	101, // 204: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	34,  // 205: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	107, // 206: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	105, // 207: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	107, // 208: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	79,  // 209: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	174, // [174:210] is the sub-list for method output_type
+	138, // [138:174] is the sub-list for method input_type
+	138, // [138:138] is the sub-list for extension type_name
+	138, // [138:138] is the sub-list for extension extendee
+	0,   // [0:138] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -9903,6 +9921,7 @@ func file_edriv1_edri_proto_init() {
 		(*Op_AdvanceRun)(nil),
 		(*Op_SetWorkflowVersion)(nil),
 		(*Op_CompleteStep)(nil),
+		(*Op_Receive)(nil),
 		(*Op_ClaimRequest)(nil),
 		(*Op_WithdrawRequest)(nil),
 	}

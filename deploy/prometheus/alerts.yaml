@@ -130,6 +130,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses over 80% of its file descriptors."
 
+  - name: edri-links
+    rules:
+      - alert: EdriLinkDown
+        expr: max by (job, link) (edri_link_up + edri_link_paused) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Link {{ $labels.link }} is down or stopped."
+
+      - alert: EdriLinkLagging
+        expr: max by (job, link) (edri_link_oldest_event_seconds) > 900 and max by (job, link) (edri_link_up) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An event has waited for link {{ $labels.link }} for over 15 minutes."
+
   # The part after "or" fires without a name if the scrape does not include the subscription.
   - name: edri-subscriptions
     rules:

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/registry"
 	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/router/links"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine"
 )
@@ -23,11 +24,12 @@ type Set struct {
 	Workflows *engine.Engine
 	Access    *access.Access
 	Types     *registry.Registry
+	Links     *links.Machine
 }
 
 // New returns connected state machines. They check commits against the limits.
 func New(limits event.Limits, logger *slog.Logger) *Set {
-	s := &Set{Timers: timers.New(), Access: access.New(), Types: registry.New()}
+	s := &Set{Timers: timers.New(), Access: access.New(), Types: registry.New(), Links: links.New()}
 	s.Router = router.New(s.Timers, logger)
 	s.Keys = kv.New(s.Timers)
 	s.Schedules = cron.New(s.Timers, s.Router, s.Keys, logger)
@@ -43,5 +45,5 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 // List returns the machines for core.NewMux. The state hash depends on their order, so a new
 // machine goes last.
 func (s *Set) List() []core.Machine {
-	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types}
+	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types, s.Links}
 }

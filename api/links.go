@@ -1,0 +1,184 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"sync"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+)
+
+// Links has the procedures of edri.v1.Links; see connector.Connector.
+type Links interface {
+	Create(context.Context, consensus.Caller, *edriv1.CreateLinkRequest) (*edriv1.Link, error)
+	Update(context.Context, consensus.Caller, *edriv1.UpdateLinkRequest) (*edriv1.Link, error)
+	Get(ctx context.Context, name string) (*edriv1.Link, error)
+	List(context.Context, consensus.Caller) (*edriv1.ListLinksResponse, error)
+	Pause(ctx context.Context, name, note string) (*edriv1.Link, error)
+	Resume(ctx context.Context, name string) (*edriv1.Link, error)
+	Skip(ctx context.Context, name string, position uint64) (*edriv1.Link, error)
+	Delete(ctx context.Context, caller consensus.Caller, name string) error
+	Greet(context.Context, consensus.Caller, *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error)
+	Pull(ctx context.Context, caller consensus.Caller, r *edriv1.LinkPull, send func(*edriv1.LinkBatch) error) error
+	Push(ctx context.Context, caller consensus.Caller, name string, epoch []byte, b *edriv1.LinkBatch, done func(error))
+}
+
+const (
+	// linkEpochHeader has the epoch that a link expects at its address.
+	linkEpochHeader = "Edri-Link-Epoch"
+	// maxPushed bounds the batches of one stream that wait for their results.
+	maxPushed = 64
+)
+
+func init() {
+	onLinks(edriv1connect.LinksCreateProcedure, changesInHandler, Links.Create)
+	onLinks(edriv1connect.LinksUpdateProcedure, changesInHandler, Links.Update)
+	onLinks(edriv1connect.LinksGetProcedure, on(core.Read, core.Links, (*edriv1.LinkRequest).GetName),
+		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
+			return l.Get(ctx, r.Name)
+		})
+	onLinks(edriv1connect.LinksListProcedure, filtered,
+		func(l Links, ctx context.Context, c consensus.Caller, _ *edriv1.ListLinksRequest) (*edriv1.ListLinksResponse, error) {
+			return l.List(ctx, c)
+		})
+	onLinks(edriv1connect.LinksPauseProcedure, on(core.Control, core.Links, (*edriv1.PauseLinkRequest).GetName),
+		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.PauseLinkRequest) (*edriv1.Link, error) {
+			return l.Pause(ctx, r.Name, r.Note)
+		})
+	onLinks(edriv1connect.LinksResumeProcedure, on(core.Control, core.Links, (*edriv1.LinkRequest).GetName),
+		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
+			return l.Resume(ctx, r.Name)
+		})
+	onLinks(edriv1connect.LinksSkipProcedure, on(core.Control, core.Links, (*edriv1.SkipLinkEventRequest).GetName),
+		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.SkipLinkEventRequest) (*edriv1.Link, error) {
+			return l.Skip(ctx, r.Name, r.Position)
+		})
+	onLinks(edriv1connect.LinksDeleteProcedure, changesInHandler,
+		func(l Links, ctx context.Context, c consensus.Caller, r *edriv1.LinkRequest) (*edriv1.DeleteLinkResponse, error) {
+			return &edriv1.DeleteLinkResponse{}, l.Delete(ctx, c, r.Name)
+		})
+	unaryAtLeader(edriv1connect.LinksGreetProcedure, (*service).greetLink, changesInHandler)
+	serverStream(edriv1connect.LinksPullProcedure, (*service).pullLink, on(core.Connect, core.Links, (*edriv1.LinkPull).GetName))
+	twoWayStreamAtLeader(edriv1connect.LinksPushProcedure, (*service).pushLink, on(core.Connect, core.Links, (*edriv1.LinkPush).GetName))
+}
+
+// onLinks adds a procedure that the leader's connector answers.
+func onLinks[M, Res any](name string, n need, call func(Links, context.Context, consensus.Caller, *M) (*Res, error)) {
+	unaryAtLeader(name, func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
+		request, err := f.Message()
+		if err != nil {
+			return nil, invalid(err)
+		}
+		ctx, cancel := s.untilStop(ctx)
+		defer cancel()
+		return call(s.cfg.Links, ctx, callerOf(ctx).submits(), request)
+	}, n)
+}
+
+// decodeLeniently decodes a message of another cluster, which may run a newer version.
+func decodeLeniently[M any](f *wire.Frame[M], m proto.Message) error {
+	err := f.Err
+	if err == nil {
+		err = proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(f.Bytes, m)
+	}
+	if err != nil {
+		return invalid(err)
+	}
+	return nil
+}
+
+func (s *service) greetLink(ctx context.Context, f *wire.Frame[edriv1.LinkGreeting]) (*edriv1.LinkWelcome, error) {
+	greeting := new(edriv1.LinkGreeting)
+	if err := decodeLeniently(f, greeting); err != nil {
+		return nil, err
+	}
+	ctx, cancel := s.untilStop(ctx)
+	defer cancel()
+	return s.cfg.Links.Greet(ctx, callerOf(ctx).submits(), greeting)
+}
+
+func (s *service) pullLink(ctx context.Context, r *connect.Request[wire.Frame[edriv1.LinkPull]], stream *connect.ServerStream[edriv1.LinkBatch]) error {
+	request, err := r.Msg.Message()
+	if err != nil {
+		return invalid(err)
+	}
+	ctx, cancel := s.untilStop(ctx)
+	defer cancel()
+	return s.whyEnded(s.cfg.Links.Pull(ctx, callerOf(ctx).submits(), request, stream.Send))
+}
+
+func (s *service) pushLink(ctx context.Context, stream *connect.BidiStream[wire.Frame[edriv1.LinkPush], wire.Frame[edriv1.LinkPushed]]) error {
+	type result struct {
+		done bool
+		err  error
+	}
+	var mu sync.Mutex
+	var results []*result // in the order of the batches
+	flight, caller := newInFlight(maxPushed), callerOf(ctx).submits()
+	flight.full = func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return len(results) >= maxPushed
+	}
+	next := func() (r *result) {
+		mu.Lock()
+		defer mu.Unlock()
+		if len(results) > 0 && results[0].done {
+			r, results = results[0], results[1:]
+		}
+		return r
+	}
+	return serveDuplex(ctx, s, stream, duplex{
+		inFlight: flight,
+		handle: func(ctx context.Context, frame []byte) error {
+			push, err := (&wire.Frame[edriv1.LinkPush]{Bytes: frame}).Message()
+			if err != nil {
+				return invalid(err)
+			}
+			for _, b := range push.Batches {
+				if err := flight.admit(ctx, 1); err != nil {
+					return err
+				}
+				r := new(result)
+				mu.Lock()
+				results = append(results, r)
+				mu.Unlock()
+				s.cfg.Links.Push(ctx, caller, push.Name, push.Epoch, b, func(err error) {
+					mu.Lock()
+					r.done, r.err = true, err
+					mu.Unlock()
+					flight.finish()
+				})
+			}
+			return nil
+		},
+		flush: func(send func([]byte) error) error {
+			for r := next(); r != nil; r = next() {
+				var frame []byte
+				if r.err != nil {
+					frame = wire.AppendMessage(nil, 1, event.AppendError(nil, s.failures.public(ctx, r.err)))
+				}
+				if err := send(frame); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	})
+}
+
+// checkLinkEpoch refuses the call of a link that expects another cluster or epoch here.
+func (s *service) checkLinkEpoch(r *http.Request) *event.Error {
+	if want := r.Header[linkEpochHeader]; len(want) > 0 && want[0] != s.epoch().String() {
+		return event.Errorf(event.CodeUnavailable, "this node is of another cluster or epoch than the link expects")
+	}
+	return nil
+}

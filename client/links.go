@@ -1,0 +1,225 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+)
+
+const (
+	linksCreate unary[edriv1.CreateLinkRequest, edriv1.Link]             = edriv1connect.LinksCreateProcedure
+	linksUpdate unary[edriv1.UpdateLinkRequest, edriv1.Link]             = edriv1connect.LinksUpdateProcedure
+	linksGet    unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksGetProcedure
+	linksList   unary[edriv1.ListLinksRequest, edriv1.ListLinksResponse] = edriv1connect.LinksListProcedure
+	linksPause  unary[edriv1.PauseLinkRequest, edriv1.Link]              = edriv1connect.LinksPauseProcedure
+	linksResume unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksResumeProcedure
+	linksSkip   unary[edriv1.SkipLinkEventRequest, edriv1.Link]          = edriv1connect.LinksSkipProcedure
+	linksDelete unary[edriv1.LinkRequest, edriv1.DeleteLinkResponse]     = edriv1connect.LinksDeleteProcedure
+)
+
+// LinkConfig has the settings of a link to another cluster. A pattern is a type, whole or ending in *.
+type LinkConfig struct {
+	// To has the addresses of the other cluster. The link dials no other address. The default port is 7420.
+	// The default scheme is https, but http for this machine if CA and Cert are empty.
+	To []string
+	// Token, CA, Cert and Key name files in each node's secrets directory: the token, the authorities to trust
+	// (default: the system's), and a client's certificate with its key.
+	Token, CA, Cert, Key string
+	// Send and Receive are the patterns of the events that are copied to the other side, and from it.
+	Send, Receive []string
+	// Ask and Answer are the patterns of the requests that the other side answers, and that this side
+	// answers for it.
+	Ask, Answer []string
+	// Share has patterns for all four, by demand.
+	Share []string
+	// StreamPrefix narrows the copies to the streams that begin with it.
+	StreamPrefix string
+	// Prefix is put before the stream of each copy.
+	Prefix string
+	// As is the link's name at the other side. Default: the name of the token or certificate.
+	As string
+	// Rate bounds the compressed bytes a second in each direction; 0: no limit.
+	Rate int64
+	// MaxHoldAge and MaxHoldBytes bound the events that a side keeps from retention because the other side
+	// lacks them. Defaults: 7 days and 10 GiB.
+	MaxHoldAge   time.Duration
+	MaxHoldBytes int64
+}
+
+// linkFields names the settings that LinkConfig has. An update leaves a newer server's others alone.
+var linkFields = []string{
+	"to", "token", "ca", "cert", "key", "send", "receive", "ask", "answer", "share",
+	"stream_prefix", "prefix", "as", "rate", "max_hold_age", "max_hold_bytes",
+}
+
+// LinkState says whether a link works.
+type LinkState string
+
+// The states of a link.
+const (
+	LinkConnecting LinkState = "connecting"
+	LinkConnected  LinkState = "connected"
+	LinkDown       LinkState = "down"    // it tries again
+	LinkStopped    LinkState = "stopped" // a person must act
+	LinkPaused     LinkState = "paused"
+)
+
+// Link is a link as one side sees it.
+type Link struct {
+	Name string
+	// Config has the directions swapped, and neither addresses nor secrets, if the other side dials.
+	Config LinkConfig
+	// Accepted says that the other side dials.
+	Accepted bool
+	// Actor is the principal who set the config, or as whom the other side calls; empty: anonymous.
+	Actor string
+	// Cluster and Peer are the ids of this cluster and of the other side. Peer is empty before the first contact.
+	Cluster, Peer string
+	// PeerName is the link's name at the other side.
+	PeerName string
+	State    LinkState
+	// Since is when the state began, at the earliest when the leader began.
+	Since time.Time
+	// Reason says why the link is not connected.
+	Reason         string
+	Sent, Received LinkFlow
+}
+
+// LinkFlow is one direction of a link. Its positions are the source's.
+type LinkFlow struct {
+	// Cursor is up to where the destination has all chosen events. End is the source's last position.
+	Cursor, End event.Position
+	// Behind counts the positions from the oldest event that waits to End, chosen or not; 0: none waits.
+	Behind uint64
+	// Lag is the age of the oldest event that waits.
+	Lag time.Duration
+	// Rate is in events a second.
+	Rate float64
+	// Events and Bytes count since the leader of the dialling side began. The bytes are compressed.
+	Events, Bytes uint64
+	// Refused is the event that stops this direction; nil: none.
+	Refused *LinkRefusal
+}
+
+// LinkRefusal is an event that the destination of a link refuses.
+type LinkRefusal struct {
+	Position                 event.Position
+	Source, ID, Type, Reason string
+}
+
+// CreateLink makes a link whose copies begin at from, and waits a few seconds for its first contact. It
+// succeeds while the other side is away: see the link's State. It fails with exists if the name is taken,
+// or if the two clusters have a link.
+func (c *Client) CreateLink(ctx context.Context, name string, config LinkConfig, from managers.Start) (Link, error) {
+	return callLinks(ctx, c.once, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from)})
+}
+
+// EnsureLink makes a link, or replaces its config. A link that is there keeps its cursors and its pause.
+func (c *Client) EnsureLink(ctx context.Context, name string, config LinkConfig, from managers.Start) (Link, error) {
+	return callLinks(ctx, c.repeat, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from), Ensure: true})
+}
+
+// UpdateLink replaces a link's config. New patterns hold for the events beyond the cursors.
+func (c *Client) UpdateLink(ctx context.Context, name string, config LinkConfig) (Link, error) {
+	return callLinks(ctx, c.repeat, linksUpdate, &edriv1.UpdateLinkRequest{Name: name, Config: config.message(), Fields: linkFields})
+}
+
+// Link returns a link.
+func (c *Client) Link(ctx context.Context, name string) (Link, error) {
+	return callLinks(ctx, c.ask, linksGet, &edriv1.LinkRequest{Name: name})
+}
+
+// Links returns the links in the order of their names, and the id of this cluster.
+func (c *Client) Links(ctx context.Context) (list []Link, cluster string, err error) {
+	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+		response, err := linksList.call(ctx, n, &edriv1.ListLinksRequest{})
+		if err != nil {
+			return err
+		}
+		for _, m := range response.Links {
+			list = append(list, newLink(m))
+		}
+		cluster = response.Cluster
+		return nil
+	})
+	return list, cluster, err
+}
+
+// PauseLink stops a link. The note says why, for whoever looks.
+func (c *Client) PauseLink(ctx context.Context, name, note string) (Link, error) {
+	return callLinks(ctx, c.repeat, linksPause, &edriv1.PauseLinkRequest{Name: name, Note: note})
+}
+
+// ResumeLink ends a pause. After a restore of either side, the link goes on from the last position that
+// both sides share.
+func (c *Client) ResumeLink(ctx context.Context, name string) (Link, error) {
+	return callLinks(ctx, c.repeat, linksResume, &edriv1.LinkRequest{Name: name})
+}
+
+// SkipLinkEvent passes the refused event at a position of its source; 0: whichever event is refused. The
+// destination gets the event edri.link.skipped in its place.
+func (c *Client) SkipLinkEvent(ctx context.Context, name string, position event.Position) (Link, error) {
+	return callLinks(ctx, c.once, linksSkip, &edriv1.SkipLinkEventRequest{Name: name, Position: uint64(position)})
+}
+
+// DeleteLink removes a link. If this side dials and reaches the other side, it removes the link there too.
+func (c *Client) DeleteLink(ctx context.Context, name string) error {
+	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
+		_, err := linksDelete.call(ctx, n, &edriv1.LinkRequest{Name: name})
+		return err
+	}, func(ctx context.Context) error {
+		_, err := c.Link(ctx, name)
+		return err
+	})
+}
+
+// callLinks calls a procedure that returns a link. try is ask, repeat or once.
+func callLinks[Req any](ctx context.Context, try func(context.Context, func(context.Context, *server) error) error,
+	procedure unary[Req, edriv1.Link], request *Req) (l Link, err error) {
+	err = try(ctx, func(ctx context.Context, n *server) error {
+		m, err := procedure.call(ctx, n, request)
+		if err == nil {
+			l = newLink(m)
+		}
+		return err
+	})
+	return l, err
+}
+
+func (c *LinkConfig) message() *edriv1.LinkConfig {
+	return &edriv1.LinkConfig{
+		To: c.To, Token: c.Token, Ca: c.CA, Cert: c.Cert, Key: c.Key,
+		Send: c.Send, Receive: c.Receive, Ask: c.Ask, Answer: c.Answer, Share: c.Share,
+		StreamPrefix: c.StreamPrefix, Prefix: c.Prefix, As: c.As,
+		Rate: c.Rate, MaxHoldAge: int64(c.MaxHoldAge), MaxHoldBytes: c.MaxHoldBytes,
+	}
+}
+
+func newLink(m *edriv1.Link) Link {
+	c := m.Config
+	return Link{
+		Name: m.Name, Accepted: m.Accepted, Actor: m.Actor, Cluster: m.Cluster, Peer: m.Peer, PeerName: m.PeerName,
+		State: LinkState(m.State), Since: timeOf(m.Since), Reason: m.Reason, Sent: newLinkFlow(m.Sent), Received: newLinkFlow(m.Received),
+		Config: LinkConfig{
+			To: c.GetTo(), Token: c.GetToken(), CA: c.GetCa(), Cert: c.GetCert(), Key: c.GetKey(),
+			Send: c.GetSend(), Receive: c.GetReceive(), Ask: c.GetAsk(), Answer: c.GetAnswer(), Share: c.GetShare(),
+			StreamPrefix: c.GetStreamPrefix(), Prefix: c.GetPrefix(), As: c.GetAs(),
+			Rate: c.GetRate(), MaxHoldAge: time.Duration(c.GetMaxHoldAge()), MaxHoldBytes: c.GetMaxHoldBytes(),
+		},
+	}
+}
+
+func newLinkFlow(m *edriv1.LinkFlow) LinkFlow {
+	f := LinkFlow{
+		Cursor: event.Position(m.GetCursor()), End: event.Position(m.GetEnd()), Behind: m.GetBehind(), Lag: time.Duration(m.GetLag()),
+		Rate: m.GetRate(), Events: m.GetEvents(), Bytes: m.GetBytes(),
+	}
+	if r := m.GetRefused(); r != nil {
+		f.Refused = &LinkRefusal{event.Position(r.Position), r.Source, r.Id, r.Type, r.Reason}
+	}
+	return f
+}

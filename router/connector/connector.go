@@ -1,0 +1,222 @@
+package connector
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/links"
+)
+
+// lookEvery is how often the leader looks after alarms and holds, if the cluster has links.
+const lookEvery = time.Second
+
+// Node is the part of consensus.Node that the connector uses.
+type Node interface {
+	View() *core.View
+	Applied() <-chan struct{}
+	Await(ctx context.Context, linearizable bool, min event.Position) error
+	Epoch() event.Epoch
+	Now() int64
+	Paused() error
+	SubmitAs(caller consensus.Caller, commits [][]byte, done consensus.Done)
+	Propose(ctx context.Context, op uint32, body []byte) error
+	Waiting() int
+	Alarm(subject, what string)
+	ClearAlarms(kind string, keep []string)
+}
+
+// Config has what a connector needs. All fields are required.
+type Config struct {
+	Node  Node
+	Links *links.Machine
+	// Secrets is the path of the node's secrets directory.
+	Secrets string
+	// Grants returns the present rights of a principal, and their edition. The empty principal is anonymous.
+	Grants func(principal string) (consensus.Grants, uint64)
+	Logger *slog.Logger
+}
+
+// Connector runs and serves the links of one node.
+type Connector struct {
+	cfg     Config
+	watcher *watcher
+	gate    *gate
+	joining sync.Map // by cluster id; see claim
+
+	mu      sync.Mutex
+	leads   bool
+	states  map[string]*state
+	demands map[string]*wanted
+}
+
+// New returns the connector of a node. It does nothing until it is called.
+func New(cfg Config) *Connector {
+	return &Connector{
+		cfg: cfg, watcher: &watcher{node: cfg.Node}, gate: newGate(cfg.Node.Waiting),
+		states: map[string]*state{}, demands: map[string]*wanted{},
+	}
+}
+
+// Lead runs the copies until ctx ends. Call it while the node leads. An error is one of storage.
+func (c *Connector) Lead(ctx context.Context) error {
+	c.reset(true)
+	defer c.reset(false)
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	var running sync.WaitGroup
+	running.Go(func() { end(c.each(ctx, func(l *links.Link) bool { return !l.Accepted }, c.keep)) })
+	running.Go(func() { end(c.maintain(ctx)) })
+	running.Wait()
+	c.cfg.Node.ClearAlarms(alarmKind, nil)
+	return context.Cause(ctx)
+}
+
+func (c *Connector) reset(leads bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.leads = leads; !leads {
+		clear(c.states)
+		clear(c.demands)
+	}
+}
+
+// each calls run in a goroutine for each link that it wants. If a link gets a new revision, each ends the
+// context of its run, waits for it, and calls run again. It returns when ctx and all runs have ended.
+func (c *Connector) each(ctx context.Context, wants func(*links.Link) bool, run func(context.Context, *links.Link)) error {
+	type task struct {
+		revision uint64
+		stop     func()
+	}
+	tasks := map[string]task{}
+	defer func() {
+		for _, t := range tasks {
+			t.stop()
+		}
+	}()
+	for {
+		changed := c.cfg.Links.Changed()
+		list, err := c.all()
+		if err != nil {
+			return err
+		}
+		list = slices.DeleteFunc(list, func(l *links.Link) bool { return !wants(l) })
+		for name, t := range tasks {
+			if !slices.ContainsFunc(list, func(l *links.Link) bool { return l.Revision == t.revision }) {
+				t.stop()
+				delete(tasks, name)
+			}
+		}
+		for _, l := range list {
+			if _, runs := tasks[l.Name]; !runs {
+				ctx, cancel := context.WithCancel(ctx)
+				var running sync.WaitGroup
+				running.Go(func() { run(ctx, l) })
+				tasks[l.Name] = task{l.Revision, func() { cancel(); running.Wait() }}
+			}
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (c *Connector) all() ([]*links.Link, error) {
+	v := c.cfg.Node.View()
+	defer v.Close()
+	return links.All(v)
+}
+
+// maintain raises alarms and ends holds that have passed.
+func (c *Connector) maintain(ctx context.Context) error {
+	for {
+		changed := c.cfg.Links.Changed()
+		list, err := c.forgetDeleted()
+		if err != nil {
+			return err
+		}
+		c.alarm(list)
+		var tick <-chan time.Time
+		if len(list) > 0 {
+			tick = time.After(lookEvery)
+		}
+		select {
+		case <-tick:
+			if err := c.release(ctx, list); err != nil {
+				return err
+			}
+		case <-changed:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// release moves the pins that have held retention back for longer than they may.
+func (c *Connector) release(ctx context.Context, list []*links.Link) error {
+	holds, err := c.passedHolds(list)
+	if event.CodeOf(err) == event.CodeCompacted {
+		return nil // a file went while it was looked at
+	}
+	for _, h := range holds {
+		if c.propose(ctx, h) != nil {
+			break // it is found again
+		}
+	}
+	return err
+}
+
+func (c *Connector) passedHolds(list []*links.Link) (holds []*links.Hold, _ error) {
+	v, now := c.cfg.Node.View(), c.cfg.Node.Now()
+	defer v.Close()
+	wanted, err := v.Wanted(now)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range list {
+		if l.Pin == 0 || l.Pin >= wanted {
+			continue
+		}
+		age, bytes := l.Config.Hold()
+		held, err := v.Bound(now, age, bytes)
+		if err != nil {
+			return nil, err
+		}
+		if keep := min(held, wanted); keep > l.Pin {
+			holds = append(holds, &links.Hold{Name: l.Name, Revision: l.Revision, Release: keep})
+		}
+	}
+	return holds, nil
+}
+
+func (c *Connector) propose(ctx context.Context, o links.Op) error {
+	number, body := links.Encode(o)
+	return c.cfg.Node.Propose(ctx, number, body)
+}
+
+// maker returns the caller as whom a link acts at this side.
+func (c *Connector) maker(l *links.Link) consensus.Caller {
+	return consensus.Caller{Principal: l.Actor, Grants: func() (consensus.Grants, uint64) { return c.cfg.Grants(l.Actor) }}
+}
+
+// needs returns why a caller may not do something.
+func needs(caller consensus.Caller, rights ...core.Right) error {
+	if caller.Grants == nil {
+		return nil
+	}
+	grants, _ := caller.Grants()
+	for _, r := range rights {
+		if !grants.Everything() && !grants.Allows(r) {
+			return r.LackedBy(cmp.Or(caller.Principal, "anonymous"), grants.Allows)
+		}
+	}
+	return nil
+}

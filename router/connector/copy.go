@@ -1,0 +1,240 @@
+package connector
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/links"
+)
+
+const (
+	// maxUnderWay bounds the batches that wait for their results. A batch counts once more for each slotBytes.
+	maxUnderWay = 64
+	slotBytes   = 32 << 10
+	// conflictWait lets the batches of an earlier try end before the cursor is asked for again.
+	conflictWait = 20 * time.Millisecond
+	// offerEvery is how often a refused event is offered again.
+	offerEvery = 2 * time.Second
+)
+
+// source is the journal that a copier reads.
+type source interface {
+	// read gives yield consecutive batches after a position, until ctx ends or yield fails.
+	read(ctx context.Context, after event.Position, yield func(*batch) error) error
+}
+
+// destination is the cluster to which a copier commits.
+type destination interface {
+	cursor(ctx context.Context) (event.Position, error)
+	// open returns a writer that lasts until ctx ends.
+	open(ctx context.Context) writer
+}
+
+// writer commits batches in their order. send and result may run at the same time.
+type writer interface {
+	send(*batch)
+	// result waits for the outcome of the oldest batch that has none. After an error the writer is useless.
+	result() error
+}
+
+// copier copies one direction of a link.
+type copier struct {
+	source      source
+	destination destination
+	flow        *flow
+	// most is how many events the destination takes in one commit.
+	most int
+}
+
+func newCopier(from source, to destination, f *flow) *copier {
+	return &copier{source: from, destination: to, flow: f, most: maxBatchEvents}
+}
+
+// run copies until ctx ends, or until a side fails.
+func (c *copier) run(ctx context.Context) error {
+	for {
+		cursor, err := c.destination.cursor(ctx)
+		if err != nil {
+			return err
+		}
+		c.flow.begin(cursor)
+		failed, err := c.stream(ctx, cursor)
+		if failed != nil && isRefusal(err) {
+			err = c.narrow(ctx, failed, err)
+		}
+		if event.CodeOf(err) == event.CodeRevisionConflict {
+			err = sleep(ctx, conflictWait)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// stream copies with several batches under way. It returns the first batch that fails, or the source's error.
+func (c *copier) stream(ctx context.Context, after event.Position) (failed *batch, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	w := c.destination.open(ctx)
+	slots := make(chan struct{}, maxUnderWay)
+	underWay := make(chan *batch, maxUnderWay)
+	var readErr error
+	go func() {
+		defer close(underWay)
+		readErr = c.source.read(ctx, after, func(rest *batch) error {
+			for rest != nil {
+				var b *batch
+				b, rest = rest.split(c.most)
+				for range slotsOf(b) {
+					select {
+					case slots <- struct{}{}:
+					case <-ctx.Done():
+						return ctx.Err()
+					}
+				}
+				c.flow.offered(b)
+				w.send(b)
+				underWay <- b
+			}
+			return nil
+		})
+	}()
+	for b := range underWay {
+		if err := w.result(); err != nil {
+			cancel()
+			for range underWay { // until the reader has ended
+			}
+			return b, err
+		}
+		c.flow.committed(b)
+		for range slotsOf(b) {
+			<-slots
+		}
+	}
+	return nil, readErr
+}
+
+func slotsOf(b *batch) int { return min(1+len(b.rows)/slotBytes, maxUnderWay) }
+
+// isRefusal reports whether the destination would answer the same to the same batch.
+func isRefusal(err error) bool {
+	switch event.CodeOf(err) {
+	case event.CodeCheckFailed, event.CodeInvalid, event.CodeTooLarge, event.CodeDenied, event.CodeQuotaExceeded:
+		return true
+	}
+	return false
+}
+
+// narrow commits a refused batch in ever smaller parts, and stands at each event that is refused alone.
+func (c *copier) narrow(ctx context.Context, b *batch, why error) error {
+	if b.count == 0 {
+		return why
+	}
+	// If the destination refuses a batch without events, no event is at fault.
+	part, rest := b.split(0)
+	if err := c.commit(ctx, part); err != nil {
+		return err
+	}
+	for n := rest.count; rest != nil; {
+		part, others := rest.split(n)
+		switch err := c.commit(ctx, part); {
+		case err == nil:
+			rest = others
+		case !isRefusal(err):
+			return err
+		case part.count > 1:
+			if n = part.count / 2; event.CodeOf(err) == event.CodeTooLarge {
+				c.most = n
+			}
+		default:
+			if err := c.stand(ctx, part, err); err != nil {
+				return err
+			}
+			rest, n = others, c.most
+		}
+	}
+	return nil
+}
+
+// commit commits one batch and waits for the outcome.
+func (c *copier) commit(ctx context.Context, b *batch) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	w := c.destination.open(ctx)
+	c.flow.offered(b)
+	w.send(b)
+	err := w.result()
+	if err == nil {
+		c.flow.committed(b)
+	}
+	return err
+}
+
+// stand waits until the destination takes the only event of a batch, or somebody skips the event.
+func (c *copier) stand(ctx context.Context, b *batch, why error) error {
+	defer c.flow.refuse(nil)
+	for isRefusal(why) {
+		refusal := refusalOf(b.first(), why)
+		c.flow.refuse(refusal)
+		select {
+		case <-time.After(offerEvery):
+			why = c.commit(ctx, b)
+		case s := <-c.flow.skips:
+			if s.position != refusal.Position {
+				s.done <- errNotRefused(s.position)
+				continue
+			}
+			err := c.commit(ctx, &batch{from: b.from, to: b.to, end: b.end, skipped: refusal})
+			c.flow.refuse(nil)
+			s.done <- err
+			return err
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return why
+}
+
+func errNotRefused(position uint64) error {
+	return event.Errorf(event.CodeCheckFailed, "the link does not stand at a refused event with position %d; look at it again", position)
+}
+
+func refusalOf(e entry, why error) *edriv1.LinkRefusal {
+	cause := event.AsError(why)
+	if len(cause.Violations) > 0 {
+		cause = cause.Violations[0].Err
+	}
+	h, _ := event.ScanHeader(e.event) // if it fails, the position must do
+	return &edriv1.LinkRefusal{
+		Position: uint64(e.position), Source: printable(string(h.Source)), Id: printable(string(h.ID)),
+		Type: printable(string(h.Type)), Reason: printable(cause.Error()),
+	}
+}
+
+// printable returns a text of the other side that fits into a status and an event.
+func printable(text string) string {
+	text = strings.ToValidUTF8(text[:min(len(text), links.MaxReasonBytes)], "")
+	return strings.Map(func(r rune) rune {
+		if r < ' ' || r >= 0x7f && event.CheckText("", string(r), 4) != nil {
+			return ' '
+		}
+		return r
+	}, text)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	if d <= 0 {
+		return ctx.Err()
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,31 @@
+// Package connector is the part of the router that talks to other clusters. It runs the links that
+// package links keeps, and serves the links that other clusters dial.
+//
+// # The copy
+//
+// The leader of the dialling side runs one copier for each direction (copy.go). A copier knows only a
+// source and a destination. One of them is this node (journal.go, receiver.go), and the other is the
+// same code in the other cluster, called over a line (line.go, remote.go, serve.go).
+//
+//	send     journal ─▶ copier ─▶ Push ═══▶ receiver ─▶ commit
+//	receive  commit ◀─ receiver ◀─ copier ◀═══ Pull ◀─ journal
+//
+// A batch has the chosen events of a range of positions, as the bytes that the journal has. The
+// destination commits it only if its cursor stands where the batch begins. So the copier keeps nothing
+// that matters: after any error it asks for the cursor and goes on from there.
+//
+// # A contact
+//
+// The dialling side first asks who is at the address, and compares the answer with its row
+// (session.go). If the link is new or was resumed, both sides commit a join, the accepting side
+// first. Then the copiers run, and a greeting every 5 s exchanges cursors and status.
+//
+// # Costs
+//
+// A node without links runs no timer here. One goroutine looks at new events for all readers, and wakes
+// only the readers that want an event (watch.go). A copier has at most 64 batches or 2 MiB under way.
+//
+// # Concurrency
+//
+// Connector.mu, state.mu, flow.mu, watcher.mu and gate.mu are never held together.
+package connector

@@ -1,0 +1,185 @@
+package connector
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/router/links"
+)
+
+const (
+	// A stretch without a chosen event moves the cursor after this time, or this many positions.
+	moveEvery     = 5 * time.Second
+	movePositions = 100_000
+	// gatherTime lets the events of a busy journal come together in one batch.
+	gatherTime = 2 * time.Millisecond
+	// minBatchBytes is the size of batches under the lowest rates.
+	minBatchBytes = 4 << 10
+)
+
+// journal is this node's journal as the source of a link.
+type journal struct {
+	node    Node
+	watcher *watcher
+	link    string
+	caller  consensus.Caller
+	peer    event.Epoch // the destination's epoch
+	selection
+}
+
+var _ source = (*journal)(nil)
+
+func (j *journal) read(ctx context.Context, after event.Position, yield func(*batch) error) error {
+	f := j.watcher.follow(&j.selection)
+	defer j.watcher.leave(f)
+	var given time.Time
+	size := 0
+	for looked := after; ; {
+		b, err := j.scan(after, looked, size)
+		if err != nil {
+			return err
+		}
+		looked = b.to
+		if b.count > 0 || b.gap != 0 || looked-after >= movePositions || looked > after && time.Since(given) >= moveEvery {
+			after, size, given = b.to, len(b.rows), time.Now()
+			if err := yield(b); err != nil {
+				return err
+			}
+		}
+		if looked < b.end {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			continue
+		}
+		patience := moveEvery
+		if looked > after {
+			patience -= time.Since(given)
+		}
+		if looked, err = j.watcher.wait(ctx, f, looked, patience); err != nil {
+			return err
+		}
+		if err := sleep(ctx, gatherTime-time.Since(given)); err != nil {
+			return err
+		}
+	}
+}
+
+// scan returns the next batch after a position. No chosen event stands between there and looked. size is
+// the likely size of the rows.
+func (j *journal) scan(after, looked event.Position, size int) (*batch, error) {
+	v := j.node.View()
+	defer v.Close()
+	l, err := j.allowed(v)
+	if err != nil {
+		return nil, err
+	}
+	own, err := v.Lineage()
+	if err != nil {
+		return nil, err
+	}
+	records := v.Journal()
+	b := &batch{from: after, to: max(looked, records.Last()), end: records.Last()}
+	if len(j.wants) == 0 || looked >= b.end {
+		return b, nil
+	}
+	if b.gap, err = lostAfter(v, l, looked); err != nil {
+		return nil, err
+	}
+	q := j.query()
+	if q.From = max(looked+1, records.Begin(q)); q.From > b.end {
+		return b, nil
+	}
+	q.To = min(b.end, q.From+movePositions-1)
+	b.to = q.To
+	full := fullBatchBytes
+	if l.Config.Rate > 0 {
+		full = int(min(max(l.Config.Rate, minBatchBytes), fullBatchBytes))
+	}
+	var route []byte
+	r := records.Read(q)
+	for r.Next() {
+		record := r.Record()
+		h, err := event.ScanHeader(record.Event)
+		if err != nil {
+			return nil, err
+		}
+		if !j.chooses(&record, &h) {
+			continue
+		}
+		if b.rows == nil {
+			b.rows = make([]byte, 0, size+size/8)
+		}
+		route = origin.Extend(route[:0], record.Origin, own.Cluster(), record.Position)
+		b.add(record.Position, record.Stamp, record.Stream, route, record.Event)
+		if b.count == maxBatchEvents || len(b.rows) >= full {
+			b.to = record.Position
+			break
+		}
+	}
+	return b, r.Err()
+}
+
+// allowed returns the link, if the caller may read over it now. The caller needs the right to all chosen
+// streams: a read that left hidden events out would move the cursor past them.
+func (j *journal) allowed(v *core.View) (*links.Link, error) {
+	l, err := links.Get(v, j.link)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.Admits(j.caller.Principal, v.Epoch, j.peer); err != nil {
+		return nil, err
+	}
+	rights := []core.Right{links.Right(core.Connect, j.link)}
+	if len(j.wants) > 0 {
+		rights = append(rights, core.Selects("", j.streamPrefix, false))
+	}
+	return l, needs(j.caller, rights...)
+}
+
+// lostAfter returns up to where retention has ended events that the link may send, if that is after a
+// position. Otherwise it returns 0.
+func lostAfter(v *core.View, l *links.Link, after event.Position) (event.Position, error) {
+	lost := v.Journal().First() - 1
+	if v.Journal().Ruled() > max(after, l.Ruled) {
+		rules, err := v.Rules()
+		if err != nil {
+			return 0, err
+		}
+		for _, r := range rules {
+			if r.Through > l.Ruled && l.Config.Overlaps(r.StreamPrefix, r.TypePrefix) {
+				lost = max(lost, r.Through)
+			}
+		}
+	}
+	if lost <= after {
+		return 0, nil
+	}
+	return lost, nil
+}
+
+// oldest returns position and stamp of the first chosen event after a position, a zero entry if there is
+// none. After so many positions it takes the next event for a chosen one.
+func (s *selection) oldest(v *core.View, after, positions event.Position) (entry, error) {
+	records, q := v.Journal(), s.query()
+	if q.From = max(after+1, records.Begin(q)); len(s.wants) == 0 || q.From > records.Last() {
+		return entry{}, nil
+	}
+	r := records.Read(q)
+	defer r.Close()
+	for r.Next() {
+		record := r.Record()
+		h, err := event.ScanHeader(record.Event)
+		if err != nil {
+			return entry{}, err
+		}
+		if s.chooses(&record, &h) || record.Position > q.From+positions {
+			return entry{position: record.Position, stamp: record.Stamp}, nil
+		}
+	}
+	return entry{}, r.Err()
+}

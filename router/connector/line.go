@@ -1,0 +1,177 @@
+package connector
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/secrets"
+	"github.com/edri-io/edri/router/links"
+)
+
+const (
+	// The times are longer than a client's, because a line may be far and narrow.
+	dialWithin  = 10 * time.Second
+	pingAfter   = 3 * time.Second
+	pingTimeout = 10 * time.Second
+	// frameBytes keeps frames short. Each side takes the other for dead if no whole frame comes in time.
+	frameBytes = 16 << 10
+
+	// epochHeader is as in package api: a node of another cluster or epoch refuses the call.
+	epochHeader = "Edri-Link-Epoch"
+	// anyServer stands in for the link's addresses. No real host has such a name (RFC 6761).
+	anyServer = "http://link.invalid"
+)
+
+// line carries the calls of one revision of a link. It sends each to one of the link's addresses, whatever
+// the URL says: the addresses that the other side advertises may be out of reach, or somebody else's.
+type line struct {
+	link      *links.Link
+	maker     consensus.Caller
+	secrets   secrets.Dir
+	token     func() (string, error) // nil: none
+	transport *http.Transport
+	http      *http.Client
+	at        atomic.Uint32 // counts through the addresses
+	cfg       *Config
+}
+
+// dial returns the line of a link. It connects when it is used. close must follow.
+func (c *Connector) dial(l *links.Link) *line {
+	n := &line{link: l, maker: c.maker(l), secrets: secrets.Dir(c.cfg.Secrets), cfg: &c.cfg}
+	if l.Config.Token != "" {
+		n.token = n.secrets.Reader(l.Config.Token)
+	}
+	protocols := new(http.Protocols)
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
+	dialer := &net.Dialer{Timeout: dialWithin}
+	n.transport = &http.Transport{
+		Protocols: protocols, DialContext: dialer.DialContext, IdleConnTimeout: time.Minute, DisableCompression: true,
+		DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			config, err := n.tlsConfig()
+			if err != nil {
+				return nil, err
+			}
+			return (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, network, address)
+		},
+		HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout, MaxReadFrameSize: frameBytes, MaxReceiveBufferPerStream: 1 << 20},
+	}
+	n.http = &http.Client{Transport: n, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return n
+}
+
+// client returns a client of the other side. Close it before the line.
+func (n *line) client() (*client.Client, error) {
+	return client.New(client.Config{Servers: []string{anyServer}, HTTPClient: n.http, Logger: n.cfg.Logger})
+}
+
+func (n *line) close() { n.transport.CloseIdleConnections() }
+
+// address returns the address in use.
+func (n *line) address() string { return n.addressAt(n.at.Load()) }
+
+func (n *line) addressAt(at uint32) string {
+	return n.link.Config.To[int(at%uint32(len(n.link.Config.To)))]
+}
+
+// RoundTrip implements http.RoundTripper.
+func (n *line) RoundTrip(r *http.Request) (*http.Response, error) {
+	at := n.at.Load()
+	out, err := n.prepare(r, at)
+	if err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close() // as a RoundTripper must
+		}
+		return nil, err
+	}
+	response, err := n.transport.RoundTrip(out)
+	if err != nil && r.Context().Err() == nil || err == nil && response.StatusCode >= http.StatusBadGateway {
+		n.passOver(at)
+	}
+	return response, err
+}
+
+// passOver makes the next address the one in use, unless another call has done so.
+func (n *line) passOver(at uint32) { n.at.CompareAndSwap(at, at+1) }
+
+func (n *line) prepare(r *http.Request, at uint32) (*http.Request, error) {
+	if err := needs(n.maker, usesSecrets(&n.link.Config)...); err != nil {
+		return nil, err
+	}
+	base, err := baseURL(n.addressAt(at), &n.link.Config)
+	if err != nil {
+		return nil, err
+	}
+	procedure := r.URL.Path[max(strings.LastIndex(r.URL.Path, "/edri.v1."), 0):]
+	r = r.Clone(r.Context())
+	r.URL, r.Host = &url.URL{Scheme: base.Scheme, Host: base.Host, Path: base.Path + procedure, RawQuery: r.URL.RawQuery}, ""
+	if procedure != edriv1connect.LinksGreetProcedure {
+		r.Header.Set(epochHeader, n.link.Peer.Current().String())
+	}
+	if n.token != nil {
+		token, err := n.token()
+		if err != nil {
+			return nil, errSecret(err)
+		}
+		if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+			return nil, event.Errorf(event.CodeInvalid, "secret %s has more than a token; write only the token into it", n.link.Config.Token)
+		}
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	if r.Body != nil && r.Body != http.NoBody {
+		r.Body = shortReads{r.Body}
+	}
+	return r, nil
+}
+
+// shortReads makes net/http write short frames.
+type shortReads struct{ io.ReadCloser }
+
+func (s shortReads) Read(p []byte) (int, error) {
+	return s.ReadCloser.Read(p[:min(len(p), frameBytes)])
+}
+
+func errSecret(err error) error { return event.Errorf(event.CodeInvalid, "%v", err) }
+
+// tlsConfig reads the certificates for a new connection.
+func (n *line) tlsConfig() (*tls.Config, error) {
+	config, names := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}}, &n.link.Config
+	if names.CA != "" {
+		authorities, err := n.secrets.Read(names.CA)
+		if err != nil {
+			return nil, errSecret(err)
+		}
+		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM([]byte(authorities)) {
+			return nil, event.Errorf(event.CodeInvalid, "secret %s has no certificate in PEM", names.CA)
+		}
+	}
+	if names.Cert == "" {
+		return config, nil
+	}
+	cert, err := n.secrets.Read(names.Cert)
+	if err != nil {
+		return nil, errSecret(err)
+	}
+	key, err := n.secrets.Read(names.Key)
+	if err != nil {
+		return nil, errSecret(err)
+	}
+	pair, err := tls.X509KeyPair([]byte(cert), []byte(key))
+	if err != nil {
+		return nil, event.Errorf(event.CodeInvalid, "secrets %s and %s: %v", names.Cert, names.Key, err)
+	}
+	config.Certificates = []tls.Certificate{pair}
+	return config, nil
+}

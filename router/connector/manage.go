@@ -1,0 +1,310 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/links"
+)
+
+// The methods of this file are the procedures of edri.v1.Links for people. They run on the leader, and
+// their ctx names the caller (consensus.AskedBy). A method that is given the caller checks its rights.
+
+const (
+	// settleWithin is how long a change waits for the link's next contact.
+	settleWithin = 5 * time.Second
+	settleLook   = 5 * time.Millisecond
+	// leaveWithin is how long a deleted link tries to tell the other side.
+	leaveWithin = 2 * time.Second
+)
+
+// Create makes a link, and waits for its first contact.
+func (c *Connector) Create(ctx context.Context, caller consensus.Caller, r *edriv1.CreateLinkRequest) (*edriv1.Link, error) {
+	if err := c.fresh(ctx); err != nil {
+		return nil, err
+	}
+	set, err := c.newSet(caller, r.Name, r.Config)
+	if err != nil {
+		return nil, err
+	}
+	set.Create, set.Update = true, r.Ensure
+	if err := c.begin(set, r.From); err != nil {
+		return nil, err
+	}
+	if err := c.propose(ctx, set); err != nil {
+		return nil, err
+	}
+	l, why := c.settle(ctx, r.Name)
+	if l != nil && len(l.Peer) == 0 && !r.Ensure && (event.CodeOf(why) == event.CodeExists || errors.Is(why, errSelf)) {
+		if c.propose(ctx, &links.Control{Name: l.Name, ID: l.ID, Delete: true}) == nil {
+			return nil, why
+		}
+	}
+	return c.changed(r.Name)
+}
+
+// newSet checks a config, and the caller's rights to it.
+func (c *Connector) newSet(caller consensus.Caller, name string, m *edriv1.LinkConfig) (*links.Set, error) {
+	if err := needs(caller, links.Right(core.Define, name)); err != nil {
+		return nil, err
+	}
+	if err := links.CheckName(name); err != nil {
+		return nil, err
+	}
+	config, err := configOf(m)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkDialled(&config); err != nil {
+		return nil, err
+	}
+	return &links.Set{Name: name, Config: config}, needs(caller, defines(name, &config)...)
+}
+
+// begin says where the copies of a new link begin.
+func (c *Connector) begin(set *links.Set, from *edriv1.Start) error {
+	sends, receives := len(set.Config.Sends()) > 0, len(set.Config.Receive)+len(set.Config.Share) > 0
+	own, other := from, from
+	switch {
+	case from.GetTime() > c.cfg.Node.Now()+int64(consensus.MaxClockSkew):
+		return invalid("from: the time is in the future; to copy only new events, begin now")
+	case from.GetPosition() != 0 && sends && receives:
+		return invalid("from: a position belongs to one journal, and the link copies both ways; give a time")
+	case !sends:
+		own = nil
+	case !receives:
+		other = nil
+	}
+	encoded, err := proto.Marshal(other)
+	if err != nil {
+		return err
+	}
+	v := c.cfg.Node.View()
+	defer v.Close()
+	set.From, set.Ruled = string(encoded), v.Journal().Ruled()
+	set.Start, err = positionBefore(v, own)
+	return err
+}
+
+// positionBefore returns the position after which a copy begins. Without a start it begins now.
+func positionBefore(v *core.View, start *edriv1.Start) (event.Position, error) {
+	journal := v.Journal()
+	switch position := event.Position(start.GetPosition()); {
+	case start.GetFirst():
+		return journal.First() - 1, nil
+	case position > journal.Last()+1:
+		return 0, invalid("from: position %d is beyond the journal's end, %d", position, journal.Last())
+	case position != 0:
+		return position - 1, nil
+	case start.GetTime() != 0:
+		first, err := journal.Since(start.GetTime())
+		return first - 1, err
+	}
+	return journal.Last(), nil
+}
+
+// Update changes the config of a link. The caller becomes its maker.
+func (c *Connector) Update(ctx context.Context, caller consensus.Caller, r *edriv1.UpdateLinkRequest) (*edriv1.Link, error) {
+	if err := c.fresh(ctx); err != nil {
+		return nil, err
+	}
+	if err := needs(caller, links.Right(core.Define, r.Name)); err != nil {
+		return nil, err
+	}
+	old, err := c.status(r.Name)
+	if err != nil {
+		return nil, err
+	}
+	if old.Accepted {
+		return nil, invalid("the other side dials link %q; change it there", r.Name)
+	}
+	config := r.Config
+	if len(r.Fields) > 0 {
+		if config, err = merge(old.Config, r.Config, r.Fields); err != nil {
+			return nil, err
+		}
+	}
+	set, err := c.newSet(caller, r.Name, config)
+	if err != nil {
+		return nil, err
+	}
+	set.Update = true
+	return c.change(ctx, r.Name, set)
+}
+
+// merge changes some fields of a config.
+func merge(config, changes *edriv1.LinkConfig, fields []string) (*edriv1.LinkConfig, error) {
+	to, from := config.ProtoReflect(), changes.ProtoReflect()
+	for _, name := range fields {
+		switch field := to.Descriptor().Fields().ByName(protoreflect.Name(name)); {
+		case field == nil:
+			return nil, invalid("fields: a link has no setting %.80q", name)
+		case from.Has(field):
+			to.Set(field, from.Get(field))
+		default:
+			to.Clear(field)
+		}
+	}
+	return config, nil
+}
+
+// Get returns a link.
+func (c *Connector) Get(ctx context.Context, name string) (*edriv1.Link, error) {
+	if err := c.fresh(ctx); err != nil {
+		return nil, err
+	}
+	return c.status(name)
+}
+
+// List returns the links that the caller may read.
+func (c *Connector) List(ctx context.Context, caller consensus.Caller) (*edriv1.ListLinksResponse, error) {
+	if err := c.fresh(ctx); err != nil {
+		return nil, err
+	}
+	return c.list(func(name string) bool { return needs(caller, links.Right(core.Read, name)) != nil })
+}
+
+// Pause stops a link.
+func (c *Connector) Pause(ctx context.Context, name, note string) (*edriv1.Link, error) {
+	if err := event.CheckText("note", note, maxNoteBytes); err != nil {
+		return nil, err
+	}
+	return c.change(ctx, name, &links.Control{Name: name, Pause: true, Note: note})
+}
+
+// Resume ends a pause, and lets the link go on after a restore.
+func (c *Connector) Resume(ctx context.Context, name string) (*edriv1.Link, error) {
+	return c.change(ctx, name, &links.Control{Name: name, Resume: true})
+}
+
+// Skip passes the refused event at a position; 0: whichever event is refused.
+func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*edriv1.Link, error) {
+	if err := c.fresh(ctx); err != nil {
+		return nil, err
+	}
+	l, err := c.row(name)
+	if err != nil {
+		return nil, err
+	}
+	if l.Accepted {
+		return nil, invalid("the other side dials link %q; skip the event there", name)
+	}
+	s := c.stateOf(l)
+	for _, f := range []*flow{s.sent, s.received} {
+		if m, _ := f.message(0); m.Refused != nil && (position == 0 || position == m.Refused.Position) {
+			if err := f.skip(ctx, m.Refused.Position); err != nil {
+				return nil, err
+			}
+			return c.changed(name)
+		}
+	}
+	if position != 0 {
+		return nil, errNotRefused(position)
+	}
+	return nil, event.Errorf(event.CodeCheckFailed, "link %q does not stand at a refused event", name)
+}
+
+// Delete removes a link. If this side dials, it tries to remove the link at the other side too.
+func (c *Connector) Delete(ctx context.Context, caller consensus.Caller, name string) error {
+	if err := c.fresh(ctx); err != nil {
+		return err
+	}
+	if err := needs(caller, links.Right(core.Define, name)); err != nil {
+		return err
+	}
+	l, err := c.row(name)
+	if err != nil {
+		return err
+	}
+	if err := c.propose(ctx, &links.Control{Name: name, ID: l.ID, Delete: true}); err != nil {
+		return err
+	}
+	if !l.Accepted && len(l.Peer) > 0 && l.Epoch == c.cfg.Node.Epoch() {
+		c.leave(ctx, l)
+	}
+	return nil
+}
+
+func (c *Connector) leave(ctx context.Context, l *links.Link) {
+	v := c.cfg.Node.View()
+	own, err := v.Lineage()
+	v.Close()
+	ctx, cancel := context.WithTimeout(ctx, leaveWithin)
+	defer cancel()
+	line, epoch := c.dial(l), l.Peer.Current()
+	defer line.close()
+	for range l.Config.To {
+		if _, err = line.greet(ctx, &edriv1.LinkGreeting{Lineage: own.Append(nil), Id: l.ID, Epoch: epoch[:], Leave: true}); err == nil {
+			return
+		}
+	}
+	c.cfg.Logger.Warn("the other side still has the deleted link; remove it there", "link", l.Name, "name_there", l.PeerName, "error", err)
+}
+
+// fresh returns when the node knows all acknowledged changes.
+func (c *Connector) fresh(ctx context.Context) error { return c.cfg.Node.Await(ctx, true, 0) }
+
+func (c *Connector) row(name string) (*links.Link, error) {
+	v := c.cfg.Node.View()
+	defer v.Close()
+	return links.Get(v, name)
+}
+
+func (c *Connector) status(name string) (*edriv1.Link, error) {
+	v := c.cfg.Node.View()
+	defer v.Close()
+	l, err := links.Get(v, name)
+	if err != nil {
+		return nil, err
+	}
+	return c.describe(v, l)
+}
+
+// change commits an operation, and returns the link when it runs by the change.
+func (c *Connector) change(ctx context.Context, name string, o links.Op) (*edriv1.Link, error) {
+	if err := c.propose(ctx, o); err != nil {
+		return nil, err
+	}
+	_, _ = c.settle(ctx, name) // the status has the error
+	return c.changed(name)
+}
+
+// changed is status after a change that took effect.
+func (c *Connector) changed(name string) (*edriv1.Link, error) {
+	m, err := c.status(name)
+	if err != nil {
+		return nil, event.Errorf(event.CodeOutcomeUnknown, "the change took effect, but the link cannot be read: %v", err)
+	}
+	return m, nil
+}
+
+// settle waits a few seconds until a link's newest revision is connected, paused or has failed. It returns
+// the link and why it has failed, or nil and nil if the wait was in vain.
+func (c *Connector) settle(ctx context.Context, name string) (*links.Link, error) {
+	ctx, cancel := context.WithTimeout(ctx, settleWithin)
+	defer cancel()
+	for {
+		l, err := c.row(name)
+		if err != nil || l.Accepted || c.cfg.Node.Paused() != nil {
+			return nil, nil
+		}
+		s := c.stateOf(l)
+		s.mu.Lock()
+		settled, why := s.settled == l.Revision, s.err
+		s.mu.Unlock()
+		if settled {
+			return l, why
+		}
+		if sleep(ctx, settleLook) != nil {
+			return nil, nil
+		}
+	}
+}

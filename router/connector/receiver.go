@@ -1,0 +1,152 @@
+package connector
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/links"
+)
+
+// receiver is this cluster as the destination of a link.
+type receiver struct {
+	node   Node
+	gate   *gate
+	link   string
+	prefix string
+	caller consensus.Caller
+	peer   event.Epoch // the source's epoch
+}
+
+var _ destination = (*receiver)(nil)
+
+func (r *receiver) cursor(context.Context) (event.Position, error) {
+	v := r.node.View()
+	defer v.Close()
+	l, err := links.Get(v, r.link)
+	if err != nil {
+		return 0, err
+	}
+	return l.Cursor, nil
+}
+
+// submit commits a batch after the batches of earlier calls. done is called once, and must not block.
+func (r *receiver) submit(ctx context.Context, b *batch, done func(error)) {
+	leave, err := r.gate.enter(ctx, b.catchesUp())
+	if err != nil {
+		done(err)
+		return
+	}
+	r.node.SubmitAs(r.caller, [][]byte{b.commit(r.link, r.peer, r.prefix)}, func(_ int, result []byte, failed *event.Error) {
+		leave()
+		var err error
+		if failed == nil {
+			failed, err = core.DecodeResultError(result)
+		}
+		if failed != nil {
+			err = failed
+		}
+		done(err)
+	})
+}
+
+func (r *receiver) open(ctx context.Context) writer {
+	return &submitter{ctx, r, make(chan chan error, maxUnderWay)}
+}
+
+// submitter is the writer of a receiver.
+type submitter struct {
+	ctx      context.Context
+	receiver *receiver
+	results  chan chan error
+}
+
+func (s *submitter) send(b *batch) {
+	result := make(chan error, 1)
+	s.results <- result
+	s.receiver.submit(s.ctx, b, func(err error) { result <- err })
+}
+
+func (s *submitter) result() error {
+	select {
+	case err := <-<-s.results:
+		return err
+	case <-s.ctx.Done():
+		return s.ctx.Err()
+	}
+}
+
+const (
+	// maxCatchingUp is how many batches that catch up are in the cluster at a time.
+	maxCatchingUp = 3
+	// maxYield is how many times as long as a batch the others get. So the batches keep a tenth of the time.
+	maxYield = 9
+	// maxPause bounds the pause after a batch that has waited for an election.
+	maxPause = time.Second
+)
+
+// gate makes the links that catch up yield to the cluster's other commits. After a batch, each commit that
+// waits gets as much time as the batch took, up to maxYield. All links of a node share the gate.
+type gate struct {
+	waiting func() int // commits that the leader has not answered
+	turns   chan struct{}
+
+	mu     sync.Mutex
+	inside int       // batches that have no result
+	left   time.Time // when the last batch that catches up had its result
+	until  time.Time // no such batch enters before
+}
+
+func newGate(waiting func() int) *gate {
+	return &gate{waiting: waiting, turns: make(chan struct{}, maxCatchingUp)}
+}
+
+// enter waits for a batch's turn. Call leave when the batch has its result.
+func (g *gate) enter(ctx context.Context, catchesUp bool) (leave func(), err error) {
+	if catchesUp {
+		if err := g.awaitTurn(ctx); err != nil {
+			return nil, err
+		}
+	}
+	began := time.Now()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.inside++
+	return func() {
+		waiting, now := g.waiting(), time.Now()
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		others := min(waiting-g.inside, maxYield)
+		if g.inside--; !catchesUp {
+			return
+		}
+		if took := min(now.Sub(began), now.Sub(g.left)); others > 0 {
+			g.until = now.Add(min(max(g.until.Sub(now), 0)+took*time.Duration(others), maxPause))
+		}
+		g.left = now
+		<-g.turns
+	}, nil
+}
+
+func (g *gate) awaitTurn(ctx context.Context) error {
+	select {
+	case g.turns <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	for {
+		g.mu.Lock()
+		pause := time.Until(g.until)
+		g.mu.Unlock()
+		if pause <= 0 {
+			return nil
+		}
+		if err := sleep(ctx, pause); err != nil {
+			<-g.turns
+			return err
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package connector
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net/url"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/pace"
+)
+
+// The events are compressed already.
+var callOptions = connect.WithClientOptions(
+	connect.WithCodec(wire.Binary{}), connect.WithReadMaxBytes(2*maxBatchBytes), connect.WithAcceptCompression("gzip", nil, nil))
+
+func (n *line) greet(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error) {
+	call := connect.NewClient[edriv1.LinkGreeting, edriv1.LinkWelcome](n.http, anyServer+edriv1connect.LinksGreetProcedure, callOptions)
+	response, err := call.CallUnary(ctx, connect.NewRequest(g))
+	if err != nil {
+		return nil, fromCall(err)
+	}
+	return response.Msg, nil
+}
+
+// remoteSource is the other side's journal.
+type remoteSource struct {
+	line  *line
+	epoch event.Epoch // of this side
+	selection
+}
+
+var _ source = (*remoteSource)(nil)
+
+func (s *remoteSource) read(ctx context.Context, after event.Position, yield func(*batch) error) error {
+	request := &edriv1.LinkPull{Name: s.line.link.PeerName, Epoch: s.epoch[:], After: uint64(after)}
+	for _, w := range s.wants {
+		request.Wants = append(request.Wants, &edriv1.LinkWant{Pattern: w.pattern, Since: w.since})
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	call := connect.NewClient[edriv1.LinkPull, edriv1.LinkBatch](s.line.http, anyServer+edriv1connect.LinksPullProcedure, callOptions)
+	stream, err := call.CallServerStream(ctx, connect.NewRequest(request))
+	if err != nil {
+		return fromCall(err)
+	}
+	defer func() {
+		cancel() // or Close would read on
+		_ = stream.Close()
+	}()
+	for stream.Receive() {
+		b, err := parseBatch(stream.Msg())
+		if err == nil {
+			err = s.check(b)
+		}
+		if err == nil {
+			err = yield(b)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return fromCall(stream.Err())
+}
+
+// check refuses a batch with an event that this side has not asked for. The maker's rights may allow much more.
+func (s *remoteSource) check(b *batch) error {
+	if b.skipped != nil {
+		return errBatch
+	}
+	for e := range b.entries() {
+		h, err := event.ScanHeader(e.event)
+		if err != nil || !s.admits(string(e.stream), &h) || !s.wantsType(h.Type, e.stamp) {
+			return event.Errorf(event.CodeInvalid, "the other side has sent its position %d, which the link does not receive", e.position)
+		}
+	}
+	return nil
+}
+
+// remoteDestination is the other cluster as a destination.
+type remoteDestination struct {
+	line  *line
+	epoch event.Epoch // of this side
+	greet func(context.Context) (*edriv1.LinkWelcome, error)
+}
+
+var _ destination = (*remoteDestination)(nil)
+
+func (d *remoteDestination) cursor(ctx context.Context) (event.Position, error) {
+	welcome, err := d.greet(ctx)
+	return event.Position(welcome.GetCursor()), err
+}
+
+func (d *remoteDestination) open(ctx context.Context) writer {
+	return &pusher{remoteDestination: d, ctx: ctx, pace: pace.New(ctx, d.line.link.Config.Rate, nil)}
+}
+
+// pusher is the writer of a remoteDestination. Its stream begins with the first batch.
+type pusher struct {
+	*remoteDestination
+	ctx    context.Context
+	pace   *pace.Pace
+	stream *connect.BidiStreamForClient[edriv1.LinkPush, edriv1.LinkPushed]
+}
+
+func (p *pusher) send(b *batch) {
+	l := p.line.link
+	if p.stream == nil {
+		call := connect.NewClient[edriv1.LinkPush, edriv1.LinkPushed](abort.Client{Next: p.line.http}, anyServer+edriv1connect.LinksPushProcedure, callOptions)
+		p.stream = call.CallBidiStream(p.ctx)
+		p.stream.RequestHeader().Set(abort.Header, "true")
+	}
+	m := b.message(l.Config.Rate > 0)
+	// If either fails, the stream has ended, and result tells why.
+	_ = p.pace.Wait(b.sent)
+	_ = p.stream.Send(&edriv1.LinkPush{Name: l.PeerName, Epoch: p.epoch[:], Batches: []*edriv1.LinkBatch{m}})
+}
+
+func (p *pusher) result() error {
+	pushed, err := p.stream.Receive()
+	if err != nil {
+		return fromCall(err)
+	}
+	if pushed.Error == nil {
+		return nil
+	}
+	encoded, err := proto.Marshal(pushed.Error)
+	if err != nil {
+		return fromCall(err)
+	}
+	return decodeError(encoded)
+}
+
+func decodeError(encoded []byte) error {
+	e, err := event.DecodeError(encoded)
+	if err != nil {
+		return event.Errorf(event.CodeUnavailable, "the other side's answer cannot be read: %v", err)
+	}
+	e.Message = "the other side says: " + e.Message
+	return e
+}
+
+// fromCall returns why a call has ended, as an *event.Error.
+func fromCall(err error) error {
+	var own *event.Error
+	var call *connect.Error
+	var certificate *tls.CertificateVerificationError
+	switch detail := wire.ErrorDetail(err); {
+	case err == nil, errors.Is(err, io.EOF):
+		return event.Errorf(event.CodeUnavailable, "the other side has closed the connection")
+	case errors.As(err, &own):
+		return own
+	case detail != nil:
+		return decodeError(detail)
+	case errors.As(err, &certificate):
+		return event.Errorf(event.CodeUnauthenticated, "%v; check the address, and give the link the other side's authority", certificate)
+	case !errors.As(err, &call):
+		return event.Errorf(event.CodeUnavailable, "%v", err)
+	case call.Code() == connect.CodeUnimplemented:
+		return event.Errorf(event.CodeInvalid, "the other side knows no links: upgrade it, or check the address")
+	case call.Code() == connect.CodeResourceExhausted && connect.IsWireError(err):
+		return event.Errorf(event.CodeTooLarge, "%s", call.Message())
+	}
+	return event.Errorf(event.CodeUnavailable, "%s", withoutURL(call))
+}
+
+// withoutURL returns the message of an error without the URL of the call, which is not the link's address.
+func withoutURL(call *connect.Error) string {
+	if inner := (*url.Error)(nil); errors.As(call, &inner) {
+		return inner.Err.Error()
+	}
+	return call.Message()
+}

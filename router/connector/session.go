@@ -1,0 +1,303 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/router/links"
+)
+
+const (
+	greetEvery = 5 * time.Second
+	// contactWithin bounds the greetings before the copy. Later greetings may wait behind batches.
+	contactWithin = 30 * time.Second
+	// The wait between two contacts doubles from the first to the last.
+	firstRetry = 50 * time.Millisecond
+	lastRetry  = 2 * time.Second
+)
+
+var (
+	// errRevised ends a session whose link has a newer revision.
+	errRevised = errors.New("the link has changed")
+	errSelf    = event.Errorf(event.CodeInvalid, "the address is this cluster's, or that of a restored copy of it; give the link another cluster's address")
+)
+
+// session runs one revision of a link that this side dials.
+type session struct {
+	*Connector
+	link  *links.Link // its positions are old
+	line  *line
+	state *state
+}
+
+// keep runs a link until ctx ends.
+func (c *Connector) keep(ctx context.Context, l *links.Link) {
+	s := &session{Connector: c, link: l, line: c.dial(l), state: c.stateOf(l)}
+	defer s.line.close()
+	if restored := l.Epoch != c.cfg.Node.Epoch(); restored || l.Paused {
+		s.state.enter(statePaused, nil, l.Revision)
+		for !restored && len(l.Peer) > 0 {
+			// The other side raises no alarm once it knows.
+			if _, err := s.greet(ctx); err == nil || sleep(ctx, greetEvery) != nil {
+				break
+			}
+		}
+		return
+	}
+	s.state.begin()
+	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+		at, began := s.line.at.Load(), time.Now()
+		err := s.contact(ctx)
+		if ctx.Err() != nil || errors.Is(err, errRevised) {
+			return
+		}
+		s.state.fail(err, s.line.addressAt(at), l.Revision)
+		s.line.passOver(at)
+		s.line.close()
+		if time.Since(began) > greetEvery {
+			wait = firstRetry
+		}
+		if sleep(ctx, wait/2+rand.N(wait/2)) != nil {
+			return
+		}
+	}
+}
+
+// contact joins the other side if need be, and then copies until something fails.
+func (s *session) contact(ctx context.Context) error {
+	within, cancel := context.WithTimeout(ctx, contactWithin)
+	err := s.join(within)
+	cancel()
+	if err != nil {
+		return err
+	}
+	s.state.enter(stateConnected, nil, s.link.Revision)
+	ctx, end := context.WithCancelCause(ctx)
+	var running sync.WaitGroup
+	for _, run := range []func(context.Context) error{s.send, s.receive, s.report} {
+		running.Go(func() { end(run(ctx)) })
+	}
+	running.Wait()
+	end(nil)
+	return context.Cause(ctx)
+}
+
+// current returns the link's row and this side's lineage.
+func (s *session) current() (*links.Link, origin.Lineage, error) {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	l, err := links.Get(v, s.link.Name)
+	if event.CodeOf(err) == event.CodeNotFound || err == nil && l.Revision != s.link.Revision {
+		return nil, nil, errRevised
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	own, err := v.Lineage()
+	return l, own, err
+}
+
+// join makes sure that both sides have the link, in their present epochs. If it changes this side's row, it
+// returns errRevised.
+func (s *session) join(ctx context.Context) error {
+	l, own, err := s.current()
+	if err != nil {
+		return err
+	}
+	found, err := s.line.greet(ctx, &edriv1.LinkGreeting{Lineage: own.Append(nil), Link: &edriv1.Link{Config: &edriv1.LinkConfig{As: l.Config.As}}})
+	if err != nil {
+		return err
+	}
+	peer, err := parseLineage(found.Lineage)
+	if err != nil {
+		return err
+	}
+	g, err := s.greeting(l, own)
+	if err != nil {
+		return err
+	}
+	if err := prepareJoin(g, l, own, peer, found); err != nil {
+		return err
+	}
+	if len(l.Peer) == 0 {
+		release, err := s.claim(peer.Cluster(), l)
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
+	welcome, err := s.line.greet(ctx, g)
+	if err != nil || !g.Join {
+		return err
+	}
+	if err := links.CheckName(welcome.Name); err != nil {
+		return err
+	}
+	err = s.propose(ctx, &links.Join{
+		Name: l.Name, Revision: l.Revision, Peer: peer, PeerName: welcome.Name,
+		Cursor: event.Position(welcome.Held), Held: event.Position(welcome.Cursor),
+	})
+	if err != nil {
+		return err
+	}
+	return errRevised
+}
+
+// prepareJoin decides whether a link may go on with the cluster that was found at its address, and completes
+// the greeting for that.
+func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage, found *edriv1.LinkWelcome) error {
+	epoch := peer.Current()
+	g.Epoch = epoch[:]
+	restored := epoch != l.Peer.Current()
+	switch {
+	case len(l.Peer) > 0 && peer.Cluster() != l.Peer.Cluster():
+		return event.Errorf(event.CodeInvalid, "another cluster is at the address: %s, and not %s; correct the address, or remove the link and create it again",
+			peer.Cluster(), l.Peer.Cluster())
+	case peer.Cluster() == own.Cluster():
+		return errSelf
+	case len(l.Peer) == 0:
+		g.Join, g.Start, g.From = true, uint64(l.Start), new(edriv1.Start)
+		return proto.Unmarshal([]byte(l.From), g.From)
+	case restored && !l.Resumed && !found.Resumed:
+		return event.Errorf(event.CodeEpochChanged, "the other side was restored; to go on from the last position that both sides share, run 'edri links resume %s'", l.Name)
+	case found.Name == "" && !l.Resumed:
+		return event.Errorf(event.CodeNotFound, "the other side has removed the link; remove it here too, or run 'edri links resume %s'", l.Name)
+	}
+	g.Join = restored || l.Resumed
+	g.Cursor = proto.Uint64(uint64(min(l.Cursor, l.Peer.Shared(peer))))
+	if g.Start = uint64(l.Held); restored {
+		g.Start = uint64(l.Start) // if its backup is older than the link, it has none of the copies
+	}
+	return nil
+}
+
+// claim keeps two new links from joining the same cluster at once.
+func (c *Connector) claim(cluster event.Epoch, l *links.Link) (release func(), err error) {
+	if _, taken := c.joining.LoadOrStore(cluster, l); taken {
+		return nil, event.Errorf(event.CodeUnavailable, "another link is joining the same cluster")
+	}
+	release = func() { c.joining.Delete(cluster) }
+	v := c.cfg.Node.View()
+	defer v.Close()
+	first, err := links.With(v, cluster)
+	if first != nil {
+		err = links.ErrSecond(first)
+	}
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return release, nil
+}
+
+func parseLineage(encoded []byte) (origin.Lineage, error) {
+	const maxBytes = 32 << 10
+	l, err := origin.ParseLineage(encoded[:min(len(encoded), maxBytes)])
+	if err != nil || l.Cluster().IsZero() || l.Current().IsZero() || len(encoded) > maxBytes {
+		return nil, event.Errorf(event.CodeInvalid, "the list of the cluster's epochs is malformed")
+	}
+	return l, nil
+}
+
+// greeting returns the greeting of a link that is joined.
+func (s *session) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGreeting, error) {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	status, err := s.describe(v, l)
+	if err != nil {
+		return nil, err
+	}
+	c, epoch := status.Config, l.Peer.Current()
+	c.To, c.Token, c.Ca, c.Cert, c.Key, status.Actor = nil, "", "", "", "", ""
+	g := &edriv1.LinkGreeting{Lineage: own.Append(nil), Id: l.ID, Epoch: epoch[:], Link: status}
+	if len(l.Peer) > 0 {
+		g.Cursor = proto.Uint64(uint64(l.Cursor))
+	}
+	return g, nil
+}
+
+// greet tells the other side this side's cursor, and lets retention go on up to the other side's.
+func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
+	l, own, err := s.current()
+	if err != nil {
+		return nil, err
+	}
+	g, err := s.greeting(l, own)
+	if err != nil {
+		return nil, err
+	}
+	welcome, err := s.line.greet(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	s.state.received.reaches(event.Position(welcome.End))
+	return welcome, s.hold(ctx, l, event.Position(welcome.Cursor))
+}
+
+// hold notes the other side's cursor, if the link keeps events for it.
+func (c *Connector) hold(ctx context.Context, l *links.Link, held event.Position) error {
+	if held == l.Held || l.Pin == 0 {
+		return nil
+	}
+	return c.propose(ctx, &links.Hold{Name: l.Name, Revision: l.Revision, Held: held})
+}
+
+func (s *session) report(ctx context.Context) error {
+	for {
+		if err := sleep(ctx, greetEvery); err != nil {
+			return err
+		}
+		if _, err := s.greet(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *session) send(ctx context.Context) error {
+	l := s.link
+	from := &journal{node: s.cfg.Node, watcher: s.watcher, link: l.Name, caller: s.maker(l), peer: l.Peer.Current(), selection: sends(l)}
+	return newCopier(from, &remoteDestination{s.line, l.Epoch, s.greet}, s.state.sent).run(ctx)
+}
+
+// sends returns the selection of the events that leave over a link.
+func sends(l *links.Link) selection {
+	return selection{wantsOf(l.Config.Sends()), l.Config.StreamPrefix, l.Peer.Cluster()}
+}
+
+// receive copies from the other side, and begins anew whenever the demand changes.
+func (s *session) receive(ctx context.Context) error {
+	l := s.link
+	to := &receiver{node: s.cfg.Node, gate: s.gate, link: l.Name, prefix: l.Config.Prefix, caller: s.maker(l), peer: l.Peer.Current()}
+	for {
+		wants, until := wantsOf(l.Config.Receive), ctx
+		end := func() {}
+		if len(l.Config.Share) > 0 {
+			d := s.demandOf(l.Name)
+			var cancel context.CancelFunc
+			until, cancel = context.WithCancel(ctx)
+			stop := context.AfterFunc(d.changed, cancel)
+			end = func() { stop(); cancel() }
+			if wants = slices.Concat(wants, d.wants); !d.known {
+				<-until.Done() // without the demand, the cursor would pass events that are wanted
+			}
+		}
+		err := until.Err()
+		if err == nil {
+			from := &remoteSource{s.line, l.Epoch, selection{wants: wants, streamPrefix: l.Config.StreamPrefix}}
+			err = newCopier(from, to, s.state.received).run(until)
+		}
+		changed := until.Err() != nil && ctx.Err() == nil
+		if end(); !changed {
+			return err
+		}
+	}
+}

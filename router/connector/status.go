@@ -1,0 +1,278 @@
+package connector
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/links"
+)
+
+// The states of edri.v1.Link.
+const (
+	stateConnecting = "connecting"
+	stateConnected  = "connected"
+	stateDown       = "down"
+	stateStopped    = "stopped"
+	statePaused     = "paused"
+)
+
+const (
+	alarmKind = "link "
+	// silentAfter is when the accepting side takes a link for down.
+	silentAfter = 3 * greetEvery
+	// A link raises an alarm if it is down for so long, at the dialling and at the accepting side, and if
+	// its events wait for so long.
+	alarmDown    = 15 * time.Second
+	alarmSilent  = time.Minute
+	alarmStalled = time.Minute
+	// The status looks at so many positions for an event that waits. A switch has many links.
+	lookDialled  = 2 * movePositions
+	lookAccepted = 10_000
+)
+
+// state is what the leader knows of a link beyond its row.
+type state struct {
+	id             uint64
+	sent, received *flow
+
+	mu      sync.Mutex
+	name    string
+	since   time.Time
+	err     error
+	settled uint64 // the revision that the state is about
+	// Of a link that the other side dials.
+	heard  time.Time
+	report *edriv1.Link
+}
+
+func (c *Connector) stateOf(l *links.Link) *state {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.states[l.Name]
+	if s == nil || s.id != l.ID {
+		s = &state{id: l.ID, sent: newFlow(), received: newFlow(), name: stateConnecting, since: time.Now()}
+		c.states[l.Name] = s
+	}
+	return s
+}
+
+// forgetDeleted drops the states of deleted links. It reads the links under the lock, so that it
+// cannot miss a link whose state is new.
+func (c *Connector) forgetDeleted() ([]*links.Link, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	list, err := c.all()
+	maps.DeleteFunc(c.states, func(name string, _ *state) bool {
+		_, there := slices.BinarySearchFunc(list, name, func(l *links.Link, name string) int { return cmp.Compare(l.Name, name) })
+		return !there
+	})
+	return list, err
+}
+
+// begin ends a pause.
+func (s *state) begin() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.name == statePaused {
+		s.name, s.since = stateConnecting, time.Now()
+	}
+}
+
+func (s *state) enter(name string, err error, revision uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if failed := s.err != nil && err != nil; name != s.name && !failed {
+		s.since = time.Now()
+	}
+	s.name, s.err, s.settled = name, err, revision
+}
+
+// fail notes why a contact at an address has ended.
+func (s *state) fail(err error, address string, revision uint64) {
+	switch event.CodeOf(err) {
+	case event.CodeDenied, event.CodeUnauthenticated, event.CodeExists, event.CodeEpochChanged, event.CodeNotFound, event.CodeInvalid:
+		s.enter(stateStopped, err, revision)
+	default:
+		s.enter(stateDown, event.Errorf(event.CodeUnavailable, "%s: %s", address, messageOf(err)), revision)
+	}
+}
+
+func messageOf(err error) string {
+	if e := event.AsError(err); e.Code != event.CodeInternal {
+		return printable(e.Message)
+	}
+	return printable(err.Error())
+}
+
+// hear notes a greeting of the other side.
+func (s *state) hear(report *edriv1.Link) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.heard) > silentAfter {
+		s.since = time.Now()
+	}
+	s.heard, s.report = time.Now(), report
+}
+
+// condition is a link's state for people.
+type condition struct {
+	state  string
+	since  time.Time
+	reason string
+	alarms bool
+	// report is the other side's status, if it dials and is heard.
+	report *edriv1.Link
+}
+
+func (c *Connector) conditionOf(l *links.Link) condition {
+	s := c.stateOf(l)
+	sent, _ := s.sent.message(0)
+	received, _ := s.received.message(0)
+	stalled := max(s.sent.stalled(), s.received.stalled())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k := condition{state: s.name, since: s.since}
+	switch {
+	case l.Epoch != c.cfg.Node.Epoch():
+		k.state, k.alarms = statePaused, true
+		k.reason = fmt.Sprintf("this cluster was restored; unless it is a copy and the original still runs, run 'edri links resume %s'", l.Name)
+	case l.Paused:
+		k.state, k.reason = statePaused, l.Note
+	case l.PeerPaused:
+		k.state, k.reason = statePaused, "the other side has paused it"
+	case l.Accepted && time.Since(s.heard) <= silentAfter:
+		k.state, k.report = stateConnected, s.report
+		k.refused(s.report.GetReceived().GetRefused(), s.report.GetSent().GetRefused(), "at the other side")
+	case l.Accepted && time.Since(s.since) > silentAfter:
+		if k.state, k.reason = stateDown, "the other side does not call"; !s.heard.IsZero() {
+			k.since = s.heard
+		}
+		k.alarms = time.Since(k.since) > alarmSilent
+	case s.err != nil:
+		k.reason, k.alarms = messageOf(s.err), s.name == stateStopped || time.Since(s.since) > alarmDown
+	case s.name == stateConnecting:
+		k.alarms, k.reason = !l.Accepted && time.Since(s.since) > alarmDown, "the other side has not answered yet"
+	case s.name == stateConnected:
+		if stalled > alarmStalled {
+			k.alarms, k.reason = true, fmt.Sprintf("events wait, and none has arrived for %v", stalled.Round(time.Minute))
+		}
+		k.refused(sent.Refused, received.Refused, "with 'edri links skip "+l.Name+"'")
+	}
+	return k
+}
+
+// refused stops the link if an event is refused on its way out or in.
+func (k *condition) refused(sent, received *edriv1.LinkRefusal, how string) {
+	r, who := sent, "the other side"
+	if r == nil {
+		r, who = received, "this cluster"
+	}
+	if r != nil {
+		k.state, k.alarms = stateStopped, true
+		k.reason = fmt.Sprintf("%s refuses the event with source %q and id %q, position %d at its sender: %s; remove the cause, or skip the event %s",
+			who, printable(r.Source), printable(r.Id), r.Position, printable(r.Reason), how)
+	}
+}
+
+func (c *Connector) alarm(list []*links.Link) {
+	var subjects []string
+	for _, l := range list {
+		if k := c.conditionOf(l); k.alarms {
+			subjects = append(subjects, alarmKind+l.Name)
+			state := k.state
+			if state == stateConnected {
+				state = "stalled"
+			}
+			c.cfg.Node.Alarm(alarmKind+l.Name, fmt.Sprintf("link %s is %s: %s", l.Name, state, k.reason))
+		}
+	}
+	c.cfg.Node.ClearAlarms(alarmKind, subjects)
+}
+
+// describe returns a link's status.
+func (c *Connector) describe(v *core.View, l *links.Link) (*edriv1.Link, error) {
+	own, err := v.Lineage()
+	if err != nil {
+		return nil, err
+	}
+	k, s, now := c.conditionOf(l), c.stateOf(l), c.cfg.Node.Now()
+	m := &edriv1.Link{
+		Name: l.Name, Config: new(edriv1.LinkConfig), Accepted: l.Accepted, Actor: l.Actor, Cluster: own.Cluster().String(),
+		PeerName: l.PeerName, State: k.state, Since: k.since.UnixNano(), Reason: k.reason,
+	}
+	if err := proto.Unmarshal(l.Config.Encode(), m.Config); err != nil {
+		return nil, err
+	}
+	if len(l.Peer) > 0 {
+		m.Peer = l.Peer.Cluster().String()
+	}
+	var begun bool
+	m.Received, _ = s.received.message(now)
+	if m.Sent, begun = s.sent.message(now); !begun {
+		m.Sent.Cursor = uint64(l.Held)
+	}
+	if k.report != nil {
+		m.Sent, m.Received = copyOf(k.report.Received), copyOf(k.report.Sent)
+	}
+	m.Received.Cursor, m.Received.End = uint64(l.Cursor), max(m.Received.End, uint64(l.Cursor))
+	m.Sent.End = uint64(v.Journal().Last())
+	if k.report != nil {
+		return m, nil
+	}
+	selection, look := sends(l), event.Position(lookDialled)
+	if l.Accepted {
+		look = lookAccepted
+	}
+	oldest, err := selection.oldest(v, event.Position(m.Sent.Cursor), look)
+	if event.CodeOf(err) == event.CodeCompacted {
+		err = nil // a file went while it was looked at
+	}
+	setBehind(m.Sent, oldest, now)
+	return m, err
+}
+
+func copyOf(f *edriv1.LinkFlow) *edriv1.LinkFlow { return proto.CloneOf(cmp.Or(f, &edriv1.LinkFlow{})) }
+
+// list returns the status of the links that are not hidden. hides may be nil.
+func (c *Connector) list(hides func(name string) bool) (*edriv1.ListLinksResponse, error) {
+	v := c.cfg.Node.View()
+	defer v.Close()
+	own, err := v.Lineage()
+	if err != nil {
+		return nil, err
+	}
+	all, err := links.All(v)
+	if err != nil {
+		return nil, err
+	}
+	response := &edriv1.ListLinksResponse{Cluster: own.Cluster().String()}
+	for _, l := range slices.DeleteFunc(all, func(l *links.Link) bool { return hides != nil && hides(l.Name) }) {
+		m, err := c.describe(v, l)
+		if err != nil {
+			return nil, err
+		}
+		response.Links = append(response.Links, m)
+	}
+	return response, nil
+}
+
+// Stats returns the links that are not hidden, for metrics. It returns none unless the node leads.
+func (c *Connector) Stats(hides func(name string) bool) ([]*edriv1.Link, error) {
+	c.mu.Lock()
+	leads := c.leads
+	c.mu.Unlock()
+	if !leads {
+		return nil, nil
+	}
+	response, err := c.list(hides)
+	return response.GetLinks(), err
+}

@@ -1,0 +1,63 @@
+package links
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// Config has the settings of a link; see edri.v1.LinkConfig, whose encoding it has.
+type Config struct {
+	To                                []string
+	Token, CA, Cert, Key              string
+	Send, Receive, Ask, Answer, Share []string
+	StreamPrefix, Prefix, As          string
+	Rate                              int64
+	MaxHoldAge                        time.Duration
+	MaxHoldBytes                      int64
+}
+
+// fields returns the fields in the order of their numbers, which begin at 1.
+func (c *Config) fields() []any {
+	return []any{
+		&c.To, &c.Token, &c.CA, &c.Cert, &c.Key, &c.Send, &c.Receive, &c.Ask, &c.Answer, &c.Share,
+		&c.StreamPrefix, &c.Prefix, &c.As, &c.Rate, (*int64)(&c.MaxHoldAge), &c.MaxHoldBytes,
+	}
+}
+
+// Encode returns the config as an edri.v1.LinkConfig.
+func (c *Config) Encode() []byte { return encode(nil, c.fields()...) }
+
+// DecodeConfig is the inverse of Encode.
+func DecodeConfig(b []byte) (c Config, err error) {
+	err = decode(b, c.fields()...)
+	return c, err
+}
+
+// Sends returns the patterns of the events that the other side may get from this side.
+func (c *Config) Sends() []string { return slices.Concat(c.Send, c.Share) }
+
+// Hold returns up to which age and bytes this side keeps events for the other side.
+func (c *Config) Hold() (time.Duration, uint64) {
+	return cmp.Or(c.MaxHoldAge, event.DefaultMaxHoldAge), uint64(cmp.Or(c.MaxHoldBytes, event.DefaultMaxHoldBytes))
+}
+
+// Overlaps reports whether the link may send an event whose stream and type begin with the prefixes.
+func (c *Config) Overlaps(streamPrefix, typePrefix string) bool {
+	if !strings.HasPrefix(streamPrefix, c.StreamPrefix) && !strings.HasPrefix(c.StreamPrefix, streamPrefix) ||
+		strings.HasPrefix(typePrefix, event.OwnTypePrefix) || IsReserved(streamPrefix) {
+		return false
+	}
+	return slices.ContainsFunc(c.Sends(), func(pattern string) bool {
+		begin, open := strings.CutSuffix(pattern, "*")
+		return strings.HasPrefix(begin, typePrefix) || open && strings.HasPrefix(typePrefix, begin)
+	})
+}
+
+// IsReserved reports whether a stream is one of edri's own. No link copies such a stream.
+func IsReserved(stream string) bool {
+	return strings.HasPrefix(stream, event.KeyStreamPrefix) || strings.HasPrefix(stream, event.RunStreamPrefix) || strings.HasPrefix(stream, "edri/")
+}

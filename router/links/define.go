@@ -1,0 +1,130 @@
+package links
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ops"
+)
+
+// Set makes a link that this side dials, or replaces its config.
+type Set struct {
+	Name   string
+	Config Config
+	// Create and Update say whether the link may be absent, and whether it may be there.
+	Create, Update bool
+	// Of a new link; see Link.
+	From         string
+	Start, Ruled event.Position
+}
+
+func (*Set) number() uint32 { return ops.SetLink }
+
+func (o *Set) fields() []any {
+	return []any{&o.Name, &o.Config, &o.Create, &o.Update, &o.From, &o.Start, &o.Ruled}
+}
+
+func set(tx *core.Tx, o *Set) ([]byte, error) {
+	l, err := getter(tx.Get).find(o.Name)
+	switch {
+	case err != nil:
+		return nil, err
+	case l == nil && !o.Create:
+		return nil, errMissing(o.Name)
+	case l == nil:
+		if l, err = newLink(tx, o.Name); err != nil {
+			return nil, err
+		}
+		l.ID, l.From, l.Start, l.Held, l.Ruled = tx.Incarnation(), o.From, o.Start, o.Start, o.Ruled
+	case !o.Update:
+		return nil, event.Errorf(event.CodeExists, "link %q exists", o.Name)
+	case l.Accepted:
+		return nil, event.Errorf(event.CodeInvalid, "the other side dials link %q; change it there", o.Name)
+	case l.Actor == tx.Principal() && bytes.Equal(l.Config.Encode(), o.Config.Encode()):
+		return nil, nil
+	}
+	l.Config, l.Actor = o.Config, tx.Principal()
+	return nil, revise(tx, l, max(l.Pin, l.Held+1))
+}
+
+// newLink returns the row of a link that is not there yet, if there is room for it.
+func newLink(tx *core.Tx, name string) (*Link, error) {
+	it := tx.Scan([]byte{kindLink}, []byte{kindLink + 1}, false)
+	defer it.Close()
+	n := int64(1)
+	for it.Next() {
+		n++
+	}
+	if n > maxLinks {
+		return nil, event.Errorf(event.CodeQuotaExceeded, "the cluster has %d links, which is the limit", maxLinks)
+	}
+	if err := it.Err(); err != nil {
+		return nil, fmt.Errorf("count links: %w", err)
+	}
+	own, err := tx.Lineage()
+	return &Link{Name: name, Epoch: own.Current()}, err
+}
+
+// revise writes a link as a new revision, which keeps the events from a position on.
+func revise(tx *core.Tx, l *Link, keep event.Position) error {
+	if err := movePin(tx, l, keep); err != nil {
+		return err
+	}
+	l.Revision = tx.Incarnation()
+	put(tx, l)
+	tx.Note(struct{}{})
+	return nil
+}
+
+// Control pauses, resumes or deletes a link.
+type Control struct {
+	Name                  string
+	Pause, Resume, Delete bool
+	Note                  string
+	// ID is the link's; 0: any.
+	ID uint64
+}
+
+func (*Control) number() uint32 { return ops.ControlLink }
+
+func (o *Control) fields() []any {
+	return []any{&o.Name, &o.Pause, &o.Resume, &o.Delete, &o.Note, &o.ID}
+}
+
+func control(tx *core.Tx, o *Control) ([]byte, error) {
+	l, err := getter(tx.Get).link(o.Name)
+	switch {
+	case err != nil:
+		return nil, err
+	case o.ID != 0 && o.ID != l.ID:
+		return nil, errMissing(o.Name)
+	case o.Delete:
+		remove(tx, l)
+		return nil, nil
+	case o.Pause:
+		l.Paused, l.Note, l.Resumed = true, o.Note, false
+	case o.Resume:
+		own, err := tx.Lineage()
+		if err != nil {
+			return nil, err
+		}
+		l.Paused, l.Note, l.Resumed, l.Epoch = false, "", true, own.Current()
+		if l.Accepted {
+			l.Actor = ""
+		}
+	}
+	return nil, revise(tx, l, l.Pin)
+}
+
+func remove(tx *core.Tx, l *Link) {
+	if l.Pin != 0 {
+		tx.Unpin(l.Pin, []byte(l.Name))
+	}
+	if len(l.Peer) > 0 {
+		tx.Delete(peerKey(l.Peer.Cluster()))
+	}
+	tx.Delete(linkKey(l.Name))
+	tx.Note(struct{}{})
+}

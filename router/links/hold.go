@@ -1,0 +1,76 @@
+package links
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/log"
+)
+
+// Hold tells a link where the other side's cursor stands, or gives up events whose hold has passed.
+type Hold struct {
+	Name string
+	// Revision is the link's.
+	Revision uint64
+	Held     event.Position
+	// Release is the first position to keep; 0: the position after Held.
+	Release event.Position
+}
+
+func (*Hold) number() uint32 { return ops.HoldForLink }
+
+func (o *Hold) fields() []any { return []any{&o.Name, &o.Revision, &o.Held, &o.Release} }
+
+func hold(tx *core.Tx, o *Hold) ([]byte, error) {
+	l, err := getter(tx.Get).find(o.Name)
+	if err != nil || l == nil || l.Revision != o.Revision {
+		return nil, err
+	}
+	keep := max(l.Pin, o.Release)
+	if o.Release == 0 {
+		l.Held, keep = o.Held, o.Held+1
+	}
+	if err := movePin(tx, l, keep); err != nil {
+		return nil, err
+	}
+	put(tx, l)
+	return nil, nil
+}
+
+// movePin keeps the events from a position on, as far as they are there. A link that sends nothing keeps none.
+func movePin(tx *core.Tx, l *Link, keep event.Position) error {
+	if l.Pin != 0 {
+		tx.Unpin(l.Pin, []byte(l.Name))
+	}
+	if l.Pin = 0; len(l.Config.Sends()) == 0 {
+		return nil
+	}
+	l.Pin = max(keep, tx.First())
+	return tx.Pin(l.Pin, []byte(l.Name))
+}
+
+// holds implements core.StateMachine.Holds.
+func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
+	l, err := Get(v, string(p.Name))
+	if err == nil {
+		age, bytes = l.Config.Hold()
+	}
+	return age, bytes, err
+}
+
+// needs implements core.StateMachine.Needs. It does not look at the events. So a rule that overlaps the
+// link passes the pin only after the hold, and the reader can tell a gap from the rule alone.
+func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
+	l, err := Get(v, string(p.Name))
+	if err != nil || !l.Config.Overlaps(q.StreamPrefix, q.TypePrefix) {
+		return 0, err
+	}
+	return max(p.Position, q.From), nil
+}
+
+// owner implements core.StateMachine.Owner.
+func owner(_ *core.View, p core.Pin) (core.Owner, error) {
+	return core.Owner{Kind: "link", Name: string(p.Name), Read: Right(core.Read, string(p.Name))}, nil
+}

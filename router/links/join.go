@@ -1,0 +1,124 @@
+package links
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/origin"
+)
+
+// Join binds a link to the present epochs of both sides. The accepting side commits it first.
+type Join struct {
+	Name     string
+	ID       uint64
+	Accepted bool
+	Peer     origin.Lineage
+	PeerName string
+	// Cursor is where the cursor begins, if the link has none.
+	Cursor event.Position
+	// Held is the other side's cursor. At the accepting side of a fresh link, it is where that cursor begins.
+	Held event.Position
+
+	// Of the dialling side: the link's revision when the contact began.
+	Revision uint64
+
+	// Of the accepting side. Fresh says that the dialling side has never joined. Resume lets the link be
+	// made, or go on in other epochs.
+	Config                    Config
+	Fresh, Resume, PeerPaused bool
+	Ruled                     event.Position
+}
+
+func (*Join) number() uint32 { return ops.JoinLink }
+
+func (o *Join) fields() []any {
+	return []any{
+		&o.Name, &o.ID, &o.Accepted, &o.Peer, &o.PeerName, &o.Cursor, &o.Held, &o.Revision,
+		&o.Config, &o.Fresh, &o.Resume, &o.PeerPaused, &o.Ruled,
+	}
+}
+
+func join(tx *core.Tx, o *Join) ([]byte, error) {
+	own, err := tx.Lineage()
+	if err != nil {
+		return nil, err
+	}
+	other, err := getter(tx.Get).with(o.Peer.Cluster())
+	if err != nil {
+		return nil, err
+	}
+	if other != nil && (other.Name != o.Name || other.Accepted != o.Accepted) {
+		return nil, ErrSecond(other)
+	}
+	var l *Link
+	if o.Accepted {
+		l, err = accept(tx, o, other, own.Current())
+	} else {
+		l, err = dialled(tx, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(l.Peer) == 0 {
+		l.Cursor = o.Cursor
+	} else {
+		shared := l.Peer.Shared(o.Peer)
+		l.Cursor, l.Gap = min(l.Cursor, shared), min(l.Gap, shared)
+	}
+	l.Peer, l.PeerName, l.Epoch, l.Resumed, l.Held = o.Peer, o.PeerName, own.Current(), false, o.Held
+	if o.Fresh {
+		l.Held = l.Start
+	}
+	tx.Put(peerKey(o.Peer.Cluster()), []byte(l.Name))
+	return nil, revise(tx, l, l.Held+1)
+}
+
+// ErrSecond is the error of a link with a cluster that has a link already.
+func ErrSecond(first *Link) error {
+	return event.Errorf(event.CodeExists, "the two clusters have a link already, %q; change that link, or remove it first", first.Name)
+}
+
+// dialled returns the dialling side's row, unless somebody has changed it during the contact.
+func dialled(tx *core.Tx, o *Join) (*Link, error) {
+	l, err := getter(tx.Get).link(o.Name)
+	if err == nil && l.Revision != o.Revision {
+		return nil, event.Errorf(event.CodeRevisionConflict, "link %q has changed", o.Name)
+	}
+	return l, err
+}
+
+// accept returns the accepting side's row. l is the link with the same cluster, if there is one.
+func accept(tx *core.Tx, o *Join, l *Link, own event.Epoch) (_ *Link, err error) {
+	if l != nil {
+		samePeer := l.Peer.Current() == o.Peer.Current()
+		switch {
+		case l.Actor != "" && l.Actor != tx.Principal():
+			return nil, errActor(l)
+		case l.Paused:
+			return nil, errPaused(l)
+		case o.Fresh && o.ID > l.ID && samePeer: // the other side has removed the link while it was away
+			remove(tx, l)
+			l = nil
+		case o.Fresh && o.ID != l.ID:
+			return nil, ErrSecond(l)
+		case !o.Resume && (o.ID != l.ID || !samePeer || l.Epoch != own):
+			return nil, errEpoch(l)
+		}
+	}
+	if l == nil {
+		switch taken, err := getter(tx.Get).find(o.Name); {
+		case err != nil:
+			return nil, err
+		case !o.Resume:
+			return nil, errMissing(o.Name)
+		case taken != nil:
+			return nil, event.Errorf(event.CodeRevisionConflict, "another link has just taken the name %q", o.Name)
+		}
+		if l, err = newLink(tx, o.Name); err != nil {
+			return nil, err
+		}
+		l.Accepted, l.Start, l.Ruled = true, o.Held, o.Ruled
+	}
+	l.ID, l.Config, l.Actor, l.PeerPaused = o.ID, o.Config, tx.Principal(), o.PeerPaused
+	return l, nil
+}

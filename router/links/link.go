@@ -1,0 +1,179 @@
+package links
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/store"
+)
+
+const (
+	kindLink   = 'l'
+	kindPeer   = 'p'
+	rowVersion = 1
+
+	maxLinks     = 2000
+	maxNameBytes = 64
+)
+
+// Link is the row of a link.
+type Link struct {
+	Name string
+	// ID is the link's incarnation at the dialling side.
+	ID uint64
+	// Revision changes with every field but the positions.
+	Revision uint64
+	Config   Config
+	// Accepted says that the other side dials.
+	Accepted bool
+	// Actor is the link's maker, or the principal as whom the other side calls. Empty: anonymous.
+	Actor string
+
+	Paused bool
+	Note   string
+	// Resumed lets the next join go on in other epochs.
+	Resumed bool
+	// Epoch is this side's epoch in which the link was made, resumed or joined.
+	Epoch event.Epoch
+
+	// Peer is the other side's lineage, empty before the first contact.
+	Peer       origin.Lineage
+	PeerName   string
+	PeerPaused bool
+
+	// From is the edri.v1.Start for the other side's journal.
+	From string
+	// Cursor and Gap are positions of the other side: what has arrived, and what was reported as lost.
+	Cursor, Gap event.Position
+	// Start is where the other side's cursor began, Held where it was last said to be.
+	Start, Held event.Position
+	// Pin is the first position that the link keeps from retention; 0: none.
+	Pin event.Position
+	// Ruled is up to where rules of retention had ended events before the link began.
+	Ruled event.Position
+}
+
+// Open reports whether events and requests may cross the link in an epoch of this side.
+func (l *Link) Open(epoch event.Epoch) bool { return len(l.Peer) > 0 && !l.Paused && l.Epoch == epoch }
+
+// Admits returns why a principal may not copy over the link, between two epochs.
+func (l *Link) Admits(principal string, own, peer event.Epoch) error {
+	switch {
+	case l.Actor != principal && (l.Actor != "" || !l.Accepted):
+		return errActor(l)
+	case l.Paused:
+		return errPaused(l)
+	case l.Epoch != own || l.Peer.Current() != peer || peer.IsZero():
+		return errEpoch(l)
+	}
+	return nil
+}
+
+func errActor(l *Link) error {
+	return event.Errorf(event.CodeDenied, "link %q belongs to another principal; resume it at the accepting side to let a new one take it", l.Name)
+}
+
+func errPaused(l *Link) error {
+	return event.Errorf(event.CodeUnavailable, "link %q is paused", l.Name)
+}
+
+func errEpoch(l *Link) error {
+	return event.Errorf(event.CodeEpochChanged, "link %q was joined in other epochs: a side was restored, or a restored copy has taken the link", l.Name)
+}
+
+func errMissing(name string) error {
+	return event.Errorf(event.CodeNotFound, "link %q does not exist", name)
+}
+
+// CheckName returns why a text is not the name of a link.
+func CheckName(name string) error {
+	odd := func(r rune) bool {
+		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '.' || r == '_' || r == '-')
+	}
+	if name == "" || len(name) > maxNameBytes || strings.ContainsFunc(name, odd) {
+		return event.Errorf(event.CodeInvalid, "link %.80q: a name has 1 to %d letters, digits, '.', '_' and '-'", name, maxNameBytes)
+	}
+	return nil
+}
+
+func (l *Link) fields() []any {
+	return []any{
+		&l.Name, &l.ID, &l.Revision, &l.Config, &l.Accepted, &l.Actor, &l.Paused, &l.Note, &l.Resumed, &l.Epoch,
+		&l.Peer, &l.PeerName, &l.PeerPaused, &l.From, &l.Cursor, &l.Gap, &l.Start, &l.Held, &l.Pin, &l.Ruled,
+	}
+}
+
+func linkKey(name string) []byte { return append([]byte{kindLink}, name...) }
+
+func peerKey(cluster event.Epoch) []byte { return append([]byte{kindPeer}, cluster[:]...) }
+
+// parseLink reads a row: 1 version | fields.
+func parseLink(row []byte) (*Link, error) {
+	l := new(Link)
+	if len(row) == 0 || row[0] != rowVersion {
+		return nil, fmt.Errorf("%w: version of a link's row", store.ErrCorrupt)
+	}
+	if err := decode(row[1:], l.fields()...); err != nil {
+		return nil, fmt.Errorf("%w: row of a link: %v", store.ErrCorrupt, err)
+	}
+	return l, nil
+}
+
+func put(tx *core.Tx, l *Link) { tx.Put(linkKey(l.Name), encode([]byte{rowVersion}, l.fields()...)) }
+
+// getter reads the machine's table, in a transaction or a view.
+type getter func(key []byte) ([]byte, error)
+
+func in(v *core.View) getter {
+	return func(key []byte) ([]byte, error) { return v.Get(machineName, key) }
+}
+
+// find returns a link, nil if there is none.
+func (get getter) find(name string) (*Link, error) {
+	row, err := get(linkKey(name))
+	if row == nil || err != nil {
+		return nil, err
+	}
+	return parseLink(row)
+}
+
+// link returns a link, or not_found.
+func (get getter) link(name string) (*Link, error) {
+	l, err := get.find(name)
+	if l == nil && err == nil {
+		err = errMissing(name)
+	}
+	return l, err
+}
+
+// with returns the link with a cluster, nil if there is none.
+func (get getter) with(cluster event.Epoch) (*Link, error) {
+	name, err := get(peerKey(cluster))
+	if name == nil || err != nil {
+		return nil, err
+	}
+	return get.find(string(name))
+}
+
+// Get returns a link, or *event.Error not_found.
+func Get(v *core.View, name string) (*Link, error) { return in(v).link(name) }
+
+// With returns the link with another cluster, nil if there is none.
+func With(v *core.View, cluster event.Epoch) (*Link, error) { return in(v).with(cluster) }
+
+// All returns the links in the order of their names.
+func All(v *core.View) (list []*Link, err error) {
+	it := v.Scan(machineName, []byte{kindLink}, []byte{kindLink + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		l, err := parseLink(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, l)
+	}
+	return list, it.Err()
+}

@@ -1,0 +1,74 @@
+package links
+
+import (
+	"sync"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ops"
+)
+
+const machineName = "links"
+
+// Machine is the replicated state machine of links.
+type Machine struct {
+	mu      sync.Mutex
+	changed chan struct{}
+}
+
+// New returns the state machine of a node.
+func New() *Machine { return &Machine{changed: make(chan struct{})} }
+
+// StateMachine returns the machine with its table of operations.
+func (m *Machine) StateMachine() core.StateMachine {
+	return core.StateMachine{
+		Name: machineName, Holds: holds, Needs: needs, Owner: owner,
+		Observe: func(uint64, []any) { m.signal() },
+		Opened:  func(*core.View) error { m.signal(); return nil },
+		Ops: []core.Row{
+			core.Op(ops.Receive, "receive", decodeAs[Receive], checkReceive, receive).Since(feature.Links).Leads().
+				Needs(func(o *Receive) []core.Right { return []core.Right{Right(core.Connect, o.Link)} }),
+			core.Op(ops.SetLink, "set_link", decodeAs[Set], nil, set).Since(feature.Links),
+			core.Op(ops.ControlLink, "control_link", decodeAs[Control], nil, control).Since(feature.Links).Spares(),
+			core.Op(ops.JoinLink, "join_link", decodeAs[Join], nil, join).Since(feature.Links),
+			core.Op(ops.HoldForLink, "hold_for_link", decodeAs[Hold], nil, hold).Since(feature.Links).Spares(),
+		},
+	}
+}
+
+// Right returns the right to do something to a link.
+func Right(verb core.Verb, name string) core.Right {
+	return core.Right{Verb: verb, Object: core.Links, Name: name}
+}
+
+// Changed returns a channel that is closed when a link is made or deleted or gets a new revision, and
+// when the node gets another state. Call it before you take the view.
+func (m *Machine) Changed() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.changed
+}
+
+func (m *Machine) signal() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	close(m.changed)
+	m.changed = make(chan struct{})
+}
+
+// Op is an operation of the machine.
+type Op interface {
+	number() uint32
+	fields() []any
+}
+
+// Encode returns an operation's number and its message.
+func Encode(o Op) (number uint32, body []byte) { return o.number(), encode(nil, o.fields()...) }
+
+func decodeAs[T any, P interface {
+	*T
+	Op
+}](body []byte) (P, error) {
+	o := P(new(T))
+	return o, decode(body, o.fields()...)
+}

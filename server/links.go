@@ -1,0 +1,82 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/router/connector"
+)
+
+// openConnector makes the connector, which needs the open node and the rights.
+func (s *Server) openConnector() {
+	s.connector = connector.New(connector.Config{
+		Node: s.node, Links: s.machines.Links, Secrets: string(s.cfg.secretsDir()), Logger: s.logger,
+		Grants: func(maker string) (consensus.Grants, uint64) {
+			return s.rights.GrantsOf(cmp.Or(maker, access.Anonymous))
+		},
+	})
+	close(s.connected)
+}
+
+// leadLinks runs the copies. A node may lead before New has made its connector.
+func (s *Server) leadLinks(ctx context.Context, _ *consensus.Node) error {
+	select {
+	case <-s.connected:
+		return s.connector.Lead(ctx)
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// linksCollector reports the links that one caller may read.
+type linksCollector struct {
+	connector *connector.Connector
+	hides     func(name string) bool // nil: none
+}
+
+var _ prometheus.Collector = (*linksCollector)(nil)
+
+var (
+	descLinkUp      = gaugeDesc("link_up", "1 if the link is connected and no event stops it.", "link")
+	descLinkPaused  = gaugeDesc("link_paused", "1 if the link is paused.", "link")
+	descLinkBehind  = gaugeDesc("link_lag_positions", "Positions from the oldest event that waits to the source's end, chosen or not; 0 if none waits.", "link", "direction")
+	descLinkOldest  = gaugeDesc("link_oldest_event_seconds", "Age of the oldest event that waits, or 0.", "link", "direction")
+	descLinkEvents  = gaugeDesc("link_events_total", "Copied events.", "link", "direction")
+	descLinkTraffic = gaugeDesc("link_bytes_total", "Compressed bytes of the copied events.", "link", "direction")
+)
+
+// Describe implements prometheus.Collector.
+func (c *linksCollector) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{descLinkUp, descLinkPaused, descLinkBehind, descLinkOldest, descLinkEvents, descLinkTraffic} {
+		ch <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c *linksCollector) Collect(ch chan<- prometheus.Metric) {
+	list, err := c.connector.Stats(c.hides)
+	if err != nil {
+		ch <- prometheus.NewInvalidMetric(descLinkUp, err)
+		return
+	}
+	for _, l := range list {
+		put := func(d *prometheus.Desc, t prometheus.ValueType, v float64, direction ...string) {
+			ch <- prometheus.MustNewConstMetric(d, t, v, append([]string{l.Name}, direction...)...) // names are ASCII
+		}
+		put(descLinkUp, prometheus.GaugeValue, oneIf(l.State == string(client.LinkConnected)))
+		put(descLinkPaused, prometheus.GaugeValue, oneIf(l.State == string(client.LinkPaused)))
+		for direction, f := range map[string]*edriv1.LinkFlow{"sent": l.Sent, "received": l.Received} {
+			put(descLinkBehind, prometheus.GaugeValue, float64(f.Behind), direction)
+			put(descLinkOldest, prometheus.GaugeValue, time.Duration(f.Lag).Seconds(), direction)
+			put(descLinkEvents, prometheus.CounterValue, float64(f.Events), direction)
+			put(descLinkTraffic, prometheus.CounterValue, float64(f.Bytes), direction)
+		}
+	}
+}
