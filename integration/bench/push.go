@@ -93,9 +93,9 @@ func (b *bench) drainTo(ctx context.Context, c *client.Client, url string, targe
 		go func() { ended <- postEach(consuming, c, url, pushesPerNode*b.nodes) }()
 		defer func() { stop(); err = errors.Join(err, <-ended) }()
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	draining, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	for ; ctx.Err() == nil; time.Sleep(5 * time.Millisecond) {
+	for ; draining.Err() == nil; time.Sleep(5 * time.Millisecond) {
 		if received.Load() < pushedEvents {
 			continue
 		}
@@ -103,7 +103,7 @@ func (b *bench) drainTo(ctx context.Context, c *client.Client, url string, targe
 			return pushedEvents / time.Since(began).Seconds(), err
 		}
 	}
-	return 0, fmt.Errorf("the receiver got %d of %d events: %w", received.Load(), pushedEvents, ctx.Err())
+	return 0, fmt.Errorf("the receiver got %d of %d events: %w", received.Load(), pushedEvents, draining.Err())
 }
 
 // postEach is the handler that a user would write instead of a push.
