@@ -5,8 +5,6 @@ import (
 	"reflect"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
@@ -34,7 +32,7 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 	}
 	if t := s.Target; t != nil {
 		m.Target = &edriv1.SubscriptionTarget{
-			Push: t.Push, Secret: t.Secret, Binary: t.Binary, StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID,
+			Push: t.Push, Secret: t.Secret, Binary: t.Binary, StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, Maker: t.Maker,
 		}
 	}
 	if filter, err := json.Marshal(s.Filter); err == nil && string(filter) != "{}" { // a Filter is always JSON
@@ -110,7 +108,15 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 func sameConfig(a, b event.Subscription) bool {
 	a, errA := a.Normalised()
 	b, errB := b.Normalised()
-	targetA, targetB := configMessage(a).Target, configMessage(b).Target // without their makers
-	a.Target, b.Target = nil, nil
-	return errA == nil && errB == nil && proto.Equal(targetA, targetB) && reflect.DeepEqual(a, b)
+	a.Target, b.Target = withoutMaker(a.Target), withoutMaker(b.Target)
+	return errA == nil && errB == nil && reflect.DeepEqual(a, b)
+}
+
+func withoutMaker(t *event.Target) *event.Target {
+	if t.IsZero() {
+		return nil
+	}
+	other := *t
+	other.Maker = ""
+	return &other
 }

@@ -29,8 +29,8 @@ type Target struct {
 	// Without it, each event starts a run whose id is the effect id.
 	RunID string `json:"run_id,omitempty"`
 
-	// Maker is the principal who set the target last; empty: anonymous. The nodes act with its current
-	// rights. The cluster sets it, and ignores it in requests.
+	// Maker is the principal who set the target last. The nodes act with its current rights. If you send
+	// a target back as you have read it, its maker stays. With any change, or without Maker, you become the maker.
 	Maker string `json:"maker,omitempty"`
 }
 

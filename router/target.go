@@ -2,6 +2,7 @@ package router
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"iter"
 
@@ -17,7 +18,8 @@ import (
 // server). The router only keeps the target, lists such subscriptions, and says when one has changed.
 //
 // A config without the field target keeps the stored target, so that older clients do not drop it.
-// An empty target removes it. Whoever sends a target becomes its maker.
+// An empty target removes it. Whoever sends a target becomes its maker, unless it is the stored target
+// with its maker: clients send back what they have read.
 
 const (
 	// fieldTarget is the number of the target in an edri.v1.SubscriptionConfig.
@@ -107,8 +109,8 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 		}
 	case is.IsZero():
 		return withTarget(config, nil), unlistTarget(tx, name)
-	default:
-		is.Maker = tx.Principal()
+	case was == nil || *is != *was:
+		is.Maker = cmp.Or(tx.Principal(), "anonymous")
 	}
 	if was == nil {
 		if err := countRows(tx, targetCountKey, "subscriptions with a target", +1, maxTargets); err != nil {

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -196,7 +195,7 @@ func (t *targets) as(maker string, use func(*client.Client) error) error {
 
 // permit returns the right to a URL or a secret that the maker of a push has lost.
 func (t *targets) permit(target *event.Target) error {
-	maker := cmp.Or(target.Maker, access.Anonymous)
+	maker := target.Maker
 	grants, _ := t.server.rights.GrantsOf(maker)
 	if !grants.Allows(core.Right{Verb: core.Push, Object: core.URLs, Name: target.Push}) {
 		return fmt.Errorf("its maker %s lacks the right push on the URL", maker) // whose path may be secret

@@ -150,7 +150,10 @@ func TestAPushActsWithTheCurrentRightsOfItsMaker(t *testing.T) {
 	g.awaitDead("bills", "token/ann lacks the right {may: [append]")
 	g.awaitAlarm("")
 
-	// An administrator's change that sends no target does not lend the push more rights.
+	// An administrator's change does not lend the push more rights, whether it sends the target back or none.
+	read := g.info("bills").Subscription
+	read.Description = "changed"
+	g.subscribe(access.Admin, read)
 	s.Target, s.MaxDeliver = nil, 100
 	g.subscribe(access.Admin, s)
 	bind("biller")
@@ -187,6 +190,16 @@ func TestAConfigWithoutATargetKeepsIt(t *testing.T) {
 		t.Fatalf("got %+v with %+v, want %+v", got, got.Target, want)
 	}
 	await(g.ctx, t, "a member", func() bool { return g.info("a").Members == 1 })
+	for _, maker := range []string{"token/admin", "token/old"} { // the same target again makes its sender the maker
+		g.must(strings.TrimPrefix(maker, "token/"), "Subscriptions/Update", `{"name":"a","config":{"target":{"startWorkflow":"other"}}}`)
+		if got := g.info("a").Target.Maker; got != maker {
+			t.Errorf("the maker is %s, want %s", got, maker)
+		}
+	}
+	g.must(access.Admin, "Subscriptions/Update", `{"name":"a","config":{"target":{"startWorkflow":"third","maker":"token/old"}}}`)
+	if got := g.info("a").Target.Maker; got != "token/admin" {
+		t.Errorf("a changed target has the maker %s", got)
+	}
 	g.must("old", "Subscriptions/Update", `{"name":"a","config":{"target":{}}}`)
 	await(g.ctx, t, "no member", func() bool { return g.info("a").Members == 0 })
 	if got := g.info("a").Target; got != nil || len(g.targets.all()) > 0 {

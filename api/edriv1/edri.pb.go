@@ -1784,7 +1784,8 @@ type SubscriptionTarget struct {
 	Signal string `protobuf:"bytes,5,opt,name=signal,proto3" json:"signal,omitempty"`
 	// Where an event has the run's id, in the forms of ordering_key.
 	RunId string `protobuf:"bytes,6,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
-	// The principal who set the target last, with whose current rights the nodes act. Ignored in requests.
+	// The principal who set the target last, with whose current rights the nodes act. It stays if a
+	// request has the stored target unchanged, with this field. Otherwise the caller becomes the maker.
 	Maker         string `protobuf:"bytes,7,opt,name=maker,proto3" json:"maker,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

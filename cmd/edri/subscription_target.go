@@ -44,7 +44,7 @@ func mergeTarget(flags *pflag.FlagSet, given event.Target, s *event.Subscription
 		t.Binary, changed = given.Binary, true
 	}
 	if s.Target = nil; changed {
-		s.Target = &t
+		t.Maker, s.Target = "", &t // even the same URL again makes the caller the maker
 	}
 	if ordersByRun && t.Signal != "" {
 		s.OrderingKey = t.RunID

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -95,7 +94,7 @@ func (a *app) writeSubscription(s client.SubscriptionInfo) error {
 			row("mode", "binary")
 		}
 		row("run id", t.RunID)
-		row("maker", cmp.Or(t.Maker, "anonymous"))
+		row("maker", t.Maker)
 	}
 	for _, f := range s.Fields() {
 		switch f.Name {

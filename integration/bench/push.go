@@ -11,10 +11,12 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -63,18 +65,31 @@ func (b *bench) push(ctx context.Context) (err error) {
 	var rates [2][]float64
 	for round := range b.rounds {
 		for i, target := range []*event.Target{nil, {Push: url}} {
+			before, errBefore := timeWithOwn(nodes)
 			rate, err := b.drainTo(ctx, c, url, target, &received)
-			if err != nil {
+			after, errAfter := timeWithOwn(nodes)
+			if err := errors.Join(errBefore, err, errAfter); err != nil {
 				return err
 			}
 			rates[i] = append(rates[i], rate)
+			fmt.Printf("round %d, %s: %.0f deliveries/s; processor time of all processes for each: %v\n",
+				round+1, []string{"a Go handler that posts", "push"}[i], rate, ((after - before) / pushedEvents).Round(time.Microsecond))
 		}
-		fmt.Printf("round %d: a Go handler that posts %.0f deliveries/s, push %.0f deliveries/s\n", round+1, rates[0][round], rates[1][round])
 	}
 	slices.Sort(rates[0])
 	slices.Sort(rates[1])
 	fmt.Printf("push deliveries to those of a Go handler: %.2f (medians of %d rounds; goal 0.9)\n", rates[1][b.rounds/2]/rates[0][b.rounds/2], b.rounds)
 	return nil
+}
+
+// timeWithOwn returns the processor time of the nodes and of this process, which has the receiver and the handler.
+func timeWithOwn(nodes *cluster.Cluster) (time.Duration, error) {
+	var own syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err != nil {
+		return 0, err
+	}
+	used, err := processorTime(nodes.Nodes()...)
+	return used + time.Duration(own.Utime.Nano()+own.Stime.Nano()), err
 }
 
 // drainTo returns the deliveries a second of a new subscription, until all are acknowledged. Without a target,
