@@ -80,14 +80,11 @@ func (x *exchange) eventsOf(stream string, paged bool, decode decoder) list[Happ
 			}
 		}
 		items, more, err = x.scanEvents(q, paged, decode)
-		switch {
-		case cursor == "" || event.CodeOf(err) != event.CodeCompacted:
-			return items, more, err
-		case down: // retention has deleted all earlier events
-			return nil, false, nil
+		if q.From > 0 && event.CodeOf(err) == event.CodeCompacted { // all events that are left follow the cursor
+			q.From = 0
+			return x.scanEvents(q, paged, decode)
 		}
-		q.From = 0
-		return x.scanEvents(q, paged, decode)
+		return items, more, err
 	}
 	return list[Happened]{scan, func(e Happened) string { return e.Position.String() }}
 }

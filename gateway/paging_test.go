@@ -70,6 +70,7 @@ func TestListsArePaged(t *testing.T) {
 		},
 		"bad choices":      func(t *testing.T) { badChoices(t, s) },
 		"beyond the ends":  func(t *testing.T) { beyondTheEnds(t, s) },
+		"purged events":    func(t *testing.T) { purgedEvents(t, s) },
 		"large items":      func(t *testing.T) { largeItems(t, s) },
 		"pages":            func(t *testing.T) { pagedPages(t, s) },
 		"reads of a value": func(t *testing.T) { jsonValues(t, s) },
@@ -182,6 +183,18 @@ func beyondTheEnds(t *testing.T, s *shop) {
 	if got := s.part(t, "/events/many?before=999999999").values(); !slices.Equal(got, []string{"1197", "1198", "1199"}) {
 		t.Errorf("the last events are %q", got)
 	}
+}
+
+func purgedEvents(t *testing.T, s *shop) {
+	s.fill(t, "purged", []string{"a", "b", "c", "d", "e"})
+	bookmark := s.part(t, "/events/purged?limit=1").Next
+	if err := s.cluster.PurgeStream(t.Context(), "log/purged", 4); err != nil {
+		t.Fatal(err)
+	}
+	if p := s.part(t, bookmark); p.Previous != "" || !slices.Equal(p.values(), []string{"d"}) {
+		t.Errorf("after a purge, %s has %+v", bookmark, p)
+	}
+	s.walk(t, "/events/purged?limit=1", []string{"d", "e"})
 }
 
 func largeItems(t *testing.T, s *shop) {

@@ -31,7 +31,6 @@ func submit(t *testing.T, tab context.Context, button string, fields ...string) 
 
 func TestATicketFromSignUpToLogout(t *testing.T) {
 	t.Parallel()
-	tab := openBrowser(t)
 	s := develop(t, "../../examples/tickets")
 	worker := program("tickets")
 	worker.Env = append(os.Environ(), "EDRI_URL="+s.api)
@@ -46,6 +45,7 @@ func TestATicketFromSignUpToLogout(t *testing.T) {
 		return true
 	})
 
+	tab := openBrowser(t)
 	do(t, tab, chromedp.Navigate(s.url))
 	submit(t, tab, "Create an account", "name", "Ann", "password", "secret of ann")
 	awaitText(t, tab, "Welcome, ann.")
