@@ -186,16 +186,18 @@ func TestReadyMadeRoles(t *testing.T) {
 		right core.Right
 		roles string // that have it, beside admin
 	}{
-		{ask(core.Read, core.Streams, "a"), "oncall reader worker writer"},
+		{ask(core.Read, core.Streams, "a"), "link oncall reader worker writer"},
 		{ask(core.Read, core.Streams, "kv/b"), "reader worker writer"},
 		{ask(core.Read, core.Streams, "edri/audit"), ""},
-		{ask(core.Append, core.Streams, "a"), "worker writer"},
-		{ask(core.Append, core.Sources, "a"), "worker writer"},
+		{ask(core.Append, core.Streams, "a"), "link worker writer"},
+		{ask(core.Append, core.Sources, "a"), "link worker writer"},
 		{ask(core.Write, core.Keys, "b/k"), "worker writer"},
 		{ask(core.Start, core.Workflows, "w"), "worker writer"},
 		{ask(core.Consume, core.Subscriptions, "s"), "worker"},
 		{ask(core.Work, core.Workflows, "w"), "worker"},
-		{ask(core.Read, core.Cluster, core.PartStatus), "backup oncall operator reader worker writer"},
+		{ask(core.Connect, core.Links, "l"), "link"},
+		{ask(core.Define, core.Links, "l"), ""},
+		{ask(core.Read, core.Cluster, core.PartStatus), "backup link oncall operator reader worker writer"},
 		{ask(core.Read, core.Cluster, core.PartBackup), "backup"},
 		{ask(core.Control, core.Cluster, core.PartMembers), "operator"},
 		{ask(core.Control, core.Cluster, core.PartAccess), ""},

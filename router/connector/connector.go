@@ -45,10 +45,11 @@ type Config struct {
 
 // Connector runs and serves the links of one node.
 type Connector struct {
-	cfg     Config
-	watcher *watcher
-	gate    *gate
-	joining sync.Map // by cluster id; see claim
+	cfg          Config
+	watcher      *watcher
+	gate         *gate
+	joining      sync.Map // by cluster id; see claim
+	newTransport func(*line) transport
 
 	mu      sync.Mutex
 	leads   bool
@@ -59,7 +60,7 @@ type Connector struct {
 // New returns the connector of a node. It does nothing until it is called.
 func New(cfg Config) *Connector {
 	return &Connector{
-		cfg: cfg, watcher: &watcher{node: cfg.Node}, gate: newGate(cfg.Node.Waiting),
+		cfg: cfg, watcher: &watcher{node: cfg.Node}, gate: newGate(cfg.Node.Waiting), newTransport: (*line).newTransport,
 		states: map[string]*state{}, demands: map[string]*wanted{},
 	}
 }

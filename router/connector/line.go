@@ -41,10 +41,16 @@ type line struct {
 	maker     consensus.Caller
 	secrets   secrets.Dir
 	token     func() (string, error) // nil: none
-	transport *http.Transport
+	transport transport
 	http      *http.Client
 	at        atomic.Uint32 // counts through the addresses
 	cfg       *Config
+}
+
+// transport is an *http.Transport, but in tests.
+type transport interface {
+	http.RoundTripper
+	CloseIdleConnections()
 }
 
 // dial returns the line of a link. It connects when it is used. close must follow.
@@ -53,11 +59,17 @@ func (c *Connector) dial(l *links.Link) *line {
 	if l.Config.Token != "" {
 		n.token = n.secrets.Reader(l.Config.Token)
 	}
+	n.transport = c.newTransport(n)
+	n.http = &http.Client{Transport: n, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return n
+}
+
+func (n *line) newTransport() transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
 	dialer := &net.Dialer{Timeout: dialWithin}
-	n.transport = &http.Transport{
+	return &http.Transport{
 		Protocols: protocols, DialContext: dialer.DialContext, IdleConnTimeout: time.Minute, DisableCompression: true,
 		DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			config, err := n.tlsConfig()
@@ -68,8 +80,6 @@ func (c *Connector) dial(l *links.Link) *line {
 		},
 		HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout, MaxReadFrameSize: frameBytes, MaxReceiveBufferPerStream: 1 << 20},
 	}
-	n.http = &http.Client{Transport: n, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	return n
 }
 
 // client returns a client of the other side. Close it before the line.
@@ -78,9 +88,6 @@ func (n *line) client() (*client.Client, error) {
 }
 
 func (n *line) close() { n.transport.CloseIdleConnections() }
-
-// address returns the address in use.
-func (n *line) address() string { return n.addressAt(n.at.Load()) }
 
 func (n *line) addressAt(at uint32) string {
 	return n.link.Config.To[int(at%uint32(len(n.link.Config.To)))]

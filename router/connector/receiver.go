@@ -124,7 +124,9 @@ func (g *gate) enter(ctx context.Context, catchesUp bool) (leave func(), err err
 			return
 		}
 		if took := min(now.Sub(began), now.Sub(g.left)); others > 0 {
-			g.until = now.Add(min(max(g.until.Sub(now), 0)+took*time.Duration(others), maxPause))
+			// The part of an earlier pause in which this batch ran is still owed.
+			owed := max(g.until.Sub(now)+took, 0)
+			g.until = now.Add(min(owed+took*time.Duration(others), maxPause))
 		}
 		g.left = now
 		<-g.turns
