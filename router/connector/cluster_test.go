@@ -53,14 +53,20 @@ type leader struct {
 
 var _ Node = (*cluster)(nil)
 
-// open makes a cluster of a history, or a new one without. It begins a new epoch.
-func (w *world) open(name string, history []func(*core.State)) *cluster {
+// load makes a cluster of a history.
+func (w *world) load(name string, history []func(*core.State)) *cluster {
 	c := &cluster{t: w.t, world: w, name: name, limits: w.limits, machine: links.New(), applied: make(chan struct{}), alarms: map[string]string{}}
 	c.mux = must(core.NewMux(c.machine))
 	c.state = must(core.Open("", core.Config{InMemory: true, Machines: c.mux}))
 	for _, change := range history {
 		c.changeLocked(change)
 	}
+	return c
+}
+
+// open starts a cluster in a new epoch: from a backup, or a new one without.
+func (w *world) open(name string, history []func(*core.State)) *cluster {
+	c := w.load(name, history)
 	epoch := event.Epoch{15: byte(w.epochs.Add(1))}
 	if history == nil {
 		c.apply(core.LeadCommit("n", epoch, 0))
@@ -73,8 +79,12 @@ func (w *world) open(name string, history []func(*core.State)) *cluster {
 			}
 		})
 	}
+	return w.start(c)
+}
+
+func (w *world) start(c *cluster) *cluster {
+	w.clusters.Store(c.name, c)
 	c.elect()
-	w.clusters.Store(name, c)
 	return c
 }
 

@@ -255,6 +255,51 @@ func TestALinkWhoseEventsDoNotArriveRaisesAnAlarm(t *testing.T) {
 	})
 }
 
+func TestAFaultAfterEachJoinKeepsItsAlarm(t *testing.T) {
+	t.Parallel()
+	inWorld(t, func(t *testing.T, w *world) {
+		var full atomic.Bool
+		w.commit = func(apply func() []byte) ([]byte, *event.Error) {
+			if full.Load() {
+				time.Sleep(100 * time.Millisecond)
+				return nil, event.Errorf(event.CodeNoSpace, "the disk is full")
+			}
+			return apply(), nil
+		}
+		site, hub := w.open("site", nil), w.open("hub", nil)
+		site.link("hub", &edriv1.LinkConfig{Send: orders}, nil)
+		full.Store(true)
+		ids := site.put("order", 1)
+		time.Sleep(alarmDown + lookEvery)
+		for range 10 {
+			time.Sleep(lookEvery)
+			if got, _, _, _ := site.counts(); !strings.Contains(got, "the disk is full") {
+				t.Fatalf("the alarm is %q", got)
+			}
+		}
+		full.Store(false)
+		time.Sleep(greetEvery)
+		hub.has("order", ids)
+		if got, _, _, _ := site.counts(); got != "" {
+			t.Errorf("the alarm stays: %s", got)
+		}
+	})
+}
+
+func TestASourceThatWasPutBackWithoutARestoreStopsTheLink(t *testing.T) {
+	eachWay(t, holdFor(0), func(t *testing.T, w *world, from, _ *cluster, _ func() *edriv1.LinkFlow) {
+		snapshot := from.backup()
+		from.put("order", 3)
+		time.Sleep(time.Second)
+		from.leads().stop()
+		w.start(w.load(from.name, snapshot))
+		time.Sleep(greetEvery)
+		if got, _, _, _ := w.cluster("site").counts(); !strings.Contains(got, "has fewer events than the link has copied") {
+			t.Errorf("the alarm is %q", got)
+		}
+	})
+}
+
 func TestALinkBeginsWhereItIsTold(t *testing.T) {
 	t.Parallel()
 	inWorld(t, func(t *testing.T, w *world) {
@@ -300,6 +345,9 @@ func TestALinkThatWasRemovedOfflineCanBeMadeAgain(t *testing.T) {
 		if remove(); len(must(hub.leads().all())) > 0 {
 			t.Error("the other side keeps the link")
 		}
+		site.put("order", 1)
+		time.Sleep(greetEvery)
+		hub.has("order", ids)
 	})
 }
 

@@ -20,6 +20,7 @@ const (
 	greetEvery = 5 * time.Second
 	// contactWithin bounds the greetings before the copy. Later greetings may wait behind batches.
 	contactWithin = 30 * time.Second
+	provenAfter   = time.Second // see session.copied
 	// The wait between two contacts doubles from the first to the last.
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
@@ -37,6 +38,9 @@ type session struct {
 	link  *links.Link // its positions are old
 	line  *line
 	state *state
+	// copied says that the last contact failed after the join. The next counts as connected only when it
+	// has lasted: otherwise a lasting fault would end its own alarm with each try.
+	copied bool
 }
 
 // keep runs a link until ctx ends.
@@ -74,13 +78,18 @@ func (c *Connector) keep(ctx context.Context, l *links.Link) {
 
 // contact joins the other side if need be, and then copies until something fails.
 func (s *session) contact(ctx context.Context) error {
+	doubted := s.copied
+	s.copied = false
 	within, cancel := context.WithTimeout(ctx, contactWithin)
 	err := s.join(within)
 	cancel()
 	if err != nil {
 		return err
 	}
-	s.state.enter(stateConnected, nil, s.link.Revision)
+	if !doubted {
+		s.state.enter(stateConnected, nil, s.link.Revision)
+	}
+	s.copied = true
 	ctx, end := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
 	for _, run := range []func(context.Context) error{s.send, s.receive, s.report} {
@@ -136,8 +145,11 @@ func (s *session) join(ctx context.Context) error {
 		defer release()
 	}
 	welcome, err := s.line.greet(ctx, g)
-	if err != nil || !g.Join {
+	if err != nil {
 		return err
+	}
+	if !g.Join {
+		return s.checkEnds(l, welcome)
 	}
 	if err := links.CheckName(welcome.Name); err != nil {
 		return err
@@ -240,7 +252,24 @@ func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 		return nil, err
 	}
 	s.state.received.reaches(event.Position(welcome.End))
+	if err := s.checkEnds(l, welcome); err != nil {
+		return nil, err
+	}
 	return welcome, s.hold(ctx, l, event.Position(welcome.Cursor))
+}
+
+// checkEnds stops a link whose cursor is beyond its source's journal. That side has lost events without a new
+// epoch, and the link would pass its next events in silence.
+func (s *session) checkEnds(l *links.Link, welcome *edriv1.LinkWelcome) error {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	side := "the other side"
+	if welcome.Cursor > uint64(v.Journal().Last()) {
+		side = "this cluster"
+	} else if uint64(l.Cursor) <= welcome.End {
+		return nil
+	}
+	return invalid("%s has fewer events than the link has copied, as after its data directory was put back; remove the link at both sides, and create it again", side)
 }
 
 // hold notes the other side's cursor, if the link keeps events for it.
@@ -252,6 +281,10 @@ func (c *Connector) hold(ctx context.Context, l *links.Link, held event.Position
 }
 
 func (s *session) report(ctx context.Context) error {
+	if err := sleep(ctx, provenAfter); err != nil {
+		return err
+	}
+	s.state.enter(stateConnected, nil, s.link.Revision)
 	for {
 		if err := sleep(ctx, greetEvery); err != nil {
 			return err

@@ -48,6 +48,7 @@ type state struct {
 	name    string
 	since   time.Time
 	err     error
+	stalls  bool   // when it was connected last
 	settled uint64 // the revision that the state is about
 	// Of a link that the other side dials.
 	heard  time.Time
@@ -158,11 +159,11 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 		}
 		k.alarms = time.Since(k.since) > alarmSilent
 	case s.err != nil:
-		k.reason, k.alarms = messageOf(s.err), s.name == stateStopped || time.Since(s.since) > alarmDown
+		k.reason, k.alarms = messageOf(s.err), s.name == stateStopped || time.Since(s.since) > alarmDown || s.stalls
 	case s.name == stateConnecting:
 		k.alarms, k.reason = !l.Accepted && time.Since(s.since) > alarmDown, "the other side has not answered yet"
 	case s.name == stateConnected:
-		if stalled > alarmStalled {
+		if s.stalls = stalled > alarmStalled; s.stalls {
 			k.alarms, k.reason = true, fmt.Sprintf("events wait, and none has arrived for %v", stalled.Round(time.Minute))
 		}
 		k.refused(sent.Refused, received.Refused, "with 'edri links skip "+l.Name+"'")
