@@ -26,6 +26,7 @@ type lister func(ctx context.Context, c *client.Client, prefix string) []string
 // the argument's name in the usage line.
 var argumentListers = map[string]lister{
 	"bucket NAME":        bucketNames,
+	"links NAME":         linkNames,
 	"schedule NAME":      scheduleNames,
 	"streams STREAM":     streamNames,
 	"subscriptions NAME": subscriptionNames,
@@ -100,6 +101,17 @@ func (a *app) completeNames(list lister) cobra.CompletionFunc {
 
 func bucketNames(ctx context.Context, c *client.Client, prefix string) []string {
 	return firstNames(c.Buckets(ctx, prefix, client.KeyReadOptions{Stale: true}), func(b client.BucketInfo) string { return b.Name })
+}
+
+func linkNames(ctx context.Context, c *client.Client, prefix string) []string {
+	links, _, _ := c.Links(ctx) // none after an error
+	var names []string
+	for _, l := range links {
+		if strings.HasPrefix(l.Name, prefix) {
+			names = append(names, l.Name)
+		}
+	}
+	return names
 }
 
 func scheduleNames(ctx context.Context, c *client.Client, prefix string) []string {

@@ -60,7 +60,7 @@ func (s access) over(lower access) access {
 func (a *app) access() (access, error) {
 	flags, env := access{}, access{}
 	for name, variable := range accessEnv {
-		if a.flags.Changed(name) {
+		if name != tokenSetting && a.flags.Changed(name) { // --token of a link names a secret
 			flags[name] = a.flags.Lookup(name).Value.String()
 		}
 		if v, _ := a.lookupEnv(variable); v != "" {

@@ -32,6 +32,7 @@ var layers = map[string][]string{
 	"internal/origin":     {"event"},
 	"internal/cehttp":     {"event"},
 	"internal/hosted":     {"managers"},
+	"internal/linkfields": {"event", "client"},
 	"internal/sse":        {"event"},
 	"schema":              {"event"},
 	"schema/check":        {"event", "internal/...", "schema"},
@@ -71,9 +72,9 @@ var layers = map[string][]string{
 	"bench":                   {"event", "managers", "workflows", "client", "gateway"},
 	"server/login":            {"event", "store"},
 	"server": {"event", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
-		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
+		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":     {"internal/freeport", "server"},
-	"cmd/...":               {"event", "internal/pki", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
+	"cmd/...":               {"event", "internal/linkfields", "internal/pki", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":      {"internal/spelling"},
 	"cmd/internal/certs":    {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/importer": {"event", "client", "cmd/internal/cli"},
@@ -108,7 +109,7 @@ var testLayers = map[string][]string{
 	"gateway/live":        {"server/servertest"},
 	"gateway":             {"server/servertest"},
 	"server":              {"schema", "managers/managerstest", "client/clienttest"},
-	"integration/...":     {"managers", "managers/managerstest"},
+	"integration/...":     {"internal/linkfields", "managers", "managers/managerstest"},
 	"examples/...":        {"workflows/workflowstest", "server/servertest", "gateway"},
 	"cmd/...":             {"api/edriv1/...", "server/servertest"},
 }
@@ -400,7 +401,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/hosted") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/hosted" || dir == "internal/linkfields") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+)
+
+func (a *app) linksCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "links",
+		Short: "Link this cluster to others, and inspect its links",
+	}
+	a.group(cmd)
+	cmd.AddCommand(
+		a.linksCreateCommand(), a.linksListCommand(), a.linksShowCommand(), a.linksUpdateCommand(),
+		a.linksPauseCommand(), a.linksResumeCommand(), a.linksSkipCommand(), a.linksRemoveCommand(), a.linksGraphCommand(),
+	)
+	return cmd
+}
+
+// changeLink calls change, and writes what has happened to the link. It warns of a link that does not work.
+func (a *app) changeLink(ctx context.Context, happened string, change func(context.Context, *client.Client) (client.Link, error)) error {
+	return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+		l, err := change(ctx, c)
+		if err != nil {
+			return err
+		}
+		if l.State == client.LinkDown || l.State == client.LinkStopped {
+			a.warn([]string{fmt.Sprintf("link %s is %s: %s", l.Name, l.State, l.Reason)})
+		}
+		return a.writeDone(newLinkJSON(l), "link %s %s", printable(l.Name), happened)
+	})
+}
+
+func (a *app) linksPauseCommand() *cobra.Command {
+	var note string
+	cmd := &cobra.Command{
+		Use:   "pause NAME",
+		Short: "Pause a link",
+		Long: `Stop a link until it is resumed. Both sides keep the events that the other side lacks, up
+to --max-hold-age and --max-hold-bytes.`,
+		Example: `  edri links pause hub --note "the line is metered until Monday"`,
+		Args:    cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			return a.changeLink(ctx, "is paused", func(ctx context.Context, c *client.Client) (client.Link, error) {
+				return c.PauseLink(ctx, args[0], note)
+			})
+		}),
+	}
+	cmd.Flags().StringVar(&note, "note", "", "reason to record with the change")
+	return cmd
+}
+
+func (a *app) linksResumeCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "resume NAME",
+		Short: "Resume a link after a pause or a restore",
+		Long: `Let a paused link go on. After either side was restored from a backup, the link goes on
+from the last position that both sides have in common. Do not resume the links of a
+restored cluster while the original still runs.`,
+		Example: `  edri links resume hub`,
+		Args:    cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			return a.changeLink(ctx, "is resumed", func(ctx context.Context, c *client.Client) (client.Link, error) {
+				return c.ResumeLink(ctx, args[0])
+			})
+		}),
+	}
+}
+
+func (a *app) linksRemoveCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "rm NAME",
+		Short: "Delete a link",
+		Long: `Delete a link. Events that it has copied stay, and events that wait are not copied. If this
+side dials and reaches the other side, the link is deleted there too. Otherwise delete it
+there yourself, so that the other side stops keeping events for it.`,
+		Example: `  edri links rm hub`,
+		Args:    cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+				if err := c.DeleteLink(ctx, args[0]); err != nil {
+					return err
+				}
+				return a.writeDeleted("link", args[0])
+			})
+		}),
+	}
+}

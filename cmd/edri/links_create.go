@@ -1,0 +1,115 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/linkfields"
+)
+
+func (a *app) linksCreateCommand() *cobra.Command {
+	var config client.LinkConfig
+	var from string
+	var ensure bool
+	cmd := &cobra.Command{
+		Use:   "create NAME --to ADDRESSES",
+		Short: "Create a link to another cluster",
+		Long: `Create a link. This cluster dials the other side, for both directions. Chosen events cross
+in order, each once, also after an outage. Two clusters can have only one link.
+
+A pattern is a type, whole or ending in *. Separate patterns by commas, and quote them.
+
+A SECRET is the name of a file in each node's secrets directory, not a path on this machine.
+
+The command waits a few seconds for the first contact. If the other side is away, it
+warns and succeeds, and the link keeps trying.`,
+		Example: `  edri links create hub --to hub.example.org --token hub.token --share 'order.*,stock.*'
+  edri links create hq --to 10.0.0.1,10.0.0.2,10.0.0.3 --ca hq.crt --token hq.token \
+      --send 'sale.*' --receive price.changed --ask stock.reserve`,
+		Args: cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			if len(config.To) == 0 {
+				return usagef("--to is required: the address of the other cluster")
+			}
+			start, err := parseStart("from", from)
+			if err != nil {
+				return err
+			}
+			if ensure {
+				return a.changeLink(ctx, "is defined", func(ctx context.Context, c *client.Client) (client.Link, error) {
+					return c.EnsureLink(ctx, args[0], config, start)
+				})
+			}
+			return a.changeLink(ctx, "is created", func(ctx context.Context, c *client.Client) (client.Link, error) {
+				return c.CreateLink(ctx, args[0], config, start)
+			})
+		}),
+	}
+	linkFlags(cmd.Flags(), &config)
+	registerStart(cmd, &from, "from", "now", "the first event to copy")
+	cmd.Flags().BoolVar(&ensure, "ensure", false, "if the link exists, replace its settings and keep its positions")
+	return cmd
+}
+
+func (a *app) linksUpdateCommand() *cobra.Command {
+	var given client.LinkConfig
+	cmd := &cobra.Command{
+		Use:   "update NAME",
+		Short: "Change a link's settings",
+		Long: `Change the given settings and keep the others. A list replaces the whole old list, and an
+empty value unsets a setting. New patterns apply to the events that the link has not
+passed yet. Run this command at the side that dials.`,
+		Example: `  edri links update hub --share 'order.*,stock.*,price.*'
+  edri links update hq --rate 64KiB --receive ''`,
+		Args: cobra.ExactArgs(1),
+	}
+	linkFlags(cmd.Flags(), &given)
+	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
+		if err := needsChange(cmd); err != nil {
+			return err
+		}
+		return a.changeLink(ctx, "is changed", func(ctx context.Context, c *client.Client) (client.Link, error) {
+			l, err := c.Link(ctx, args[0])
+			if err != nil {
+				return l, err
+			}
+			for _, f := range linkfields.Of(&l.Config) {
+				if flag := cmd.Flags().Lookup(f.Name); flag.Changed {
+					_ = f.Set(flag.Value.String()) // the flag has read this text
+				}
+			}
+			return c.UpdateLink(ctx, args[0], l.Config)
+		})
+	})
+	return cmd
+}
+
+// linkFlags adds a flag for each setting of a link.
+func linkFlags(flags *pflag.FlagSet, config *client.LinkConfig) {
+	flags.SortFlags = false
+	for _, f := range linkfields.Of(config) {
+		flags.Var(&linkFlag{f}, f.Name, f.Help)
+	}
+}
+
+// linkFlag is a setting of a link. A list may be repeated.
+type linkFlag struct{ field linkfields.Field }
+
+var _ pflag.Value = (*linkFlag)(nil)
+
+// String implements pflag.Value.
+func (f *linkFlag) String() string { return f.field.Text() }
+
+// Set implements pflag.Value.
+func (f *linkFlag) Set(text string) error {
+	if f.field.List != nil {
+		text = f.field.Text() + "," + text
+	}
+	return f.field.Set(text)
+}
+
+// Type implements pflag.Value.
+func (f *linkFlag) Type() string { return f.field.Value }

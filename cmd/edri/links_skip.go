@@ -1,0 +1,35 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+func (a *app) linksSkipCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "skip NAME [POSITION]",
+		Short: "Pass over the event that stops a link",
+		Long: `Pass over the event that the destination refuses, so that later events are copied. The
+destination records edri.link.skipped in its stream links/NAME. 'edri links show' names
+the event. Give its position to be sure that you skip no other event.
+
+If you remove the cause instead, the link copies the event and goes on by itself.`,
+		Example: `  edri links skip hub 1207`,
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: a.does(func(ctx context.Context, args []string) (err error) {
+			var position event.Position
+			if len(args) == 2 {
+				if position, err = parsePosition("position", args[1]); err != nil {
+					return err
+				}
+			}
+			return a.changeLink(ctx, "has skipped the event", func(ctx context.Context, c *client.Client) (client.Link, error) {
+				return c.SkipLinkEvent(ctx, args[0], position)
+			})
+		}),
+	}
+}

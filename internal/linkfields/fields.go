@@ -1,0 +1,92 @@
+package linkfields
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+// Field is a setting of one config.
+type Field struct {
+	// Name is the flag and the key. Value is the placeholder in help.
+	Name, Value, Help string
+	// List points to the setting if it is a list, whose text has commas between the items.
+	List *[]string
+	// Set reads a text. The empty text unsets the setting.
+	Set func(text string) error
+	// Text returns the setting as Set reads it.
+	Text func() string
+}
+
+// Of returns the settings of c, in the order in which people read them.
+func Of(c *client.LinkConfig) []Field {
+	return []Field{
+		list("to", "ADDRESSES", &c.To, "nodes of the other side: URL, HOST or HOST:PORT; the link dials no other address"),
+		text("token", "SECRET", &c.Token, "file in the secrets directory with a token of the other side"),
+		text("ca", "SECRET", &c.CA, "file there with the authority of the other side; default: the system's authorities"),
+		text("cert", "SECRET", &c.Cert, "file there with a client's certificate, instead of a token"),
+		text("key", "SECRET", &c.Key, "file there with the private key of that certificate"),
+		text("as", "NAME", &c.As, "name of the link at the other side; default: the name of the token or certificate"),
+		list("send", "PATTERNS", &c.Send, "copy these types to the other side"),
+		list("receive", "PATTERNS", &c.Receive, "copy these types from the other side"),
+		list("ask", "PATTERNS", &c.Ask, "the other side answers these requests"),
+		list("answer", "PATTERNS", &c.Answer, "this side answers these requests for the other side"),
+		list("share", "PATTERNS", &c.Share, "send these types; receive, ask and answer them as the local subscriptions demand"),
+		text("stream-prefix", "PREFIX", &c.StreamPrefix, "copy only events of streams with this prefix"),
+		text("prefix", "PREFIX", &c.Prefix, "put this before the stream of each copy"),
+		size("rate", &c.Rate, "maximum compressed bytes a second in each direction; default: no limit"),
+		age("max-hold-age", &c.MaxHoldAge, "age up to which retention keeps events that the other side lacks; default 7d"),
+		size("max-hold-bytes", &c.MaxHoldBytes, "retention keeps such an event until this many bytes follow it; default 10GiB"),
+	}
+}
+
+func text(name, value string, s *string, help string) Field {
+	return Field{Name: name, Value: value, Help: help,
+		Set:  func(text string) error { *s = text; return nil },
+		Text: func() string { return *s }}
+}
+
+func list(name, value string, items *[]string, help string) Field {
+	return Field{Name: name, Value: value, Help: help, List: items,
+		Set: func(text string) error {
+			*items = nil
+			for item := range strings.SplitSeq(text, ",") {
+				if item = strings.TrimSpace(item); item != "" {
+					*items = append(*items, item)
+				}
+			}
+			return nil
+		},
+		Text: func() string { return strings.Join(*items, ",") }}
+}
+
+func size(name string, n *int64, help string) Field {
+	return number(name, "SIZE", n, help, event.ParseSize, event.FormatSize, "is not a size such as 64KiB or 10GiB")
+}
+
+func age(name string, d *time.Duration, help string) Field {
+	return number(name, "DURATION", d, help, event.ParseDuration, event.FormatDays, "is not a duration such as 36h or 30d")
+}
+
+// number is a setting that is unset if it is 0.
+func number[N ~int64](name, value string, n *N, help string, parse func(string) (N, error), format func(N) string, wrong string) Field {
+	return Field{Name: name, Value: value, Help: help,
+		Set: func(text string) (err error) {
+			if *n = 0; text == "" {
+				return nil
+			}
+			if *n, err = parse(text); err != nil || *n < 0 {
+				return errors.New(wrong)
+			}
+			return nil
+		},
+		Text: func() string {
+			if *n == 0 {
+				return ""
+			}
+			return format(*n)
+		}}
+}
