@@ -67,7 +67,8 @@ type Config struct {
 	PushAllow []netip.Prefix // loopback and link-local networks to which pushes may go
 
 	Gateway Gateway
-	Workers []Worker // only in the file, under "workers"
+	Workers []Worker   // only in the file, under "workers"
+	links   []fileLink // only in the file
 }
 
 // Gateway is a web application that the node serves.

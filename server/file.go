@@ -14,13 +14,14 @@ import (
 type file struct {
 	settings map[string]given
 	workers  []Worker
+	links    []fileLink
 }
 
-// workersKey is the one key that has no flag and no variable.
+// workersKey has no flag and no variable.
 const workersKey = "workers"
 
-// readFile reads the YAML file: one mapping of settings to their values, and the list
-// of workers. A list of values is the same as the values with commas between them. An
+// readFile reads the YAML file: one mapping of settings to their values, and the lists
+// of workers and links. A list of values is the same as the values with commas between them. An
 // unknown key or a bad value is refused with its line, because a setting that is
 // silently left out is missed only when it is needed.
 func readFile(path string) (f file, err error) {
@@ -56,24 +57,28 @@ func readFile(path string) (f file, err error) {
 	for i := 0; i+1 < len(root.Content); i += 2 {
 		key, value := root.Content[i], root.Content[i+1]
 		place := fmt.Sprintf("%s:%d", path, key.Line)
-		if key.Value != workersKey && !isSetting(key.Value) {
+		if key.Value != workersKey && key.Value != linksKey && !isSetting(key.Value) {
 			return f, fmt.Errorf("%s: unknown setting %q%s", place, key.Value, suggestion(key.Value))
 		}
 		if first, ok := found[key.Value]; ok {
 			return f, fmt.Errorf("%s: %s appears twice, first at %s", place, key.Value, first.origin)
 		}
 		found[key.Value] = given{origin: place}
-		if key.Value == workersKey {
-			if f.workers, err = parseWorkers(path, value); err != nil {
-				return f, err
+		switch key.Value {
+		case workersKey:
+			f.workers, err = parseWorkers(path, value)
+		case linksKey:
+			f.links, err = parseLinks(path, value)
+		default:
+			text, err := scalarText(value)
+			if err != nil {
+				return f, fmt.Errorf("%s:%d: %s %w", path, value.Line, key.Value, err)
 			}
-			continue
+			found[key.Value] = given{text, place}
 		}
-		text, err := scalarText(value)
 		if err != nil {
-			return f, fmt.Errorf("%s:%d: %s %w", path, value.Line, key.Value, err)
+			return f, err
 		}
-		found[key.Value] = given{text, place}
 	}
 	f.settings = found
 	return f, nil

@@ -98,7 +98,7 @@ func read(src Sources) (*Effective, error) {
 			return nil, err
 		}
 	}
-	e.Workers = inFile.workers
+	e.Workers, e.links = inFile.workers, inFile.links
 	for name := range src.Flags {
 		if !isSetting(name) {
 			return nil, fmt.Errorf("flag --%s is not a setting", name)

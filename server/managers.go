@@ -63,6 +63,9 @@ func (s *Server) startManagers() (*runningManagers, error) {
 	ctx, cancel := context.WithCancel(context.Background()) // ended by stop
 	r := &runningManagers{stop: cancel, list: list}
 	r.running.Go(func() { s.targets.run(ctx) })
+	for _, l := range s.cfg.links {
+		r.running.Go(func() { s.runAgain(ctx, "link "+l.name+" of the file", func() error { return s.defineLink(ctx, l) }) })
+	}
 	if len(list) == 0 && len(s.services) == 0 {
 		return r, nil
 	}

@@ -35,6 +35,9 @@ func (e *Effective) WriteYAML(w io.Writer) error {
 	if err := writeWorkers(&out, e.Workers); err != nil {
 		return fmt.Errorf("write %s: %w", workersKey, err)
 	}
+	if err := writeLinks(&out, e.links); err != nil {
+		return fmt.Errorf("write %s: %w", linksKey, err)
+	}
 	if _, err := w.Write(out.Bytes()); err != nil {
 		return fmt.Errorf("write configuration: %w", err)
 	}

@@ -63,6 +63,7 @@ type Service struct {
 type Server struct {
 	cfg    Config
 	logger *slog.Logger
+	opened time.Time
 
 	node       *consensus.Node
 	machines   *machines.Set
@@ -101,7 +102,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	if err := cfg.Check(); err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, logger: opts.Logger, managers: opts.Managers, services: opts.Services, machines: machines.New(cfg.Limits, opts.Logger)}
+	s := &Server{cfg: cfg, opened: time.Now(), logger: opts.Logger, managers: opts.Managers, services: opts.Services, machines: machines.New(cfg.Limits, opts.Logger)}
 	// The port first: a second start of the same node fails here, with the data
 	// directory untouched.
 	port, err := net.Listen("tcp", cfg.Listen)

@@ -1,0 +1,137 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/linkfields"
+	"github.com/edri-io/edri/managers"
+)
+
+// linksKey has no flag and no variable.
+const linksKey = "links"
+
+// fileLink is an entry of the list links in the YAML file.
+type fileLink struct {
+	name   string
+	from   string // first or now; empty: now
+	config client.LinkConfig
+}
+
+// fields returns the keys of an entry.
+func (l *fileLink) fields() []linkfields.Field {
+	name := linkfields.Field{Name: "name", Text: func() string { return l.name },
+		Set: func(text string) error { l.name = text; return nil }}
+	from := linkfields.Field{Name: "from", Text: func() string { return l.from },
+		Set: func(text string) (err error) { l.from, err = parseWord(text, "now", "first"); return err }}
+	return slices.Concat([]linkfields.Field{name}, linkfields.Of(&l.config), []linkfields.Field{from})
+}
+
+// parseLinks reads the list of links. Its errors name file and line.
+func parseLinks(path string, list *yaml.Node) ([]fileLink, error) {
+	if isNull(list) {
+		return nil, nil
+	}
+	if list.Kind != yaml.SequenceNode {
+		return nil, fmt.Errorf("%s:%d: %s is not a list", path, list.Line, linksKey)
+	}
+	var links []fileLink
+	for _, n := range list.Content {
+		l, err := parseLink(path, n)
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(links, func(other fileLink) bool { return other.name == l.name }); i >= 0 {
+			return nil, fmt.Errorf("%s:%d: link %s appears twice, first at line %d", path, n.Line, l.name, list.Content[i].Line)
+		}
+		links = append(links, l)
+	}
+	return links, nil
+}
+
+func parseLink(path string, n *yaml.Node) (l fileLink, err error) {
+	if n.Kind != yaml.MappingNode {
+		return l, fmt.Errorf("%s:%d: a link must be lines of KEY: VALUE", path, n.Line)
+	}
+	fields := l.fields()
+	var keys []string
+	for _, f := range fields {
+		keys = append(keys, f.Name)
+	}
+	seen := make(map[string]bool)
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key, value := n.Content[i], n.Content[i+1]
+		at := slices.Index(keys, key.Value)
+		if at < 0 {
+			return l, fmt.Errorf("%s:%d: unknown key %q of a link, want one of %s", path, key.Line, key.Value, strings.Join(keys, ", "))
+		}
+		if seen[key.Value] {
+			return l, fmt.Errorf("%s:%d: %s appears twice", path, key.Line, key.Value)
+		}
+		seen[key.Value] = true
+		text, err := scalarText(value)
+		if err == nil {
+			err = fields[at].Set(text)
+		}
+		if err != nil {
+			return l, fmt.Errorf("%s:%d: %s %w", path, value.Line, key.Value, err)
+		}
+	}
+	switch {
+	case l.name == "":
+		return l, fmt.Errorf("%s:%d: a link has no name", path, n.Line)
+	case len(l.config.To) == 0:
+		return l, fmt.Errorf("%s:%d: link %s needs the key to: the address of the other cluster", path, n.Line, l.name)
+	}
+	return l, nil
+}
+
+// writeLinks writes the list as parseLinks reads it.
+func writeLinks(out *bytes.Buffer, links []fileLink) error {
+	if len(links) > 0 {
+		out.WriteString(linksKey + ":\n")
+	}
+	for _, l := range links {
+		indent := "- "
+		for _, f := range l.fields() {
+			if f.Text() == "" {
+				continue
+			}
+			scalar, err := yamlScalar(f.Text())
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(out, "%s%s: %s\n", indent, f.Name, scalar)
+			indent = "  "
+		}
+	}
+	return nil
+}
+
+// defineLink creates a link of the file or replaces its settings, and then waits until ctx ends.
+//
+// Its maker is local: whoever writes the file can also open the node's socket. A new link begins at
+// the node's start, because programs may append before the link is committed.
+func (s *Server) defineLink(ctx context.Context, l fileLink) error {
+	c, err := s.clientAs(access.Local)
+	if err != nil {
+		return err
+	}
+	from := managers.Start{Time: s.opened}
+	if l.from == "first" {
+		from = managers.Start{First: true}
+	}
+	_, err = c.EnsureLink(ctx, l.name, l.config, from)
+	_ = c.Close() // it has no open commits
+	if err == nil {
+		<-ctx.Done()
+	}
+	return err
+}
