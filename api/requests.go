@@ -63,7 +63,7 @@ func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, e
 		return c.stillNeeds(rights...)
 	}
 	// A switch need not know the types: an unrecorded request comes over a link without a key.
-	if s.cfg.Types.IsUnrecorded(string(typ)) || request.Origin != "" && request.Once == nil && !s.cfg.Types.Has(string(typ)) {
+	if s.cfg.Types.IsUnrecorded(string(typ)) || request.Origin != "" && request.Once == nil && s.cfg.Types.Kind(string(typ)) == "" {
 		if err := mayAsk(); err != nil {
 			return nil, err
 		}

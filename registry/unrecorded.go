@@ -24,11 +24,19 @@ func (r *Registry) CheckUnrecorded(encoded []byte) *event.Error {
 	return r.known.Load().checkAs(encoded, false)
 }
 
-// Has reports whether a type is registered.
-func (r *Registry) Has(typ string) bool {
+// Kind returns the kind of a type's events. It is empty if the type is not registered, or if this version
+// cannot read the type.
+func (r *Registry) Kind(typ string) string {
 	if r == nil {
-		return false
+		return ""
 	}
-	_, there := r.known.Load().types[typ]
-	return there
+	registered, there := r.known.Load().types[typ]
+	if !there {
+		return ""
+	}
+	t, err := registered.get()
+	if err != nil {
+		return ""
+	}
+	return t.Kind()
 }

@@ -82,7 +82,11 @@ func (r *Router) Leads() bool {
 func (r *Router) StateMachine() core.StateMachine {
 	s := r.Machine.StateMachine()
 	s.Observe, s.Admits, s.Admit = r.observe, r.admits, r.admit
-	s.Opened = func(*core.View) error { r.tellTargets(); return nil }
+	s.Opened = func(*core.View) error {
+		r.tellTargets()
+		r.endChange(0)
+		return nil
+	}
 	return s
 }
 

@@ -3,7 +3,8 @@ package router
 import "github.com/edri-io/edri/internal/forward"
 
 // NextChange returns the next change of a subscription that this node applies. Call it before you
-// take the view that the change will outdate. An installed snapshot is no change.
+// take the view that the change will outdate. A snapshot is a change without a stamp. It is told
+// before views show it, so make a linearizable read first.
 func (r *Router) NextChange() *forward.Change {
 	for {
 		if c := r.change.Load(); c != nil {
@@ -19,10 +20,15 @@ func (r *Router) tellChange(notes []any) {
 	}
 	for _, n := range notes {
 		if n, ok := n.(noteSubscription); ok {
-			c := r.change.Swap(nil)
-			c.Stamp = n.stamp
-			close(c.Done)
+			r.endChange(n.stamp)
 			return
 		}
+	}
+}
+
+func (r *Router) endChange(stamp int64) {
+	if c := r.change.Swap(nil); c != nil {
+		c.Stamp = stamp
+		close(c.Done)
 	}
 }

@@ -18,6 +18,7 @@ import (
 func (s *Server) openConnector() {
 	s.connector = connector.New(connector.Config{
 		Node: s.node, Links: s.machines.Links, Secrets: string(s.cfg.secretsDir()), Logger: s.logger,
+		NodeName: s.cfg.NodeID, Router: s.machines.Router, KindOf: s.machines.Types.Kind, ClientAs: s.clientAs,
 		Grants: func(maker string) (consensus.Grants, uint64) {
 			return s.rights.GrantsOf(cmp.Or(maker, access.Anonymous))
 		},

@@ -66,6 +66,7 @@ func (s *Server) startManagers() (*runningManagers, error) {
 	for _, l := range s.cfg.links {
 		r.running.Go(func() { s.runAgain(ctx, "link "+l.name+" of the file", func() error { return s.defineLink(ctx, l) }) })
 	}
+	r.running.Go(func() { s.runAgain(ctx, "requests of links", func() error { return s.connector.Run(ctx) }) })
 	if len(list) == 0 && len(s.services) == 0 {
 		return r, nil
 	}

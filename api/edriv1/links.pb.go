@@ -1062,7 +1062,11 @@ type LinkWelcome struct {
 	// This journal's last position.
 	End uint64 `protobuf:"varint,5,opt,name=end,proto3" json:"end,omitempty"`
 	// Somebody has resumed the link here.
-	Resumed       bool `protobuf:"varint,6,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	Resumed bool `protobuf:"varint,6,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	// The link is paused here, or waits to be resumed after a restore.
+	Paused bool `protobuf:"varint,14,opt,name=paused,proto3" json:"paused,omitempty"`
+	// This cluster's time, in nanoseconds since 1970.
+	Now           int64 `protobuf:"varint,15,opt,name=now,proto3" json:"now,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1137,6 +1141,20 @@ func (x *LinkWelcome) GetResumed() bool {
 		return x.Resumed
 	}
 	return false
+}
+
+func (x *LinkWelcome) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *LinkWelcome) GetNow() int64 {
+	if x != nil {
+		return x.Now
+	}
+	return 0
 }
 
 type LinkPull struct {
@@ -1545,14 +1563,16 @@ const file_edriv1_links_proto_rawDesc = "" +
 	"\x06cursor\x18\a \x01(\x04H\x00R\x06cursor\x88\x01\x01\x12\x12\n" +
 	"\x04join\x18\b \x01(\bR\x04join\x12\x14\n" +
 	"\x05leave\x18\t \x01(\bR\x05leaveB\t\n" +
-	"\a_cursor\"\x93\x01\n" +
+	"\a_cursor\"\xbd\x01\n" +
 	"\vLinkWelcome\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\x04R\x06cursor\x12\x12\n" +
 	"\x04held\x18\x04 \x01(\x04R\x04held\x12\x10\n" +
 	"\x03end\x18\x05 \x01(\x04R\x03end\x12\x18\n" +
-	"\aresumed\x18\x06 \x01(\bR\aresumed\"s\n" +
+	"\aresumed\x18\x06 \x01(\bR\aresumed\x12\x16\n" +
+	"\x06paused\x18\x0e \x01(\bR\x06paused\x12\x10\n" +
+	"\x03now\x18\x0f \x01(\x03R\x03now\"s\n" +
 	"\bLinkPull\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\fR\x05epoch\x12\x14\n" +

@@ -35,3 +35,16 @@ type Change struct {
 	Done  chan struct{} // closed when the change is applied
 	Stamp int64         // of its entry; set before Done is closed
 }
+
+// Applied returns the change's stamp. It returns 0 if the change is nil or has not happened.
+func (c *Change) Applied() int64 {
+	if c == nil {
+		return 0
+	}
+	select {
+	case <-c.Done:
+		return c.Stamp
+	default:
+		return 0
+	}
+}

@@ -41,9 +41,9 @@ func Intersect(a, b []string) []string {
 	var both []string
 	for _, p := range a {
 		for _, q := range b {
-			if covers(p, q) {
+			if Covers(p, q) {
 				both = append(both, q)
-			} else if covers(q, p) {
+			} else if Covers(q, p) {
 				both = append(both, p)
 			}
 		}
@@ -52,8 +52,8 @@ func Intersect(a, b []string) []string {
 	return slices.Compact(both)
 }
 
-// covers reports whether p matches every type that q matches.
-func covers(p, q string) bool {
+// Covers reports whether p matches every type that q matches.
+func Covers(p, q string) bool {
 	prefix, wild := strings.CutSuffix(p, "*")
 	return p == q || wild && strings.HasPrefix(q, prefix)
 }

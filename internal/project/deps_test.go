@@ -49,7 +49,7 @@ var layers = map[string][]string{
 	"timers":           {"event", "store", "internal/...", "core"},
 	"router":           {"event", "store", "log", "internal/...", "core", "timers"},
 	"router/links":     {"event", "store", "log", "internal/...", "core"},
-	"router/connector": {"event", "log", "internal/...", "core", "consensus", "router", "router/links", "managers", "api/edriv1/...", "client"},
+	"router/connector": {"event", "log", "internal/...", "internal/hosted", "core", "consensus", "router", "router/links", "managers", "api/edriv1/...", "client"},
 	"managers":         {"event", "internal/...", "schema"},
 	"managers/kv":      {"event", "store", "log", "internal/...", "core", "timers"},
 	"managers/push":    {"event", "internal/...", "internal/hosted", "managers"},
@@ -108,8 +108,8 @@ var testLayers = map[string][]string{
 	"client":              {"api", "core", "server", "server/servertest", "managers/managerstest", "workflows/workflowstest", "client/clienttest"},
 	"gateway/live":        {"server/servertest"},
 	"gateway":             {"server/servertest"},
-	"server":              {"schema", "managers/managerstest", "client/clienttest"},
 	"integration/...":     {"internal/linkfields", "managers", "managers/managerstest"},
+	"server":              {"schema", "integration/line", "managers/managerstest", "client/clienttest"},
 	"examples/...":        {"workflows/workflowstest", "server/servertest", "gateway"},
 	"cmd/...":             {"api/edriv1/...", "server/servertest"},
 }

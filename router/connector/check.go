@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/redact"
 	"github.com/edri-io/edri/internal/secrets"
 	"github.com/edri-io/edri/router/links"
@@ -156,6 +157,13 @@ func defines(name string, c *links.Config) []core.Right {
 	rights := append([]core.Right{links.Right(core.Define, name), links.Right(core.Connect, name)}, usesSecrets(c)...)
 	if len(c.Sends()) > 0 {
 		rights = append(rights, core.Selects("", c.StreamPrefix, false))
+	}
+	if len(c.Ask)+len(c.Share) > 0 {
+		asks := forward.Ask(name)
+		rights = append(rights, core.Selects("", "", false), core.Right{Verb: core.Append, Object: core.Streams, Name: "dead/" + asks})
+		for _, verb := range []core.Verb{core.Read, core.Define, core.Consume} {
+			rights = append(rights, core.Right{Verb: verb, Object: core.Subscriptions, Name: asks})
+		}
 	}
 	return rights
 }

@@ -8,9 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -34,8 +36,15 @@ type Node interface {
 
 // Config has what a connector needs. All fields are required.
 type Config struct {
-	Node  Node
-	Links *links.Machine
+	Node Node
+	// NodeName is the node's name for people.
+	NodeName string
+	Links    *links.Machine
+	Router   *router.Router
+	// KindOf returns the kind of a registered event type, else "".
+	KindOf func(typ string) string
+	// ClientAs returns a client of this cluster that has the present rights of a principal.
+	ClientAs func(principal string) (*client.Client, error)
 	// Secrets is the path of the node's secrets directory.
 	Secrets string
 	// Grants returns the present rights of a principal, and their edition. The empty principal is anonymous.
@@ -73,7 +82,9 @@ func (c *Connector) Lead(ctx context.Context) error {
 	defer end(nil)
 	var running sync.WaitGroup
 	running.Go(func() { end(c.each(ctx, func(l *links.Link) bool { return !l.Accepted }, c.keep)) })
+	running.Go(func() { end(c.receiveByDemand(ctx)) })
 	running.Go(func() { end(c.maintain(ctx)) })
+	running.Go(func() { end(c.removeAsks(ctx)) })
 	running.Wait()
 	c.cfg.Node.ClearAlarms(alarmKind, nil)
 	return context.Cause(ctx)

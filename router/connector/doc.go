@@ -20,6 +20,25 @@
 // (session.go). If the link is new or was resumed, both sides commit a join, the accepting side
 // first. Then the copiers run, and a greeting every 5 s exchanges cursors and status.
 //
+// # Requests
+//
+// Every node of the dialling side is a member of the link's subscriptions (requests.go, member.go): one at
+// home for the requests that it asks, and one at the other side for each pattern that it answers. Both
+// directions use the same forwarder (forward.go):
+//
+//	probe ─▶ claim ─▶ send with a key ─┬─ response ─▶ commit it with the acknowledgement
+//	                                   ├─ given up ─▶ park
+//	                                   └─ refused ─▶ withdraw ─┬─ no_responder ─▶ decline
+//	                                                           └─ otherwise ────▶ park
+//
+// A member may die at any step. The next member for the same cluster repeats the steps, and the key finds
+// the first execution. Package router keeps the claims and keys, and chooses the members.
+//
+// # Demand
+//
+// A link that shares types follows the subscriptions (demand.go). The leader gives the wanted patterns to the
+// receiving copier, and every node joins or leaves the other side's subscriptions.
+//
 // # Costs
 //
 // A node without links runs no timer here. One goroutine looks at new events for all readers, and wakes

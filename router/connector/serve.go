@@ -39,7 +39,7 @@ func (c *Connector) Greet(ctx context.Context, caller consensus.Caller, g *edriv
 	if err != nil {
 		return nil, err
 	}
-	welcome := &edriv1.LinkWelcome{Lineage: own.Append(nil), End: uint64(v.Journal().Last())}
+	welcome := &edriv1.LinkWelcome{Lineage: own.Append(nil), End: uint64(v.Journal().Last()), Now: c.cfg.Node.Now()}
 	l, err := links.With(v, peer.Cluster())
 	switch {
 	case err != nil:
@@ -52,6 +52,7 @@ func (c *Connector) Greet(ctx context.Context, caller consensus.Caller, g *edriv
 		c.stateOf(l).hear(g.Link)
 	}
 	welcome.Name, welcome.Cursor, welcome.Held, welcome.Resumed = l.Name, uint64(l.Cursor), uint64(l.Held), l.Resumed && l.Epoch == v.Epoch
+	welcome.Paused = !l.Open(v.Epoch)
 	return welcome, nil
 }
 

@@ -41,6 +41,8 @@ type session struct {
 	// copied says that the last contact failed after the join. The next counts as connected only when it
 	// has lasted: otherwise a lasting fault would end its own alarm with each try.
 	copied bool
+	// behind is by how much the other side's clock was behind at the last contact, with the line's delay.
+	behind time.Duration
 }
 
 // keep runs a link until ctx ends.
@@ -126,6 +128,7 @@ func (s *session) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.behind = time.Duration(s.cfg.Node.Now() - found.Now)
 	peer, err := parseLineage(found.Lineage)
 	if err != nil {
 		return err
@@ -319,7 +322,7 @@ func (s *session) receive(ctx context.Context) error {
 			until, cancel = context.WithCancel(ctx)
 			stop := context.AfterFunc(d.changed, cancel)
 			end = func() { stop(); cancel() }
-			if wants = slices.Concat(wants, d.wants); !d.known {
+			if wants = slices.Concat(wants, inTimeOf(d.wants, s.behind)); !d.known {
 				<-until.Done() // without the demand, the cursor would pass events that are wanted
 			}
 		}

@@ -1,0 +1,179 @@
+package connector
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/managers"
+)
+
+const (
+	// forwardPause is the wait before a request is sent again after an error that may pass.
+	forwardPause = 500 * time.Millisecond
+	// slowClaim is how long a claim may take. After that, the time left in its answer is outdated.
+	slowClaim = time.Second
+
+	givenUpType = "edri.request.given_up"
+)
+
+// giveBack ends a delivery without counting an attempt. The leader decides what becomes of the request.
+var giveBack = managers.Settlement{Verb: hosted.GiveBack}
+
+// requestSide is one of the two clusters between which a link forwards requests.
+type requestSide struct {
+	id   event.Epoch
+	link string // the link's name in this cluster
+	forward.Calls
+	client *client.Client
+}
+
+// forwarder takes the requests of a subscription in one cluster to another cluster.
+//
+// A request may have its effect at the other side as soon as it is sent. So the forwarder reports
+// a failure only if the other side has given the request up, or has confirmed its withdrawal.
+// Otherwise it tries until the deadline.
+type forwarder struct {
+	from, to requestSide
+	// reach returns an error if the link cannot take requests now.
+	reach func(context.Context) error
+	// leave ends the membership, so that the requests go to other members.
+	leave func(error)
+}
+
+// handle implements managers.Consumer.Handle.
+func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Settlement {
+	r, left, err := f.begin(ctx, &d)
+	if err != nil {
+		return f.abandon(ctx, err)
+	}
+	timed, cancel := context.WithTimeout(ctx, left)
+	defer cancel()
+	response, err := f.send(timed, r)
+	switch {
+	case timed.Err() != nil && err != nil:
+		return giveBack
+	case event.CodeOf(err) == event.CodeNoResponder || response.Type == forward.NoResponderType:
+		return f.decline(ctx, &d)
+	case err != nil:
+		return managers.Settlement{Verb: managers.Park, Reason: fmt.Sprintf("cluster %s refuses the request: %v", f.to.id, err)}
+	case response.Type == givenUpType:
+		var problem struct{ Subscription, Detail string }
+		_ = json.Unmarshal(response.Data, &problem) // the router has written it
+		return managers.Settlement{Verb: managers.Park,
+			Reason: fmt.Sprintf("subscription %q of cluster %s gave it up: %s", problem.Subscription, f.to.id, problem.Detail)}
+	}
+	// The same manager at two sites makes responses with the same source and id.
+	response.ID = fmt.Sprintf("%d/%d/response", d.Generation, d.Position)
+	return managers.Settlement{Verb: managers.Ack, Effects: managers.Effects{Response: &response.Event}}
+}
+
+// begin claims a request. It returns the request for the other side, and the time that is left.
+func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.Request, time.Duration, error) {
+	passed, err := origin.Parse(d.Origin, d.Route)
+	if err != nil {
+		return nil, 0, err
+	}
+	if err := f.reach(ctx); err != nil {
+		return nil, 0, err
+	}
+	r := &forward.Request{Stream: d.Stream, Event: d.Event, Link: f.to.link, Origin: string(origin.Extend(nil, passed, f.from.id, d.Position))}
+	if !d.IsRecorded() {
+		// Both times are the asking side's. It ends the delivery at the deadline.
+		return r, d.Deadline.Sub(d.Stamp), nil
+	}
+	// A restored cluster gives a position to another event.
+	r.Key = fmt.Sprintf("%s/%.16x", origin.Text(r.Origin), sha256.Sum256([]byte(d.Source+"\n"+d.ID)))
+	for tries := 1; ; tries++ {
+		began := time.Now()
+		left, err := f.from.Claim(ctx, d.Subscription, d.Position, f.to.id, false)
+		if err != nil || time.Since(began) < time.Duration(tries)*slowClaim {
+			return r, left, err
+		}
+	}
+}
+
+// abandon gives a request back that could not be claimed or declined.
+func (f *forwarder) abandon(ctx context.Context, err error) managers.Settlement {
+	switch event.CodeOf(err) {
+	case event.CodeExists, event.CodeAlreadyAnswered, event.CodeStaleToken:
+	default:
+		if ctx.Err() == nil {
+			f.leave(err)
+		}
+	}
+	return giveBack
+}
+
+// decline lets other clusters have a request that this link's other side will never begin.
+func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.Settlement {
+	if !d.IsRecorded() {
+		return managers.Settlement{Verb: managers.Skip}
+	}
+	if _, err := f.from.Claim(ctx, d.Subscription, d.Position, f.to.id, true); err != nil {
+		return f.abandon(ctx, err)
+	}
+	return giveBack
+}
+
+// send returns the response to a request. If it returns an error before ctx ends, the request has no
+// effect at the other side and never will.
+func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorded, error) {
+	for renamed := false; ; {
+		response, err := f.to.Forward(ctx, r)
+		switch code := event.CodeOf(err); {
+		case err == nil:
+			return response, nil
+		case (code == event.CodeIDConflict || code == event.CodeExists) && !renamed:
+			r.Event, renamed = rename(r.Event, origin.Text(r.Origin)), true
+			continue
+		case !refusesRequest(code):
+		case r.Key == "":
+			return response, err
+		default:
+			// An earlier copy may have got through, or may still be on the line.
+			made, failed := f.to.Withdraw(ctx, r)
+			if failed == nil && made == 0 {
+				return response, err
+			}
+			if failed == nil {
+				if response, _ = f.to.client.Attach(ctx, made); response.Type != "" {
+					return response, nil
+				}
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return response, context.Cause(ctx)
+		case <-time.After(forwardPause):
+		}
+	}
+}
+
+// refusesRequest reports whether a cluster would refuse the same request again.
+func refusesRequest(code event.Code) bool {
+	switch code {
+	case event.CodeNoResponder, event.CodeDenied, event.CodeInvalid, event.CodeTooLarge, event.CodeIDConflict, event.CodeExists:
+		return true
+	}
+	return false
+}
+
+// rename gives a request another id, because the other side has another event with its source and id.
+// The same workflow or schedule at two sites makes such requests.
+func rename(e event.Event, from string) event.Event {
+	if _, ok := e.Extensions[event.AttrCorrelation]; !ok {
+		e.Extensions = maps.Clone(e.Extensions) // a request has its kind there
+		e.Extensions[event.AttrCorrelation] = event.String(e.ID)
+	}
+	e.ID = from
+	return e
+}

@@ -1,0 +1,184 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/managers"
+)
+
+const (
+	// A node has so many requests of a link's subscription under way at most.
+	askConcurrency    = 1024
+	answerConcurrency = 256
+	// memberGrace is how long a member that leaves waits for its responses.
+	memberGrace = 300 * time.Millisecond
+	// longestRequest is more than the longest timeout of a request.
+	longestRequest = 31 * 24 * time.Hour
+	// probeEvery is for how long a good probe counts, and probeWithin how long a probe may take.
+	probeEvery  = time.Second
+	probeWithin = 10 * time.Second
+
+	askDescription    = "A link takes these requests to its other side."
+	answerDescription = "Linked clusters answer these requests."
+)
+
+// errAway wraps why a probe has failed. The link's own state and alarm tell of that.
+var errAway = errors.New("the link takes no requests")
+
+// subscription returns the subscription of a link.
+func subscription(name string, patterns []string, description string) event.Subscription {
+	return event.Subscription{
+		Name: name, Filter: forward.Requests(patterns...), Description: description, MaxInFlight: 100_000,
+		// A request that a silent site has not claimed goes to another site after this time.
+		AckWait: 10 * time.Second,
+		// Broken connections count as attempts. They should not give up a request that may have had its effect.
+		MaxDeliver: 100, Backoff: []time.Duration{200 * time.Millisecond, time.Second},
+	}
+}
+
+// member is this node's part in one subscription of a link.
+type member struct {
+	*requests
+	subscription event.Subscription
+	from, to     requestSide
+	concurrency  int
+	made         bool // the subscription is taken to exist
+}
+
+func (r *requests) member(s event.Subscription, from, to requestSide, concurrency int) *member {
+	// Sites share a subscription at the other side, so no site replaces its settings.
+	return &member{requests: r, subscription: s, from: from, to: to, concurrency: concurrency, made: !forward.IsAsk(s.Name)}
+}
+
+// run is a member whenever the link can take requests, until ctx ends.
+func (m *member) run(ctx context.Context) {
+	alarm := fmt.Sprintf("requests %q of link %q", m.subscription.Name, m.link.Name)
+	mended := func() { m.cfg.Node.ClearAlarms(alarm, nil) }
+	defer mended()
+	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+		works := time.AfterFunc(greetEvery, mended)
+		err := m.serve(ctx)
+		if !works.Stop() {
+			wait = firstRetry
+		}
+		switch code := event.CodeOf(err); {
+		case ctx.Err() != nil:
+			return
+		case code == event.CodeNotFound && m.made && !errors.Is(err, errAway):
+			m.made = false
+			continue
+		case refusesRequest(code) && !errors.Is(err, errAway):
+			m.cfg.Node.Alarm(alarm, fmt.Sprintf("link %q cannot forward the requests of subscription %q: %v", m.link.Name, m.subscription.Name, err))
+		}
+		m.cfg.Logger.Debug("the member of a link has left", "link", m.link.Name, "subscription", m.subscription.Name, "error", err)
+		if sleep(ctx, wait/2+rand.N(wait/2)) != nil {
+			return
+		}
+	}
+}
+
+// serve is a member until something fails.
+func (m *member) serve(ctx context.Context) error {
+	if err := m.subscribe(ctx); err != nil {
+		return err
+	}
+	if !m.open {
+		<-ctx.Done() // requests wait for the next revision
+		return nil
+	}
+	if err := m.prober.reach(ctx); err != nil {
+		return err
+	}
+	ctx, leave := context.WithCancelCause(ctx)
+	defer leave(nil)
+	f := &forwarder{from: m.from, to: m.to, reach: m.prober.reach, leave: leave}
+	err := m.from.client.Consume(ctx, m.subscription.Name, managers.Consumer{
+		Member: forward.Member(m.to.id, m.cfg.NodeName), Concurrency: m.concurrency,
+		Handle: f.handle, Timeout: longestRequest, Grace: memberGrace, Refused: m.refused,
+	})
+	if err != nil {
+		return err
+	}
+	return context.Cause(ctx)
+}
+
+// subscribe makes the subscription. Requests from before it began have had their no_responder.
+func (m *member) subscribe(ctx context.Context) (err error) {
+	switch {
+	case m.made:
+	case forward.IsAsk(m.subscription.Name):
+		_, err = m.from.client.EnsureSubscription(ctx, m.subscription, managers.Start{})
+	default:
+		if _, err = m.from.client.CreateSubscription(ctx, m.subscription, managers.Start{}); event.CodeOf(err) == event.CodeExists {
+			err = nil
+		}
+	}
+	m.made = err == nil
+	return err
+}
+
+func (m *member) refused(d managers.Delivery, err error) {
+	if code := event.CodeOf(err); code != event.CodeStaleToken && code != event.CodeAlreadyAcked {
+		m.cfg.Logger.Warn("the response to a forwarded request was refused", "link", m.link.Name, "subscription", d.Subscription, "position", d.Position, "error", err)
+	}
+}
+
+// probe returns nil if both clusters work, and the link is open at the other side too.
+func (c *Connector) probe(ctx context.Context, line *line, own origin.Lineage) error {
+	welcome, err := line.greet(ctx, &edriv1.LinkGreeting{Lineage: own.Append(nil)})
+	if err != nil {
+		return err
+	}
+	switch peer, err := parseLineage(welcome.Lineage); {
+	case err != nil:
+		return err
+	case peer.Current() != line.link.Peer.Current() || welcome.Name != line.link.PeerName || welcome.Paused:
+		return errors.New("the other side is restored or another cluster, or has paused or removed the link")
+	}
+	return c.fresh(ctx)
+}
+
+// prober keeps the members of a link from claiming requests while the link is down. It probes only
+// when a member joins or has a request.
+type prober struct {
+	probe func(context.Context) error
+	turn  chan struct{} // has a token while somebody uses the fields below
+	at    time.Time     // when the last probe ended
+	err   error
+}
+
+func newProber(probe func(context.Context) error) *prober {
+	return &prober{probe: probe, turn: make(chan struct{}, 1)}
+}
+
+// reach returns the outcome of a recent probe.
+func (p *prober) reach(ctx context.Context) error {
+	asked := time.Now()
+	select {
+	case p.turn <- struct{}{}:
+		defer func() { <-p.turn }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	if p.at.After(asked) || p.err == nil && asked.Sub(p.at) < probeEvery {
+		return p.err
+	}
+	within, cancel := context.WithTimeout(ctx, probeWithin)
+	defer cancel()
+	err := p.probe(within)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if p.at, p.err = time.Now(), nil; err != nil {
+		p.err = fmt.Errorf("%w: %w", errAway, err)
+	}
+	return p.err
+}

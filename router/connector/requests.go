@@ -1,0 +1,241 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/router/links"
+)
+
+// retireWithin is how long a changed or deleted link tries to delete its subscriptions at the other side.
+const retireWithin = 5 * time.Second
+
+// Run makes this node a member of the subscriptions of all links that this side dials, until ctx ends. Call
+// it on every node. An error is one of storage.
+func (c *Connector) Run(ctx context.Context) error {
+	forwards := func(l *links.Link) bool { return !l.Accepted && len(asks(l))+len(l.Config.Answer) > 0 }
+	return c.each(ctx, forwards, func(revision context.Context, l *links.Link) {
+		if err := c.forward(ctx, revision, l); err != nil {
+			c.cfg.Logger.Error("the link cannot forward requests", "link", l.Name, "error", err)
+		}
+	})
+}
+
+// asks returns the patterns of the requests that a link takes to the other side. The router keeps a request
+// at home if a subscription here names its type.
+func asks(l *links.Link) []string { return slices.Concat(l.Config.Ask, l.Config.Share) }
+
+// requests forwards the requests of one revision of a link, on one node.
+type requests struct {
+	*Connector
+	link        *links.Link
+	open        bool
+	here, there requestSide
+	prober      *prober
+}
+
+// forward runs the members of a link until revision ends. life is the node's.
+func (c *Connector) forward(life, revision context.Context, l *links.Link) error {
+	if c.awaitFresh(revision) != nil {
+		return nil
+	}
+	line := c.dial(l)
+	defer line.close()
+	r, err := c.newRequests(line)
+	if err != nil {
+		return err
+	}
+	dropped := r.dropped(r.run(revision))
+	if len(dropped) == 0 {
+		return nil
+	}
+	remote, err := line.client()
+	if err != nil {
+		return err
+	}
+	defer remote.Close()
+	ctx, cancel := context.WithTimeout(life, retireWithin)
+	defer cancel()
+	for _, pattern := range dropped {
+		r.retire(ctx, remote, pattern)
+	}
+	return nil
+}
+
+// newRequests makes the clients of both sides. run must follow.
+func (c *Connector) newRequests(line *line) (*requests, error) {
+	l, v := line.link, c.cfg.Node.View()
+	own, err := v.Lineage()
+	if v.Close(); err != nil {
+		return nil, err
+	}
+	local, err := c.cfg.ClientAs(l.Actor)
+	if err != nil {
+		return nil, err
+	}
+	remote, err := line.client()
+	if err != nil {
+		return nil, errors.Join(err, local.Close())
+	}
+	return &requests{
+		Connector: c, link: l, open: l.Open(own.Current()),
+		here: sideOf(local, own.Cluster(), l.Name), there: sideOf(remote, l.Peer.Cluster(), l.PeerName),
+		prober: newProber(func(ctx context.Context) error { return c.probe(ctx, line, own) }),
+	}, nil
+}
+
+// run runs the members until ctx ends, and closes the clients. It returns the patterns that it answered last.
+func (r *requests) run(ctx context.Context) (answered []string) {
+	var members, closing sync.WaitGroup
+	if patterns := asks(r.link); len(patterns) > 0 {
+		s := subscription(forward.Ask(r.link.Name), patterns, askDescription)
+		members.Go(func() { r.member(s, r.here, r.there, askConcurrency).run(ctx) })
+	}
+	if r.open {
+		members.Go(func() { answered = r.answer(ctx) })
+	}
+	<-ctx.Done()
+	// A member whose cluster is away would go on trying to settle, and hold up the next revision.
+	patience, over := context.WithTimeout(context.WithoutCancel(ctx), 2*memberGrace)
+	for _, side := range []requestSide{r.here, r.there} {
+		closing.Go(func() {
+			<-patience.Done()
+			_ = side.client.Close() // it always succeeds
+		})
+	}
+	members.Wait()
+	over()
+	closing.Wait()
+	return answered
+}
+
+// awaitFresh returns when the node knows all acknowledged changes, or ctx ends. A node that has just
+// started may have a link that was deleted long ago.
+func (c *Connector) awaitFresh(ctx context.Context) error {
+	for c.fresh(ctx) != nil {
+		if err := sleep(ctx, demandPause); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func sideOf(c *client.Client, id event.Epoch, link string) requestSide {
+	return requestSide{id: id, link: link, Calls: c.Forwarding(), client: c}
+}
+
+// answer is a member of a subscription at the other side for each pattern that this side answers. It returns
+// the last patterns when ctx has ended and all members have left.
+func (r *requests) answer(ctx context.Context) (patterns []string) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	stops := map[string]context.CancelFunc{}
+	take := func(d demand, _ int64) {
+		patterns = slices.Concat(r.link.Config.Answer, d.answer)
+		for pattern, stop := range stops {
+			if !slices.Contains(patterns, pattern) {
+				stop()
+				delete(stops, pattern)
+			}
+		}
+		for _, pattern := range patterns {
+			if stops[pattern] != nil {
+				continue
+			}
+			wanted, stop := context.WithCancel(ctx)
+			stops[pattern] = stop
+			running.Go(func() {
+				s := subscription(forward.Answer(pattern), []string{pattern}, answerDescription)
+				r.member(s, r.there, r.here, answerConcurrency).run(wanted)
+				r.retire(ctx, r.there.client, pattern)
+			})
+		}
+	}
+	if len(r.link.Config.Share) > 0 {
+		r.follow(ctx, r.link, nil, take)
+	} else {
+		take(demand{}, 0)
+		<-ctx.Done()
+	}
+	return patterns
+}
+
+// dropped returns the patterns that the link's newest revision does not answer.
+func (r *requests) dropped(patterns []string) []string {
+	l, err := r.row(r.link.Name)
+	if event.CodeOf(err) == event.CodeNotFound {
+		return patterns
+	}
+	return slices.DeleteFunc(patterns, func(p string) bool {
+		return err != nil || slices.Contains(l.Config.Answer, p) ||
+			!slices.Contains(r.link.Config.Answer, p) && len(forward.Intersect(l.Config.Share, []string{p})) > 0
+	})
+}
+
+// retire deletes the subscription of a pattern at the other side, unless it has members. Its requests then fail
+// at once with no_responder. A site that is away makes the subscription again when it returns.
+func (r *requests) retire(ctx context.Context, there *client.Client, pattern string) {
+	if ctx.Err() != nil {
+		return
+	}
+	name := forward.Answer(pattern)
+	info, err := there.Subscription(ctx, name, client.Linearizable)
+	if err == nil && info.Members == 0 {
+		err = there.DeleteSubscription(ctx, name)
+	}
+	if err != nil && event.CodeOf(err) != event.CodeNotFound && !errors.Is(ctx.Err(), context.Canceled) {
+		r.cfg.Logger.Warn("the other side still has a subscription that this side has left; remove it there if no other site needs it",
+			"link", r.link.Name, "subscription", name, "error", err)
+	}
+}
+
+// removeAsks deletes the subscriptions of links that are gone or ask no more, until ctx ends. It runs on the leader.
+func (c *Connector) removeAsks(ctx context.Context) error {
+	for {
+		changed := c.cfg.Links.Changed()
+		names, err := c.unusedAsks()
+		if err != nil {
+			return err
+		}
+		var again <-chan time.Time
+		for _, name := range names {
+			// A member that is late may make the subscription once more.
+			_ = c.cfg.Node.Propose(ctx, ops.DeleteSubscription, wire.AppendBytes(nil, 1, name))
+			again = time.After(lookEvery)
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (c *Connector) unusedAsks() (names []string, _ error) {
+	v := c.cfg.Node.View()
+	defer v.Close()
+	prefix := forward.Ask("")
+	for s, err := range router.Subscriptions(v, prefix, "") {
+		if err != nil {
+			return nil, err
+		}
+		l, err := links.Get(v, s.Config.Name[len(prefix):])
+		if err != nil && event.CodeOf(err) != event.CodeNotFound {
+			return nil, err
+		}
+		if s.Config.Description == askDescription && (err != nil || l.Accepted || len(asks(l)) == 0) {
+			names = append(names, s.Config.Name)
+		}
+	}
+	return names, nil
+}
