@@ -103,6 +103,8 @@ var samples = map[protoreflect.Name]string{
 	"DeleteTokenRequest":      `{"hash":"` + sampleHash + `"}`,
 	"ApplyTypesRequest":       `{"dryRun":true,"file":"c2V0OiBzCnR5cGVzOiB7d2Fsay5hOiB7fX0="}`, // set: s, with a type
 	"GetTypeRequest":          `{"name":"none"}`,
+	"ClaimRequest":            `{"subscription":"edri.answer.t","request":1,"cluster":"AQEBAQEBAQEBAQEBAQEBAQ=="}`,
+	"WithdrawRequest":         `{"key":"k","link":"none"}`,
 	"Receive":                 `{"link":"none"}`,
 	"CreateLinkRequest":       `{"name":"l","config":{"to":["127.0.0.1"],"token":"missing","send":["t"]}}`, // it never dials
 	"UpdateLinkRequest":       `{"name":"none"}`,

@@ -65,7 +65,7 @@ var allowed = []struct{ role, follows, may string }{
 		Schedules: Create Update Delete Pause Trigger Backfill StopBackfill
 		Workflows: Define SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription
-		Op: redrive dismiss settle create_bucket update_bucket delete_bucket
+		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
 		Op: create_schedule update_schedule delete_schedule pause_schedule trigger_schedule backfill_schedule stop_backfill
 		Op: define_workflow set_workflow_version advance_run complete_step
 		Op: cancel_run terminate_run pause_run retry_run reset_run delete_run`},
@@ -77,7 +77,7 @@ var allowed = []struct{ role, follows, may string }{
 	{role: access.OnCall, follows: "any"}, // and onCall
 	{role: access.Link, follows: "any", may: `
 		Links: Greet Pull Push
-		Op: receive`}, // and overLinks
+		Op: receive withdraw_request`}, // and overLinks
 	{role: access.Admin, may: `
 		Links: Create Update Pause Resume Skip Delete
 		Access: SetRole DeleteRole BindRole UnbindRole AddToken DeleteToken RevokeKey RestoreKey List`},
@@ -98,8 +98,9 @@ const onCall = `
 const overLinks = `
 	Events: Commit CommitStream
 	Requests: Send Call CallStream
+	Files: Offer
 	Schedules: AppendLater CancelLater
-	Op: append once send_request respond append_later cancel_later
+	Op: append once send_request respond claim_request append_later cancel_later
 	Paths: POST/v1/events`
 
 // walked are the rows of the table: who may do each thing.
