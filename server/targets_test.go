@@ -348,3 +348,32 @@ func TestEventsStartAndSignalRunsOnceAndInOrder(t *testing.T) {
 	g.emit("again", fmt.Sprintf(`{"id":%q}`, anyID))
 	g.awaitDead("again", "is under way")
 }
+
+// A node that lags may still have the member of a subscription whose name another one has taken.
+func TestAMemberLeavesTheEventsOfAnotherGenerationAlone(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	g.subscribe(access.Admin, event.Subscription{Name: "a", Stream: "orders"})
+	g.emit("order.placed", "1")
+	ctx, stop := context.WithCancel(g.ctx)
+	ended := make(chan error, 1)
+	stale := oneGeneration{g.admin, g.info("a").Generation + 1}
+	go func() {
+		ended <- stale.Consume(ctx, "a", managers.Consumer{Handle: func(context.Context, managers.Delivery) managers.Settlement {
+			t.Error("the event was handled")
+			return managers.Settlement{}
+		}})
+	}()
+	await(g.ctx, t, "the delivery", func() bool { return g.info("a").InFlight == 1 })
+	stop()
+	codeIs(t, "consume", <-ended, "")
+	ctx, stop = context.WithCancel(g.ctx)
+	defer stop()
+	codeIs(t, "consume", g.admin.Consume(ctx, "a", managers.Consumer{Handle: func(context.Context, managers.Delivery) managers.Settlement {
+		stop()
+		return managers.Settlement{}
+	}}), "")
+	if g.ctx.Err() != nil {
+		t.Error("the event did not come again")
+	}
+}

@@ -1,0 +1,92 @@
+package router
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+)
+
+func pushingTo(url string) *edriv1.SubscriptionConfig {
+	return &edriv1.SubscriptionConfig{Target: &edriv1.SubscriptionTarget{Push: url}}
+}
+
+func TestTargetsNeedTheFeatureLevel(t *testing.T) {
+	t.Parallel()
+	m := new(Machine).StateMachine()
+	for _, op := range []*edriv1.Op{create("s", pushingTo("https://a.example"), atNow()), update("s", pushingTo(""))} {
+		if got := m.Level(bodyOf(t, op)); got != feature.Targets {
+			t.Errorf("%v needs level %d", op, got)
+		}
+	}
+}
+
+func TestEachChangeOfATargetIsNotedAndTheirNumberIsBounded(t *testing.T) {
+	t.Parallel()
+	h := newHall(t)
+	for i, step := range []struct {
+		op     *edriv1.Op
+		noted  bool
+		listed int
+	}{
+		{create("s", of("a"), atNow()), false, 0},
+		{pauseOf("s", true, ""), false, 0},
+		{update("s", pushingTo("")), false, 0},
+		{update("s", pushingTo("https://a.example")), true, 1},
+		{update("s", of("b")), true, 1},
+		{pauseOf("s", false, ""), true, 1},
+		{seekTo("s", atFirst()), true, 1},
+		{update("s", pushingTo("")), true, 0},
+		{create("t", pushingTo("https://a.example"), atNow()), true, 1},
+		{remove("s"), false, 1},
+		{remove("t"), true, 0},
+	} {
+		h.witness.notes = nil
+		h.must(step.op)
+		noted := slices.ContainsFunc(h.witness.notes, func(n any) bool { _, ok := n.(noteTarget); return ok })
+		if listed := h.rows(kindTarget); noted != step.noted || listed != step.listed {
+			t.Errorf("step %d: noted %v with %d listed, want %v and %d", i, noted, listed, step.noted, step.listed)
+		}
+	}
+	var all []*edriv1.Op
+	for i := range maxTargets {
+		all = append(all, create(fmt.Sprint(i), pushingTo("https://a.example"), atNow()))
+	}
+	if got := code(h.do(all...)); got != "" {
+		t.Fatal(got)
+	}
+	more := create("more", pushingTo("https://a.example"), atNow())
+	if got := code(h.do(more)); got != string(event.CodeQuotaExceeded) {
+		t.Errorf("one more: got %q", got)
+	}
+	h.must(remove("0"))
+	h.must(more)
+}
+
+// The node that checks an update's rights may lag, and not know the target that the update keeps.
+func TestAnUpdateNeedsTheRightsToTheTargetThatApplyFinds(t *testing.T) {
+	t.Parallel()
+	h := newHall(t)
+	h.must(create("s", pushingTo("https://new.example"), atNow()))
+	commit, err := proto.Marshal(&edriv1.Commit{Ops: []*edriv1.Op{update("s", of("salary.paid"))}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	info, err := h.cfg.Machines.CheckCommit(commit, event.DefaultLimits())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for checked, want := range map[string]event.Code{"https://old.example": event.CodeCheckFailed, "https://new.example": ""} {
+		var seal core.Seal
+		seal.Granted, _ = seal.Granted.Reset().With(core.Right{Verb: core.Push, Object: core.URLs, Name: checked}, func(r core.Right) bool { return r.Name == checked })
+		if got := code(h.raw(seal.Append(nil, commit, info))); got != string(want) {
+			t.Errorf("with the right to %s: got %q, want %q", checked, got, want)
+		}
+	}
+}
