@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/registry"
 	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/router/tunnels"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -36,6 +37,8 @@ type Config struct {
 	Types *registry.Registry
 	// Links is the node's connector; nil: links are not served.
 	Links Links
+	// Tunnels is the node's state machine and relay of tunnels; nil: they are not served.
+	Tunnels *tunnels.Tunnels
 	// Limits are the node's; they bound the size of requests. Default:
 	// event.DefaultLimits.
 	Limits event.Limits

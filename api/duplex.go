@@ -37,6 +37,8 @@ type duplex struct {
 	pushed <-chan struct{}
 	// leave, if set, is called when the caller has ended its side and still listens.
 	leave func(graceful bool)
+	// borrows says that handle does not keep a frame, so that the next frame may use its memory.
+	borrows bool
 }
 
 // serveDuplex runs a two-way stream. It returns nil if the caller has ended its side and all its
@@ -46,7 +48,11 @@ func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.B
 	ctx, cancel := s.untilStop(ctx)
 	received := make(chan error, 1)
 	unsure := d.leave != nil && stream.RequestHeader().Get(abort.Header) == ""
-	go func() { received <- d.receive(ctx, unsure, func() ([]byte, error) { return receiveFrame(stream) }) }()
+	next := func() ([]byte, error) { return receiveFrame(stream) }
+	if d.borrows {
+		next = borrowFrames[In](stream.Conn().Receive)
+	}
+	go func() { received <- d.receive(ctx, unsure, next) }()
 	ended, err := d.send(ctx, received, func(frame []byte) error { return stream.Send(&wire.Frame[Out]{Bytes: frame}) })
 	cancel()
 	if !ended {
@@ -165,6 +171,23 @@ func receiveFrame[In, Out any](stream *connect.BidiStream[wire.Frame[In], Out]) 
 		return nil, invalid(f.Err)
 	}
 	return f.Bytes, nil
+}
+
+// borrowFrames returns a function like receiveFrame, whose frame is valid until its next call.
+func borrowFrames[M any](receive func(any) error) func() ([]byte, error) {
+	var f wire.Frame[M]
+	return func() ([]byte, error) {
+		if f.Bytes = f.Bytes[:0]; cap(f.Bytes) > 2*maxSpare {
+			f.Bytes = nil
+		}
+		if err := receive(&f); err != nil {
+			return nil, err
+		}
+		if f.Err != nil {
+			return nil, invalid(f.Err)
+		}
+		return f.Bytes, nil
+	}
 }
 
 // noFirstFrame is the error of a stream whose first frame could not be received.

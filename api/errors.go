@@ -48,6 +48,7 @@ var statuses = map[event.Code]status{
 	event.CodeAlreadyAnswered:  {connect.CodeFailedPrecondition, http.StatusConflict},
 	event.CodeNoResponder:      {connect.CodeFailedPrecondition, http.StatusConflict},
 	event.CodeRunEnded:         {connect.CodeFailedPrecondition, http.StatusConflict},
+	event.CodeBroken:           {connect.CodeAborted, http.StatusBadGateway},
 	event.CodeCompacted:        {connect.CodeOutOfRange, http.StatusGone},
 	event.CodeEpochChanged:     {connect.CodeFailedPrecondition, http.StatusConflict},
 	event.CodeTooLarge:         {connect.CodeInvalidArgument, http.StatusRequestEntityTooLarge},

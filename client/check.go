@@ -29,6 +29,7 @@ var waiting = map[string]bool{
 	edriv1connect.WorkflowsUpdateProcedure: true, edriv1connect.WorkflowsQueryProcedure: true,
 	edriv1connect.FilesOfferProcedure: true, edriv1connect.FilesReadProcedure: true,
 	edriv1connect.WorkflowsWorkProcedure: true, edriv1connect.AdminBackupProcedure: true,
+	edriv1connect.TunnelsOpenProcedure: true, edriv1connect.TunnelsConnectProcedure: true, edriv1connect.TunnelsWriteProcedure: true,
 }
 
 // RoundTrip implements http.RoundTripper.

@@ -29,6 +29,7 @@ type Client struct {
 	servers  *servers
 	pool     pool
 	reads    keyReads
+	tunnels  tunnelLine
 
 	ctx     context.Context // the client's own lifetime
 	cancel  context.CancelCauseFunc

@@ -27,6 +27,8 @@ type duplexUser struct {
 	idle func() (done bool)
 	// accept takes a frame from the node. An error aborts the stream.
 	accept func(frame []byte) error
+	// borrows says that accept does not keep a frame, so that the next frame may use its memory.
+	borrows bool
 	// silence says when to give up a stream that brings no frames.
 	silence silenceWatch
 }
@@ -41,17 +43,18 @@ func runDuplex[Req, Res any](ctx context.Context, abort context.CancelCauseFunc,
 	var running sync.WaitGroup
 	running.Go(func() { abort(u.silence.watch(ctx, &heard)) })
 	running.Go(func() {
-		for {
-			frame, err := conn.Receive()
-			if err == nil {
+		stream, err := conn.Conn()
+		var frame wire.Frame[Res]
+		for err == nil {
+			if frame.Bytes = frame.Bytes[:0]; !u.borrows {
+				frame.Bytes = nil
+			}
+			if err = stream.Receive(&frame); err == nil {
 				heard.Store(true)
 				err = u.accept(frame.Bytes)
 			}
-			if err != nil {
-				abort(err)
-				return
-			}
 		}
+		abort(err)
 	})
 	if err := u.send(ctx, func(frame []byte) error { return conn.Send(&wire.Frame[Req]{Bytes: frame}) }); err != nil {
 		select {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/internal/hosted"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -57,6 +58,9 @@ func (m *member) handle(d *delivery) managers.Settlement {
 	m.mu.Unlock()
 	ctx, cancel := context.WithDeadlineCause(base, d.overdue, errTimeout)
 	defer cancel()
+	if kind, ok := d.Extensions[event.AttrKind]; ok && kind.String() == event.KindTunnel {
+		ctx = frames.WithAttacher(ctx, m.attacher(d))
+	}
 	return m.consumer.Handle(ctx, d.Delivery)
 }
 

@@ -79,6 +79,7 @@ type delivery struct {
 	delay   time.Duration
 	effects []byte // encoded
 	sends   int    // how often the settlement was written
+	taken   bool   // a tunnel has taken it over, which settled it
 	refused bool   // its first settlement was; now it is to come again
 }
 

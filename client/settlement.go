@@ -20,6 +20,8 @@ const maxReason = 8 << 10
 func (m *member) settle(d *delivery, s managers.Settlement, effects []byte, err error) (next *delivery) {
 	m.mu.Lock()
 	switch {
+	case d.taken:
+		m.goneLocked(d, nil)
 	case d.gone:
 		err = event.Errorf(event.CodeStaleToken, "position %d: the lease was lost while it was handled", d.Position)
 	case s.Verb == hosted.GiveBack:

@@ -20,7 +20,7 @@ var nodesOwn = []uint32{
 	ops.Fire, ops.Advance, ops.Fail, ops.Checkpoint, ops.Sweep, ops.Release, ops.Answer, ops.Forget, ops.EraseReasons,
 	ops.AdvanceSchedules, ops.LoseRuns, ops.Looked, ops.ServeVersion, ops.MoveRuns,
 	ops.SetRole, ops.BindRole, ops.AddToken, ops.DeleteToken, ops.RevokeKey, ops.ApplyTypes,
-	ops.SetLink, ops.ControlLink, ops.JoinLink, ops.HoldForLink,
+	ops.SetLink, ops.ControlLink, ops.JoinLink, ops.HoldForLink, ops.LoseTunnelEnd,
 }
 
 // The tables have the operations of the schema, under its names and numbers, and no others.

@@ -27,6 +27,7 @@ const (
 	CodeAlreadyAnswered  Code = "already_answered"
 	CodeNoResponder      Code = "no_responder"
 	CodeRunEnded         Code = "run_ended"
+	CodeBroken           Code = "broken"
 	CodeCompacted        Code = "compacted"
 	CodeEpochChanged     Code = "epoch_changed"
 	CodeTooLarge         Code = "too_large"
@@ -47,7 +48,7 @@ func Codes() []Code {
 	return []Code{
 		CodeInvalid, CodeNotFound, CodeExists, CodeRevisionConflict, CodeIDConflict,
 		CodeCheckFailed, CodeSessionExpired, CodeStaleToken, CodeAlreadyAcked,
-		CodeAlreadyAnswered, CodeNoResponder, CodeRunEnded, CodeCompacted, CodeEpochChanged,
+		CodeAlreadyAnswered, CodeNoResponder, CodeRunEnded, CodeBroken, CodeCompacted, CodeEpochChanged,
 		CodeTooLarge, CodeQuotaExceeded, CodeNoSpace, CodeOverloaded, CodeNotLeader, CodeUnavailable,
 		CodeOutcomeUnknown, CodeDeadlineExceeded, CodeUnauthenticated, CodeDenied,
 		CodeInternal,

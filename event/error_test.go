@@ -52,8 +52,8 @@ func TestCodesAreDistinct(t *testing.T) {
 	t.Parallel()
 	codes := Codes()
 	slices.Sort(codes)
-	if n := len(slices.Compact(codes)); n != 25 || len(codes) != 25 {
-		t.Errorf("%d codes, %d distinct, want 25", len(codes), n)
+	if n := len(slices.Compact(codes)); n != 26 || len(codes) != 26 {
+		t.Errorf("%d codes, %d distinct, want 26", len(codes), n)
 	}
 }
 

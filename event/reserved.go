@@ -12,6 +12,8 @@ const (
 	KeyStreamPrefix = "kv/"
 	// RunStreamPrefix is the prefix of the streams of workflow runs, which have their histories.
 	RunStreamPrefix = "run/"
+	// TunnelStreamPrefix is the prefix of the streams that have the frames of kept tunnels.
+	TunnelStreamPrefix = "edri/tunnel/"
 	// AuditStream has an event for each change of the cluster that a person has asked for.
 	AuditStream = "edri/audit"
 	// TypesStream has an event for each change of the event types.
@@ -20,7 +22,7 @@ const (
 
 // ownStreams are the prefixes of streams of which a reader takes every event for a state
 // machine's word.
-var ownStreams = [...]string{KeyStreamPrefix, RunStreamPrefix}
+var ownStreams = [...]string{KeyStreamPrefix, RunStreamPrefix, TunnelStreamPrefix}
 
 // CheckUnreserved returns an *Error if the type or the stream is reserved for edri itself. This
 // applies to all clients, including imports and schedules. Nodes check it when an operation

@@ -28,6 +28,7 @@ var statuses = map[event.Code]int{
 	event.CodeIDConflict:       http.StatusUnprocessableEntity,
 	event.CodeCheckFailed:      http.StatusConflict,
 	event.CodeAlreadyAnswered:  http.StatusConflict,
+	event.CodeBroken:           http.StatusBadGateway,
 	event.CodeRunEnded:         http.StatusConflict,
 	event.CodeCompacted:        http.StatusGone,
 	event.CodeTooLarge:         http.StatusRequestEntityTooLarge,

@@ -46,6 +46,9 @@ func (p *Purges) setRules(rules []Rule) {
 // Set purges a stream up to and including a position.
 func (p *Purges) Set(stream string, through event.Position) { p.through.Set(stream, through) }
 
+// Unset forgets the purge of a stream, whose events a rule has ended too.
+func (p *Purges) Unset(stream string) { p.through.Delete(stream) }
+
 // Through returns the position up to which a stream is purged, 0 if it is not.
 func (p *Purges) Through(stream string) event.Position {
 	if p == nil {

@@ -76,12 +76,13 @@ func (e *Effects) newEvent(typ string, data any) event.Event {
 type origin struct {
 	source   string
 	delivery *Delivery
+	commit   string // distinguishes the commits of a tunnel; empty for a settlement
 }
 
 // id is the id of the delivery's effect with this index: the same for every attempt,
 // and no other delivery's, since a generation is that of one subscription.
 func (o origin) id(index string) string {
-	return fmt.Sprintf("%d/%d/%s", o.delivery.Generation, o.delivery.Position, index)
+	return fmt.Sprintf("%d/%d/%s%s", o.delivery.Generation, o.delivery.Position, o.commit, index)
 }
 
 const responseIndex = "response"

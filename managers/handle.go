@@ -71,7 +71,7 @@ func (m *Manager) claim(typ string) bool {
 		m.note(err)
 		return false
 	}
-	taken := m.handlers[typ] != nil
+	taken := m.handlers[typ] != nil || m.tunnels[typ] != nil
 	for _, p := range m.processes {
 		taken = taken || slices.Contains(p.types, typ)
 	}
@@ -95,6 +95,11 @@ func (m *Manager) noteNil(typ string) {
 // types returns the types that have a handler, sorted; all: every other has one too.
 func (m *Manager) types() (types []string, all bool) {
 	types = slices.Collect(maps.Keys(m.handlers))
+	for typ := range m.tunnels {
+		if all = all || typ == ""; typ != "" {
+			types = append(types, typ)
+		}
+	}
 	for _, p := range m.processes {
 		types = append(types, p.types...)
 		all = all || len(p.types) == 0

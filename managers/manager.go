@@ -17,6 +17,8 @@ const (
 	DefaultGrace   = 5 * time.Second
 
 	maxConcurrency = 10_000
+	defaultTunnels = 1000
+	maxTunnels     = 100_000
 	maxTimeout     = 24 * time.Hour
 )
 
@@ -37,6 +39,9 @@ type Config struct {
 	// Concurrency is how many events are handled at a time, each on a goroutine; at most 10,000.
 	// The default is 1, or as many as the manager's processes accept.
 	Concurrency int
+	// Tunnels is how many tunnels are served at a time, beside Concurrency; default 1,000, at most
+	// 100,000. A further opening event fails its attempt, and comes again.
+	Tunnels int
 	// Timeout of each handler; default 30 s, at most 24 h.
 	Timeout time.Duration
 	// Grace is how long handlers may continue after the context of Run ends; default 5 s.
@@ -56,6 +61,7 @@ type Manager struct {
 	name      string
 	cfg       Config
 	handlers  map[string]handler
+	tunnels   map[string]tunnelHandler // by type; "": of all other types
 	processes []processRoute
 	err       error // the first of Handle and HandleProcess
 	killed    bool  // under living.mu
@@ -73,7 +79,7 @@ func New(name string, cfg Config) (*Manager, error) {
 	if err != nil {
 		return nil, fmt.Errorf("manager %s: %w", name, err)
 	}
-	return &Manager{name: name, cfg: cfg, handlers: make(map[string]handler)}, nil
+	return &Manager{name: name, cfg: cfg, handlers: make(map[string]handler), tunnels: make(map[string]tunnelHandler)}, nil
 }
 
 // Name returns the manager's name.
@@ -85,6 +91,12 @@ func (cfg Config) normalised() (Config, error) {
 	}
 	if cfg.Concurrency < 0 || cfg.Concurrency > maxConcurrency {
 		return cfg, event.Errorf(event.CodeInvalid, "concurrency %d must be between 0 and %d", cfg.Concurrency, maxConcurrency)
+	}
+	if cfg.Tunnels < 0 || cfg.Tunnels > maxTunnels {
+		return cfg, event.Errorf(event.CodeInvalid, "tunnels %d must be between 0 and %d", cfg.Tunnels, maxTunnels)
+	}
+	if cfg.Tunnels == 0 {
+		cfg.Tunnels = defaultTunnels
 	}
 	if cfg.Timeout == 0 {
 		cfg.Timeout = DefaultTimeout

@@ -85,7 +85,7 @@ func (p *pool) handle(ctx context.Context, d *Delivery) (Effects, error) {
 		if a.err != nil {
 			return Effects{}, a.err
 		}
-		return a.ack.effects(origin{p.source, d})
+		return a.ack.effects(origin{source: p.source, delivery: d})
 	default:
 	}
 	return Effects{}, fmt.Errorf("no worker process was free: %w", ctx.Err())

@@ -64,7 +64,7 @@ func TestAHelloThatCannotBeServedIsRefused(t *testing.T) {
 	}
 }
 
-var anOrigin = origin{"/me", &Delivery{Recorded: event.Recorded{
+var anOrigin = origin{source: "/me", delivery: &Delivery{Recorded: event.Recorded{
 	Event: event.Event{ID: "o-1", Source: "/shop", Type: "asked"}, Position: 42}, Generation: 3}}
 
 // Workers in other languages depend on these lines.

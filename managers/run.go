@@ -14,9 +14,10 @@ import (
 // run is a manager while it runs on a cluster.
 type run struct {
 	*Manager
-	pools  []*pool
-	byType map[string]*pool
-	rest   *pool // of types without handler; nil: there is none
+	pools   []*pool
+	byType  map[string]*pool
+	rest    *pool // of types without handler; nil: there is none
+	serving serving
 }
 
 // Run creates or updates the subscription, and handles its events until ctx ends. Handlers then
@@ -52,6 +53,7 @@ func (m *Manager) runOn(ctx context.Context, c Cluster) error {
 	ctx = context.WithValue(ctx, clusterKey{}, c)
 	r := m.start(ctx, keys)
 	defer r.close()
+	defer r.serving.begin(ctx, m.cfg.Grace)()
 	for {
 		err := r.consume(ctx, c, epoch)
 		if epoch.IsZero() || event.CodeOf(err) != event.CodeEpochChanged {
@@ -199,7 +201,7 @@ func (r *run) await(ctx context.Context, d Delivery) context.Context {
 
 // poolOf returns the pool that handles events of a type; nil: none does.
 func (r *run) poolOf(typ string) *pool {
-	if p := r.byType[typ]; p != nil || r.handlers[typ] != nil {
+	if p := r.byType[typ]; p != nil || r.handlers[typ] != nil || r.tunnels[typ] != nil {
 		return p
 	}
 	return r.rest
@@ -211,7 +213,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 	ctx = context.WithValue(ctx, deliveryKey{}, &d)
 	effects, err := r.call(ctx, &d)
 	if err == nil {
-		effects, err = origin{r.cfg.Source, &d}.complete(effects)
+		effects, err = origin{source: r.cfg.Source, delivery: &d}.complete(effects)
 	}
 	if err == nil {
 		r.cfg.Logger.Debug("event handled", r.fields(&d, "took", time.Since(began))...)
@@ -232,6 +234,9 @@ func (r *run) call(ctx context.Context, d *Delivery) (_ Effects, err error) {
 	h := r.handlers[d.Type]
 	if p := r.poolOf(d.Type); p != nil {
 		h = p.handle
+	}
+	if h == nil {
+		h = r.tunnelHandlerOf(d)
 	}
 	if h == nil {
 		// Of another version of the manager, which may be running elsewhere.

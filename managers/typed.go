@@ -63,14 +63,15 @@ func HandleRequest[Q, A any](m *Manager, r schema.Request[Q, A], h func(context.
 
 type effectsKey struct{}
 
-// EffectsFrom returns the effects of a request, for its handler to add to; see HandleRequest. If
+// EffectsFrom returns the effects of a request, for its handler to add to; see HandleRequest and
+// HandleTunnel. If
 // the handler sets their Response, the caller gets that instead of the handler's answer. Other
 // handlers return their effects instead, and EffectsFrom panics if they call it. The effects must
 // not be used after the handler has returned.
 func EffectsFrom(ctx context.Context) *Effects {
 	e, ok := ctx.Value(effectsKey{}).(*Effects)
 	if !ok {
-		panic("managers: EffectsFrom needs the context of a handler of HandleRequest")
+		panic("managers: EffectsFrom needs the context of a handler of HandleRequest or HandleTunnel")
 	}
 	return e
 }

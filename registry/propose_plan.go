@@ -65,9 +65,6 @@ func NewPlanFor(ctx context.Context, v *core.View, f *check.File, hides func(str
 		there[t.Name] = t
 	}
 	for _, t := range f.Types {
-		if err := isSupported(t); err != nil {
-			return nil, err
-		}
 		was, known := there[t.Name()]
 		if known && was.Set != f.Set {
 			return nil, event.Errorf(event.CodeExists, "event type %q belongs to set %q", t.Name(), was.Set)
@@ -83,14 +80,6 @@ func NewPlanFor(ctx context.Context, v *core.View, f *check.File, hides func(str
 		}
 	}
 	return p, p.close(ctx, v)
-}
-
-// isSupported refuses the kinds of types that no node serves.
-func isSupported(t *check.Type) error {
-	if t.Kind() == event.KindTunnel {
-		return event.Errorf(event.CodeInvalid, "event type %q is a tunnel, and this version has none", t.Name())
-	}
-	return nil
 }
 
 // put adds a type unless it has not changed. encoded is its last version, nil for a new type.

@@ -145,7 +145,7 @@ func TestATypeBelongsToOneSet(t *testing.T) {
 	if _, err := n.plan("set: other\ntypes: {order.seen: {}}"); event.CodeOf(err) != event.CodeExists {
 		t.Errorf("a type of another set: %v", err)
 	}
-	if _, err := n.plan("set: s\ntypes: {chat: {kind: tunnel}}"); event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), "tunnel") {
+	if _, err := n.plan("set: s\ntypes: {chat: {kind: tunnel}}"); err != nil {
 		t.Errorf("a tunnel: %v", err)
 	}
 }

@@ -36,6 +36,12 @@ func (d *dispatcher) note(notes []any) error {
 			if q := d.byGeneration[n.generation]; q != nil {
 				d.waited(q, n)
 			}
+		case noteReturned:
+			if q := d.byGeneration[n.generation]; q != nil && q.open[n.position] == nil {
+				it := &item{position: n.position, attempts: n.attempts}
+				q.add(it)
+				d.ready(q, it)
+			}
 		case noteDismissed:
 			if q := d.byGeneration[n.generation]; q != nil {
 				q.unbar(n.position)

@@ -57,6 +57,13 @@ type noteReady struct {
 	key        uint64 // hash of the key that a redriven event had held back, 0: none
 }
 
+// noteReturned says that another machine has handed an event back, after so many failed attempts.
+type noteReturned struct {
+	generation uint64
+	position   event.Position
+	attempts   int
+}
+
 // noteDismissed says that a dead letter holds the events of its key back no more.
 type noteDismissed struct {
 	generation uint64

@@ -13,7 +13,7 @@ type Notification[T any] string
 // the response's data the Go type A.
 type Request[Q, A any] string
 
-// Type is an event type with the Go types of its data: a Notification or a Request.
+// Type is an event type with the Go types of its data: a Notification, a Request or a Tunnel.
 type Type interface {
 	// Describe returns the name, the kind and the Go types.
 	Describe() Description
@@ -22,8 +22,8 @@ type Type interface {
 // Description is a Type without type parameters.
 type Description struct {
 	Name string
-	Kind string // event.KindNotification or event.KindRequest
-	// Data and Response are the Go types of the data. Response is nil for a notification.
+	Kind string // event.KindNotification, event.KindRequest or event.KindTunnel
+	// Data and Response are the Go types of the data. Response is nil for a notification and a tunnel.
 	Data, Response reflect.Type
 }
 

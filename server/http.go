@@ -18,7 +18,7 @@ import (
 // names by which browsers may reach it over loopback.
 func (s *Server) openHTTP(hosts []string) error {
 	registry, err := newRegistry(s.node.Status, s.machines.Router.Stats, append(s.latencies, quarantineCollector{s.node},
-		&timesCollector{s.node, s.machines.Schedules}, &keysCollector{s.node}, &workflowsCollector{s.node, s.machines.Workflows}, s.certs, s.clients)...)
+		&timesCollector{s.node, s.machines.Schedules}, &keysCollector{s.node}, &workflowsCollector{s.node, s.machines.Workflows}, tunnelsCollector{s.machines.Tunnels}, s.certs, s.clients)...)
 	if err != nil {
 		return err
 	}
@@ -37,6 +37,7 @@ func (s *Server) openHTTP(hosts []string) error {
 		Access:      s.machines.Access,
 		Types:       s.machines.Types,
 		Links:       s.connector,
+		Tunnels:     s.machines.Tunnels,
 		Limits:      s.cfg.Limits,
 		Version:     ReadBuild().Version,
 		Registerer:  registry,

@@ -48,6 +48,10 @@ var samples = map[protoreflect.Name]string{
 	"DeleteRun":          `{"id":"r"}`,
 	"AdvanceRun":         `{"id":"r","advance":1}`,
 	"CompleteStep":       `{"id":"r","step":"s","result":"1"}`,
+	"OpenTunnel":         `{"keyHash":"` + sampleHash + `","ticket":"` + sampleTicket + `","event":` + sampleOpening + `}`,
+	"AttachTunnel":       `{"subscription":"s","position":1,"token":"AQEBAQEBAQGAAAAAAAAAAQEBAQEBAQEB","ticket":"` + sampleTicket + `"}`,
+	"WriteTunnel":        `{"tunnel":TUNNEL,"ticket":"` + sampleTicket + `","batch":1}`,
+	"CloseTunnel":        `{"tunnel":TUNNEL}`,
 	// The procedures find out more than their callers give.
 	"reset_run":     `{"id":"r","revision":1,"through":1}`,
 	"complete_step": `{"id":"r","step":"s","result":"1","through":1}`,
@@ -114,12 +118,18 @@ var samples = map[protoreflect.Name]string{
 	"LinkGreeting":            `{"lineage":"AQEBAQEBAQEBAQEBAQEBAQA="}`,
 	"LinkPull":                `{"name":"none"}`,
 	"LinkPush":                `{"name":"none","batches":[{}]}`,
+	"OpenTunnelRequest":       `{"key":"a key of a sample","ticket":"` + sampleTicket + `","event":` + sampleOpening + `}`,
+	"TunnelPackets":           `{"packets":[{"channel":1,"join":{"tunnel":TUNNEL,"ticket":"` + sampleTicket + `"}}]}`,
+	"WriteTunnelRequest":      `{"key":"a key of a sample","frame":{"number":1}}`,
+	"GetTunnelRequest":        `{"id":TUNNEL}`,
 	"RevokedKey":              `{"name":"k","key":"` + sampleHash + `"}`,
 }
 
 const (
-	sampleSpec = `{"every":3600000000000,"action":{"append":{"stream":"s","event":{"specVersion":"1.0","type":"t"}}}}`
-	sampleHash = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
+	sampleSpec    = `{"every":3600000000000,"action":{"append":{"stream":"s","event":{"specVersion":"1.0","type":"t"}}}}`
+	sampleTicket  = "AQEBAQEBAQEBAQEBAQEBAQ=="
+	sampleOpening = `{"id":"2","source":"/s","specVersion":"1.0","type":"t","attributes":{"edrikind":{"ceString":"tunnel"}}}`
+	sampleHash    = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
 )
 
 // sample returns the message of the first name that has one.

@@ -37,6 +37,7 @@ var allowed = []struct{ role, follows, may string }{
 		Workflows: ListDefinitions ListVersions List
 		Types: List
 		Links: List
+		Tunnels: List
 		Op: open_session close_session
 		Paths: / GET/v1/events GET/v1/events/{position}`},
 	{role: access.Reader, follows: "any", may: `
@@ -46,6 +47,7 @@ var allowed = []struct{ role, follows, may string }{
 		Types: Get
 		Links: Get
 		Workflows: Get Query Wait WaitMany
+		Tunnels: Get
 		Op: compare_key`},
 	{role: access.Writer, follows: access.Reader, may: `
 		Events: Commit CommitStream DeleteProducer
@@ -56,6 +58,8 @@ var allowed = []struct{ role, follows, may string }{
 		Workflows: Start Signal Update
 		Op: append open_producer delete_producer send_request respond put_key delete_key key_transaction
 		Op: once append_later cancel_later start_run signal_run update_run
+		Tunnels: Open Connect Write
+		Op: open_tunnel write_tunnel
 		Paths: POST/v1/events`},
 	{role: access.Worker, follows: access.Writer, may: `
 		Subscriptions: Create Update Delete Pause Seek Redrive Dismiss Deliver Fetch Extend
@@ -66,6 +70,9 @@ var allowed = []struct{ role, follows, may string }{
 		Workflows: Define SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription
 		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
+		Tunnels: Attach Close
+		Op: attach_tunnel close_tunnel
+		Op: redrive dismiss settle create_bucket update_bucket delete_bucket
 		Op: create_schedule update_schedule delete_schedule pause_schedule trigger_schedule backfill_schedule stop_backfill
 		Op: define_workflow set_workflow_version advance_run complete_step
 		Op: cancel_run terminate_run pause_run retry_run reset_run delete_run`},
@@ -90,12 +97,16 @@ const onCall = `
 	Types: Get
 	Links: Get Pause Resume Skip
 	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
+	Tunnels: Get Close
+	Op: close_tunnel
 	Op: pause_subscription seek_subscription redrive dismiss pause_schedule trigger_schedule backfill_schedule stop_backfill
 	Op: set_workflow_version complete_step cancel_run terminate_run pause_run retry_run reset_run delete_run
 	Paths: GET/metrics`
 
 // overLinks has the rights that the other side of a link shares with writers.
 const overLinks = `
+	Tunnels: Open Connect Write Get
+	Op: open_tunnel write_tunnel
 	Events: Commit CommitStream
 	Requests: Send Call CallStream
 	Files: Offer
@@ -142,6 +153,7 @@ type gate struct {
 	http   *http.Client
 	tokens map[string]string // by the name of the token
 	admin  *client.Client
+	tunnel string // the id that stands for TUNNEL in messages
 }
 
 func newGate(t *testing.T) *gate {
@@ -243,7 +255,7 @@ var errorCode = regexp.MustCompile(`"code": ?"(\w+)"|"type\W+edri\.(\w+)`)
 // call sends a message to a procedure, and returns the code of the first error in the answer.
 func (g *gate) call(as string, method protoreflect.MethodDescriptor, message string) (code, answer string) {
 	g.Helper()
-	contentType, body := "application/json", []byte(message)
+	contentType, body := "application/json", []byte(strings.ReplaceAll(message, "TUNNEL", g.tunnel))
 	if method.IsStreamingClient() || method.IsStreamingServer() {
 		contentType = "application/connect+json"
 		body = append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body...)
@@ -288,6 +300,7 @@ func TestEachRoleMayDoWhatTheTableSays(t *testing.T) {
 		g.bind(role, role)
 	}
 	g.bind("nobody")
+	g.endedTunnel()
 	var methods []protoreflect.MethodDescriptor
 	protoregistry.GlobalFiles.RangeFilesByPackage("edri.v1", func(file protoreflect.FileDescriptor) bool {
 		for i := range file.Services().Len() {
@@ -360,6 +373,14 @@ func (g *gate) endedRun() {
 	g.ask(access.Admin, "Workflows/Define", `{"name":"w","version":1}`)
 	g.ask(access.Admin, "Workflows/Start", `{"id":"r","type":"w","version":1,"reuse":"NEVER"}`)
 	g.ask(access.Admin, "Workflows/Terminate", `{"id":"r"}`)
+}
+
+// endedTunnel makes the tunnel that the samples name.
+func (g *gate) endedTunnel() {
+	g.Helper()
+	g.must(access.Admin, "Subscriptions/Create", `{"name":"tunnels","start":{"now":true}}`)
+	g.tunnel = regexp.MustCompile(`"id": ?"(\d+)"`).FindStringSubmatch(g.must(access.Admin, "Tunnels/Open", sample("OpenTunnelRequest")))[1]
+	g.must(access.Admin, "Tunnels/Close", sample("CloseTunnel"))
 }
 
 // pathsOf finds the paths of the HTTP interface in the sources that mount them.

@@ -408,6 +408,10 @@ type Op struct {
 	//	*Op_Receive
 	//	*Op_ClaimRequest
 	//	*Op_WithdrawRequest
+	//	*Op_OpenTunnel
+	//	*Op_AttachTunnel
+	//	*Op_WriteTunnel
+	//	*Op_CloseTunnel
 	Op            isOp_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -882,6 +886,42 @@ func (x *Op) GetWithdrawRequest() *WithdrawRequest {
 	return nil
 }
 
+func (x *Op) GetOpenTunnel() *OpenTunnel {
+	if x != nil {
+		if x, ok := x.Op.(*Op_OpenTunnel); ok {
+			return x.OpenTunnel
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetAttachTunnel() *AttachTunnel {
+	if x != nil {
+		if x, ok := x.Op.(*Op_AttachTunnel); ok {
+			return x.AttachTunnel
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetWriteTunnel() *WriteTunnel {
+	if x != nil {
+		if x, ok := x.Op.(*Op_WriteTunnel); ok {
+			return x.WriteTunnel
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetCloseTunnel() *CloseTunnel {
+	if x != nil {
+		if x, ok := x.Op.(*Op_CloseTunnel); ok {
+			return x.CloseTunnel
+		}
+	}
+	return nil
+}
+
 type isOp_Op interface {
 	isOp_Op()
 }
@@ -1080,6 +1120,22 @@ type Op_WithdrawRequest struct {
 	WithdrawRequest *WithdrawRequest `protobuf:"bytes,89,opt,name=withdraw_request,json=withdrawRequest,proto3,oneof"`
 }
 
+type Op_OpenTunnel struct {
+	OpenTunnel *OpenTunnel `protobuf:"bytes,95,opt,name=open_tunnel,json=openTunnel,proto3,oneof"`
+}
+
+type Op_AttachTunnel struct {
+	AttachTunnel *AttachTunnel `protobuf:"bytes,96,opt,name=attach_tunnel,json=attachTunnel,proto3,oneof"`
+}
+
+type Op_WriteTunnel struct {
+	WriteTunnel *WriteTunnel `protobuf:"bytes,97,opt,name=write_tunnel,json=writeTunnel,proto3,oneof"`
+}
+
+type Op_CloseTunnel struct {
+	CloseTunnel *CloseTunnel `protobuf:"bytes,98,opt,name=close_tunnel,json=closeTunnel,proto3,oneof"`
+}
+
 func (*Op_Append) isOp_Op() {}
 
 func (*Op_OpenSession) isOp_Op() {}
@@ -1175,6 +1231,14 @@ func (*Op_Receive) isOp_Op() {}
 func (*Op_ClaimRequest) isOp_Op() {}
 
 func (*Op_WithdrawRequest) isOp_Op() {}
+
+func (*Op_OpenTunnel) isOp_Op() {}
+
+func (*Op_AttachTunnel) isOp_Op() {}
+
+func (*Op_WriteTunnel) isOp_Op() {}
+
+func (*Op_CloseTunnel) isOp_Op() {}
 
 // Append adds one event to a stream.
 type Append struct {
@@ -8790,7 +8854,7 @@ var File_edriv1_edri_proto protoreflect.FileDescriptor
 
 const file_edriv1_edri_proto_rawDesc = "" +
 	"\n" +
-	"\x11edriv1/edri.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\x1a\x0fedriv1/kv.proto\x1a\x11edriv1/cron.proto\x1a\x15edriv1/workflow.proto\"\x9b\x03\n" +
+	"\x11edriv1/edri.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\x1a\x0fedriv1/kv.proto\x1a\x11edriv1/cron.proto\x1a\x13edriv1/tunnel.proto\x1a\x15edriv1/workflow.proto\"\x9b\x03\n" +
 	"\x06Commit\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\fR\x05epoch\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12%\n" +
@@ -8807,7 +8871,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\xcd\x16\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\xb9\x18\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -8863,7 +8927,12 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\rcomplete_step\x18N \x01(\v2\x15.edri.v1.CompleteStepH\x00R\fcompleteStep\x12,\n" +
 	"\areceive\x18Q \x01(\v2\x10.edri.v1.ReceiveH\x00R\areceive\x12<\n" +
 	"\rclaim_request\x18X \x01(\v2\x15.edri.v1.ClaimRequestH\x00R\fclaimRequest\x12E\n" +
-	"\x10withdraw_request\x18Y \x01(\v2\x18.edri.v1.WithdrawRequestH\x00R\x0fwithdrawRequestB\x04\n" +
+	"\x10withdraw_request\x18Y \x01(\v2\x18.edri.v1.WithdrawRequestH\x00R\x0fwithdrawRequest\x126\n" +
+	"\vopen_tunnel\x18_ \x01(\v2\x13.edri.v1.OpenTunnelH\x00R\n" +
+	"openTunnel\x12<\n" +
+	"\rattach_tunnel\x18` \x01(\v2\x15.edri.v1.AttachTunnelH\x00R\fattachTunnel\x129\n" +
+	"\fwrite_tunnel\x18a \x01(\v2\x14.edri.v1.WriteTunnelH\x00R\vwriteTunnel\x129\n" +
+	"\fclose_tunnel\x18b \x01(\v2\x14.edri.v1.CloseTunnelH\x00R\vcloseTunnelB\x04\n" +
 	"\x02op\"\x8f\x01\n" +
 	"\x06Append\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x18\n" +
@@ -9636,18 +9705,22 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*AdvanceRun)(nil),                 // 134: edri.v1.AdvanceRun
 	(*SetWorkflowVersion)(nil),         // 135: edri.v1.SetWorkflowVersion
 	(*CompleteStep)(nil),               // 136: edri.v1.CompleteStep
-	(*CloudEvent)(nil),                 // 137: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 138: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 139: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 140: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 141: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 142: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 143: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 144: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 145: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 146: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 147: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 148: edri.v1.RunAdvanced
+	(*OpenTunnel)(nil),                 // 137: edri.v1.OpenTunnel
+	(*AttachTunnel)(nil),               // 138: edri.v1.AttachTunnel
+	(*WriteTunnel)(nil),                // 139: edri.v1.WriteTunnel
+	(*CloseTunnel)(nil),                // 140: edri.v1.CloseTunnel
+	(*CloudEvent)(nil),                 // 141: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 142: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 143: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 144: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 145: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 146: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 147: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 148: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 149: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 150: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 151: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 152: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -9699,172 +9772,176 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	6,   // 46: edri.v1.Op.receive:type_name -> edri.v1.Receive
 	26,  // 47: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
 	28,  // 48: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	137, // 49: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	12,  // 50: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	11,  // 51: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 52: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 53: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 54: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 55: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	137, // 56: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	24,  // 57: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	137, // 58: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	37,  // 59: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	43,  // 60: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	38,  // 61: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	39,  // 62: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	40,  // 63: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	30,  // 64: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	31,  // 65: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	33,  // 66: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	32,  // 67: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	34,  // 68: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	35,  // 69: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	138, // 70: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	139, // 71: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	140, // 72: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	43,  // 73: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	141, // 74: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	142, // 75: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	143, // 76: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	144, // 77: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	145, // 78: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	146, // 79: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	147, // 80: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	148, // 81: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	27,  // 82: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	29,  // 83: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	3,   // 84: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	36,  // 85: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	44,  // 86: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	43,  // 87: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 88: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	47,  // 89: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	137, // 90: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 91: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 92: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	51,  // 93: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 94: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	54,  // 95: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 96: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	59,  // 97: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	61,  // 98: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	68,  // 99: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	69,  // 100: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	70,  // 101: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	76,  // 102: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	78,  // 103: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 104: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 105: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	83,  // 106: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 107: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	84,  // 108: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	85,  // 109: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	91,  // 110: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 111: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	90,  // 112: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	47,  // 113: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	91,  // 114: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	93,  // 115: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	94,  // 116: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	93,  // 117: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	93,  // 118: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	22,  // 119: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 120: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	96,  // 121: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	97,  // 122: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	93,  // 123: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	47,  // 124: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	36,  // 125: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	43,  // 126: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	96,  // 127: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	93,  // 128: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	93,  // 129: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	93,  // 130: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	104, // 131: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	23,  // 132: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	106, // 133: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	107, // 134: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	43,  // 135: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 136: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	47,  // 137: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 138: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	41,  // 139: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	45,  // 140: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	45,  // 141: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	48,  // 142: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	49,  // 143: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	52,  // 144: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 145: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	66,  // 146: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	71,  // 147: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	72,  // 148: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	73,  // 149: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	56,  // 150: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	57,  // 151: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	58,  // 152: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	62,  // 153: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	64,  // 154: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	13,  // 155: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	15,  // 156: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	16,  // 157: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	18,  // 158: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	19,  // 159: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	80,  // 160: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	81,  // 161: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	88,  // 162: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	21,  // 163: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	20,  // 164: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	86,  // 165: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	92,  // 166: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	98,  // 167: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	100, // 168: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	23,  // 169: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	23,  // 170: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	103, // 171: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	102, // 172: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	77,  // 173: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	36,  // 174: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	42,  // 175: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	46,  // 176: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	46,  // 177: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	47,  // 178: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	50,  // 179: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	53,  // 180: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	55,  // 181: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	67,  // 182: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	75,  // 183: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	75,  // 184: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	74,  // 185: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	60,  // 186: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	60,  // 187: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	60,  // 188: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	63,  // 189: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	65,  // 190: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	83,  // 191: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	83,  // 192: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	17,  // 193: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	83,  // 194: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	83,  // 195: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	83,  // 196: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	82,  // 197: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	89,  // 198: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	31,  // 199: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	32,  // 200: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	87,  // 201: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	95,  // 202: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	99,  // 203: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	101, // 204: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	34,  // 205: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	107, // 206: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	105, // 207: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	107, // 208: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	79,  // 209: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	174, // [174:210] is the sub-list for method output_type
-	138, // [138:174] is the sub-list for method input_type
-	138, // [138:138] is the sub-list for extension type_name
-	138, // [138:138] is the sub-list for extension extendee
-	0,   // [0:138] is the sub-list for field type_name
+	137, // 49: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
+	138, // 50: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
+	139, // 51: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
+	140, // 52: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
+	141, // 53: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	12,  // 54: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	11,  // 55: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 56: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 57: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 58: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 59: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	141, // 60: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	24,  // 61: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	141, // 62: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	37,  // 63: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	43,  // 64: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	38,  // 65: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	39,  // 66: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	40,  // 67: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	30,  // 68: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	31,  // 69: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	33,  // 70: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	32,  // 71: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	34,  // 72: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	35,  // 73: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	142, // 74: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	143, // 75: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	144, // 76: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	43,  // 77: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	145, // 78: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	146, // 79: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	147, // 80: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	148, // 81: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	149, // 82: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	150, // 83: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	151, // 84: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	152, // 85: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	27,  // 86: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	29,  // 87: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	3,   // 88: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	36,  // 89: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	44,  // 90: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	43,  // 91: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 92: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	47,  // 93: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	141, // 94: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 95: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 96: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	51,  // 97: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 98: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	54,  // 99: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 100: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	59,  // 101: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	61,  // 102: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	68,  // 103: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	69,  // 104: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	70,  // 105: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	76,  // 106: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	78,  // 107: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 108: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 109: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	83,  // 110: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 111: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	84,  // 112: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	85,  // 113: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	91,  // 114: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 115: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	90,  // 116: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	47,  // 117: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	91,  // 118: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	93,  // 119: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	94,  // 120: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	93,  // 121: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	93,  // 122: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	22,  // 123: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 124: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	96,  // 125: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	97,  // 126: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	93,  // 127: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	47,  // 128: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	36,  // 129: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	43,  // 130: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	96,  // 131: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	93,  // 132: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	93,  // 133: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	93,  // 134: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	104, // 135: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	23,  // 136: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	106, // 137: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	107, // 138: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	43,  // 139: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 140: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	47,  // 141: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 142: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	41,  // 143: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	45,  // 144: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	45,  // 145: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	48,  // 146: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	49,  // 147: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	52,  // 148: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 149: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	66,  // 150: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	71,  // 151: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	72,  // 152: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	73,  // 153: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	56,  // 154: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	57,  // 155: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	58,  // 156: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	62,  // 157: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	64,  // 158: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	13,  // 159: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	15,  // 160: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	16,  // 161: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	18,  // 162: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	19,  // 163: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	80,  // 164: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	81,  // 165: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	88,  // 166: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	21,  // 167: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	20,  // 168: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	86,  // 169: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	92,  // 170: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	98,  // 171: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	100, // 172: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	23,  // 173: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	23,  // 174: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	103, // 175: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	102, // 176: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	77,  // 177: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	36,  // 178: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	42,  // 179: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	46,  // 180: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	46,  // 181: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	47,  // 182: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	50,  // 183: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	53,  // 184: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	55,  // 185: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	67,  // 186: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	75,  // 187: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	75,  // 188: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	74,  // 189: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	60,  // 190: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	60,  // 191: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	60,  // 192: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	63,  // 193: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	65,  // 194: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	83,  // 195: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	83,  // 196: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	17,  // 197: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	83,  // 198: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	83,  // 199: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	83,  // 200: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	82,  // 201: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	89,  // 202: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	31,  // 203: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	32,  // 204: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	87,  // 205: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	95,  // 206: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	99,  // 207: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	101, // 208: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	34,  // 209: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	107, // 210: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	105, // 211: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	107, // 212: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	79,  // 213: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	178, // [178:214] is the sub-list for method output_type
+	142, // [142:178] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -9875,6 +9952,7 @@ func file_edriv1_edri_proto_init() {
 	file_edriv1_cloudevents_proto_init()
 	file_edriv1_kv_proto_init()
 	file_edriv1_cron_proto_init()
+	file_edriv1_tunnel_proto_init()
 	file_edriv1_workflow_proto_init()
 	file_edriv1_edri_proto_msgTypes[1].OneofWrappers = []any{
 		(*Op_Append)(nil),
@@ -9925,6 +10003,10 @@ func file_edriv1_edri_proto_init() {
 		(*Op_Receive)(nil),
 		(*Op_ClaimRequest)(nil),
 		(*Op_WithdrawRequest)(nil),
+		(*Op_OpenTunnel)(nil),
+		(*Op_AttachTunnel)(nil),
+		(*Op_WriteTunnel)(nil),
+		(*Op_CloseTunnel)(nil),
 	}
 	file_edriv1_edri_proto_msgTypes[2].OneofWrappers = []any{
 		(*Append_Exists)(nil),

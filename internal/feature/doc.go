@@ -143,4 +143,6 @@ const (
 	Links = 4
 	// ForwardedRequests adds requests from other clusters, claims, withdrawals, and the response no_responder.
 	ForwardedRequests = 4
+	// Tunnels adds the operations on tunnels.
+	Tunnels = 4
 )

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/registry"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
+	"github.com/edri-io/edri/router/tunnels"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine"
 )
@@ -25,6 +26,7 @@ type Set struct {
 	Access    *access.Access
 	Types     *registry.Registry
 	Links     *links.Machine
+	Tunnels   *tunnels.Tunnels
 }
 
 // New returns connected state machines. They check commits against the limits.
@@ -34,6 +36,7 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Keys = kv.New(s.Timers)
 	s.Schedules = cron.New(s.Timers, s.Router, s.Keys, logger)
 	s.Workflows = engine.New(s.Timers, s.Router, logger)
+	s.Tunnels = tunnels.New(s.Timers, s.Router, logger)
 	s.Router.Limits, s.Keys.Limits, s.Schedules.Limits, s.Workflows.Limits = limits, limits, limits, limits
 	s.Router.Tell(s.Schedules)
 	s.Router.Tell(s.Workflows)
@@ -45,5 +48,5 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 // List returns the machines for core.NewMux. The state hash depends on their order, so a new
 // machine goes last.
 func (s *Set) List() []core.Machine {
-	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types, s.Links}
+	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types, s.Links, s.Tunnels}
 }

@@ -116,4 +116,11 @@ const (
 	AddToken    = 92
 	DeleteToken = 93
 	RevokeKey   = 94
+
+	// Package router/tunnels. LoseTunnelEnd is the leader's own.
+	OpenTunnel    = 95
+	AttachTunnel  = 96
+	WriteTunnel   = 97
+	CloseTunnel   = 98
+	LoseTunnelEnd = 99
 )

@@ -40,6 +40,9 @@ func (t *Type) Kept() bool { return t.kept }
 
 // FeatureLevel returns the feature level that a cluster needs before it registers the type.
 func (t *Type) FeatureLevel() uint32 {
+	if t.kind == event.KindTunnel {
+		return feature.Tunnels
+	}
 	for _, p := range t.parts() {
 		if p.extends {
 			return feature.ExtendedSchemas

@@ -113,11 +113,12 @@ func (Binary) MarshalAppend(dst []byte, message any) ([]byte, error) {
 	return nil, notAMessage(message)
 }
 
-// Unmarshal fills the message; a frame gets a copy, since connect reuses b.
+// Unmarshal fills the message; a frame gets a copy, since connect reuses b. A frame that
+// was filled before reuses its memory.
 func (Binary) Unmarshal(b []byte, message any) error {
 	switch m := message.(type) {
 	case carrier:
-		m.store(append([]byte(nil), b...), nil)
+		m.store(append(m.load()[:0], b...), nil)
 		return nil
 	case proto.Message:
 		return proto.Unmarshal(b, m)

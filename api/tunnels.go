@@ -1,0 +1,214 @@
+package api
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/router/tunnels"
+)
+
+const (
+	minTunnelKey, maxTunnelKey = 16, 256
+	maxTunnelsListed           = 1000
+)
+
+func init() {
+	unary(edriv1connect.TunnelsOpenProcedure, (*service).openTunnel, byCommit)
+	unary(edriv1connect.TunnelsAttachProcedure, (*service).attachTunnel, byCommit)
+	unary(edriv1connect.TunnelsCloseProcedure, (*service).closeTunnel, byCommit)
+	unary(edriv1connect.TunnelsGetProcedure, (*service).getTunnel, inHandler) // read on its stream
+	unary(edriv1connect.TunnelsListProcedure, (*service).listTunnels, filtered)
+}
+
+func hashTunnelKey(key string) ([]byte, error) {
+	if len(key) < minTunnelKey || len(key) > maxTunnelKey {
+		return nil, event.Errorf(event.CodeInvalid, "the key has %d bytes: it must have %d to %d, and be hard to guess", len(key), minTunnelKey, maxTunnelKey)
+	}
+	hash := sha256.Sum256([]byte(key))
+	return hash[:], nil
+}
+
+func (s *service) openTunnel(ctx context.Context, f *wire.Frame[edriv1.OpenTunnelRequest]) (*edriv1.Tunnel, error) {
+	r, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	op := &edriv1.OpenTunnel{Ticket: r.Ticket, Stream: r.Stream, Event: r.Event, Kept: r.Kept, Timeout: r.Timeout, Type: r.Type, Repeatable: r.Repeatable}
+	if op.KeyHash, err = hashTunnelKey(r.Key); err != nil {
+		return nil, err
+	}
+	if len(op.Ticket) == 0 {
+		op.Ticket = []byte(rand.Text()[:frames.TicketBytes])
+	}
+	if err := s.completeOpening(op); err != nil {
+		return nil, err
+	}
+	err = s.executeTunnelOp(ctx, ops.OpenTunnel, op)
+	if event.CodeOf(err) == event.CodeNoResponder {
+		// A tunnel that is open already needs no subscription.
+		op.Type, op.Event = op.Event.Type, nil
+		if again := s.executeTunnelOp(ctx, ops.OpenTunnel, op); event.CodeOf(again) != event.CodeNotFound {
+			err = again
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	t, err := s.tunnelWithKey(op.KeyHash)
+	if err != nil {
+		return nil, err
+	}
+	return tunnelMessage(callerOf(ctx), t), nil
+}
+
+// completeOpening gives the opening event its kind, and lets a registered type say whether it is kept.
+func (s *service) completeOpening(op *edriv1.OpenTunnel) error {
+	e := op.Event
+	if e == nil {
+		return nil
+	}
+	if e.Attributes == nil {
+		e.Attributes = map[string]*edriv1.CloudEvent_CloudEventAttributeValue{}
+	}
+	if e.Attributes[event.AttrKind] == nil {
+		e.Attributes[event.AttrKind] = &edriv1.CloudEvent_CloudEventAttributeValue{
+			Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: event.KindTunnel},
+		}
+	}
+	kept, registered := s.cfg.Types.IsKept(e.Type)
+	if registered && op.Kept && !kept {
+		return event.Errorf(event.CodeInvalid, "event type %q is registered as a live tunnel; set kept: true in its types file", e.Type)
+	}
+	op.Kept = op.Kept || kept
+	return nil
+}
+
+func (s *service) executeTunnelOp(ctx context.Context, number int32, op proto.Message) error {
+	body, err := wire.Binary{}.Marshal(op)
+	if err != nil {
+		return invalid(err)
+	}
+	_, err = s.execute(ctx, wire.AppendOp(nil, number, body, nil))
+	return err
+}
+
+func (s *service) tunnelWithKey(hash []byte) (*tunnels.Tunnel, error) {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	return tunnels.WithKey(v, hash)
+}
+
+func (s *service) tunnel(id uint64) (*tunnels.Tunnel, error) {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	return tunnels.Get(v, event.Position(id))
+}
+
+func (s *service) attachTunnel(ctx context.Context, f *wire.Frame[edriv1.AttachTunnel]) (*edriv1.Tunnel, error) {
+	op, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	if err := s.executeTunnelOp(ctx, ops.AttachTunnel, op); err != nil {
+		return nil, err
+	}
+	t, err := s.tunnel(op.Position)
+	if err != nil {
+		return nil, err
+	}
+	return tunnelMessage(callerOf(ctx), t), nil
+}
+
+func (s *service) closeTunnel(ctx context.Context, f *wire.Frame[edriv1.CloseTunnel]) (*edriv1.CloseTunnelResponse, error) {
+	op, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	return &edriv1.CloseTunnelResponse{}, s.executeTunnelOp(ctx, ops.CloseTunnel, op)
+}
+
+func (s *service) getTunnel(ctx context.Context, f *wire.Frame[edriv1.GetTunnelRequest]) (*edriv1.Tunnel, error) {
+	r, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
+		return nil, err
+	}
+	t, err := s.tunnel(r.Id)
+	if err != nil {
+		return nil, err
+	}
+	c := callerOf(ctx)
+	if err := c.needs(core.Right{Verb: core.Read, Object: core.Streams, Name: t.Stream, Of: "tunnel " + t.ID.String()}); err != nil {
+		return nil, err
+	}
+	return tunnelMessage(c, t), nil
+}
+
+func (s *service) listTunnels(ctx context.Context, f *wire.Frame[edriv1.ListTunnelsRequest]) (*edriv1.ListTunnelsResponse, error) {
+	r, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	if r.Limit > maxTunnelsListed {
+		return nil, event.Errorf(event.CodeInvalid, "limit %d: at most %d tunnels at a time", r.Limit, maxTunnelsListed)
+	}
+	if r.Limit == 0 {
+		r.Limit = maxTunnelsListed
+	}
+	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
+		return nil, err
+	}
+	c, list := callerOf(ctx), &edriv1.ListTunnelsResponse{}
+	hides := c.hides(core.Read, core.Streams)
+	v := s.cfg.Node.View()
+	defer v.Close()
+	for t, err := range tunnels.List(v, event.Position(r.After)) {
+		switch {
+		case err != nil:
+			return nil, err
+		case t.Ended != 0 && !r.Ended || hides != nil && hides(t.Stream):
+		case len(list.Tunnels) == int(r.Limit):
+			list.Next = list.Tunnels[r.Limit-1].Id
+			return list, nil
+		default:
+			list.Tunnels = append(list.Tunnels, tunnelMessage(c, t))
+		}
+	}
+	return list, nil
+}
+
+// tunnelMessage describes a tunnel. Its handler is only shown to a caller with a right to the subscription.
+func tunnelMessage(c caller, t *tunnels.Tunnel) *edriv1.Tunnel {
+	in, out := t.Written()
+	m := &edriv1.Tunnel{
+		Id: uint64(t.ID), Type: t.Type, Stream: t.Stream, Kept: t.Kept, State: t.State, Attempt: uint32(t.Attempt),
+		Opened: int64(t.Opened), Ended: int64(t.Ended), Problem: t.Problem, Callers: t.Callers(), Lost: t.Lost,
+	}
+	if t.Kept {
+		m.In, m.Out = directionMessage(in), directionMessage(out)
+		m.Mark = &edriv1.TunnelMark{Read: t.Mark.Read, Frames: t.Mark.Frames, Bytes: t.Mark.Bytes}
+	}
+	if e := t.Err(); e != nil {
+		m.Error = &edriv1.Error{Code: string(e.Code), Message: e.Message}
+	}
+	if c.may(core.Read, core.Subscriptions, t.Subscription) || c.may(core.Consume, core.Subscriptions, t.Subscription) {
+		m.Subscription, m.Member, m.Reason = t.Subscription, t.Member, t.Reason
+	}
+	return m
+}
+
+func directionMessage(d frames.Direction) *edriv1.TunnelDirection {
+	return &edriv1.TunnelDirection{Frames: d.Frames, Bytes: d.Bytes, Cost: d.Cost, Closed: d.Closed}
+}

@@ -1,0 +1,56 @@
+package api
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/schema"
+)
+
+func init() {
+	unaryAtLeader(edriv1connect.TunnelsWriteProcedure, (*service).writeTunnel, changesInHandler) // append on its stream
+}
+
+func (s *service) writeTunnel(ctx context.Context, f *wire.Frame[edriv1.WriteTunnelRequest]) (*edriv1.WriteTunnelResponse, error) {
+	r, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	hash, err := hashTunnelKey(r.Key)
+	if err != nil {
+		return nil, err
+	}
+	frame := frames.Frame{Number: r.Frame.GetNumber(), Kind: schema.MessageKind(min(uint32(r.Frame.GetKind()), 255)), Data: r.Frame.GetData()}
+	if err := frame.Check(); err != nil {
+		return nil, err
+	}
+	t, err := s.tunnelWithKey(hash)
+	if event.CodeOf(err) == event.CodeNotFound {
+		if err = s.await(ctx, freshness{linearizable: true}); err == nil {
+			t, err = s.tunnelWithKey(hash)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if t.Kept {
+		w := frames.Write{Tunnel: t.ID, KeyHash: hash, Frames: []frames.Frame{frame}}
+		_, err := s.execute(ctx, wire.AppendOp(nil, ops.WriteTunnel, w.Encode(), nil))
+		return &edriv1.WriteTunnelResponse{}, err
+	}
+	right := core.Right{Verb: core.Append, Object: core.Streams, Name: t.Stream, Of: "tunnel " + t.ID.String()}
+	if err := callerOf(ctx).needsFresh(ctx, right); err != nil {
+		return nil, err
+	}
+	ctx, stop := whileAllowed(ctx, right)
+	defer stop()
+	ctx, cancel := s.untilStop(ctx)
+	defer cancel()
+	return &edriv1.WriteTunnelResponse{}, s.whyEnded(s.cfg.Tunnels.Write(ctx, t, frame))
+}

@@ -1,0 +1,184 @@
+package client
+
+import (
+	"context"
+	"crypto/rand"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/managers"
+	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+type packetsFrame = wire.Frame[edriv1.TunnelPackets]
+
+const (
+	tunnelsConnect duplex[packetsFrame, packetsFrame]        = edriv1connect.TunnelsConnectProcedure
+	tunnelsAttach  unary[edriv1.AttachTunnel, edriv1.Tunnel] = edriv1connect.TunnelsAttachProcedure
+)
+
+// lineLinger is how long the stream of tunnels stays open after the last tunnel.
+const lineLinger = 10 * time.Second
+
+// tunnelLine carries all tunnels of a client over one stream. Its goroutine runs while there are tunnels.
+type tunnelLine struct {
+	mu      sync.Mutex
+	line    *frames.Line // nil until the first tunnel
+	running bool
+}
+
+func newTicket() []byte {
+	ticket := make([]byte, frames.TicketBytes)
+	_, _ = rand.Read(ticket) // never fails
+	return ticket
+}
+
+// joinTunnel returns the end of an attachment that is committed. The end stops when ctx ends.
+func (c *Client) joinTunnel(ctx context.Context, t *edriv1.Tunnel, cfg frames.Config) *frames.End {
+	written := t.In
+	if cfg.Handler {
+		written = t.Out
+		cfg.Mark = frames.Mark{Read: t.Mark.GetRead(), Frames: t.Mark.GetFrames(), Bytes: t.Mark.GetBytes()}
+	}
+	cfg.Written = frames.Direction{Frames: written.GetFrames(), Bytes: written.GetBytes(), Cost: written.GetCost(), Closed: written.GetClosed()}
+	cfg.Tunnel, cfg.Kept, cfg.Lost, cfg.Commit = event.Position(t.Id), t.Kept, t.Lost, c.commitTunnel
+	l := &c.tunnels
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.line == nil {
+		l.line = frames.NewLine()
+	}
+	end := l.line.Attach(ctx, cfg)
+	if !l.running {
+		if l.running = c.launch(c.runTunnels); !l.running {
+			end.Stop(errTunnelsClosed())
+		}
+	}
+	return end
+}
+
+func errTunnelsClosed() error {
+	return withCause(event.Errorf(event.CodeUnavailable, "left the tunnel"), ErrClosed)
+}
+
+// commitTunnel implements frames.Config.Commit.
+func (c *Client) commitTunnel(ctx context.Context, write []byte, effects any) error {
+	list := []Op{{encoded: wire.AppendOp(nil, ops.WriteTunnel, write, nil)}}
+	if effects != nil {
+		encoded, err := runwire.EncodeEffects(effects.(*managers.Effects))
+		if err != nil {
+			return err
+		}
+		for _, op := range encoded {
+			list = append(list, Op{encoded: op})
+		}
+	}
+	_, err := c.Commit(ctx, list...)
+	return err
+}
+
+// runTunnels serves the line, one stream after another, until it has no ends.
+func (c *Client) runTunnels() {
+	c.learnMembers()
+	pause := c.newBackoff(maxWriteWait)
+	var tried tries
+	for {
+		progress, f := c.serveTunnels()
+		if progress {
+			pause.succeeded()
+			tried = tries{}
+		}
+		if c.stopTunnels(nil) {
+			return
+		}
+		c.cfg.Logger.Debug("stream of tunnels ended", "error", f.err)
+		tried.failed(c.ctx, f)
+		var err error = tried.explain(f.err)
+		if retryable(f.err.Code) && pause.pause(c.ctx, f.err) {
+			continue
+		}
+		if c.ctx.Err() != nil {
+			err = errTunnelsClosed()
+		}
+		c.stopTunnels(err)
+		return
+	}
+}
+
+// stopTunnels reports whether the line's goroutine is to end: no ends are left, or err stops them all.
+func (c *Client) stopTunnels(err error) bool {
+	l := &c.tunnels
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err != nil {
+		l.line.Stop(err)
+	}
+	l.running = l.line.Len() > 0
+	return !l.running
+}
+
+// serveTunnels runs one stream, and returns why it has ended. Any node will do.
+func (c *Client) serveTunnels() (progress bool, f failure) {
+	began, line, n := time.Now(), c.tunnels.line, c.servers.any()
+	if err := c.vet(c.ctx, n); err != nil {
+		return false, failure{n, err, false}
+	}
+	line.Reset()
+	ctx, abort := context.WithCancelCause(c.ctx)
+	linger := newAlarm(func() {
+		if line.Len() == 0 {
+			abort(nil)
+		}
+	})
+	defer linger.stop()
+	heard := false
+	f = streamFailure(n, runDuplex(ctx, abort, tunnelsConnect.open(ctx, n), duplexUser{
+		take: func(dst []byte) ([]byte, bool) { return ifAny(line.Take(dst)) },
+		wake: line.Wake(),
+		idle: func() bool {
+			if linger.rang(); line.Len() == 0 {
+				linger.stop()
+				linger.set(lineLinger)
+			}
+			return false
+		},
+		accept:  func(message []byte) error { heard = true; return line.Accept(message) },
+		borrows: true,
+		silence: silenceWatch{n, c.silenceAfter, func() bool { return false }, nil},
+	}))
+	if line.Len() > 0 {
+		c.lost(n, f.err, f.answered)
+	}
+	return heard || time.Since(began) > longEnough, f
+}
+
+// attacher returns the function by which a manager takes over the tunnel that a delivery opens.
+func (m *member) attacher(d *delivery) frames.Attacher {
+	return func(ctx, life context.Context) (*frames.End, error) {
+		// The lease is lost as soon as the attach is applied. That must not end the call.
+		deadline, _ := ctx.Deadline()
+		ctx, cancel := context.WithDeadline(m.base, deadline)
+		defer cancel()
+		request := &edriv1.AttachTunnel{
+			Subscription: m.subscription, Position: uint64(d.Position), Token: d.token, Ticket: newTicket(), Member: m.consumer.Member,
+		}
+		var t *edriv1.Tunnel
+		err := m.client.repeatAt(ctx, m.client.servers.towardsLeader, brief, func(ctx context.Context, n *server) (err error) {
+			t, err = tunnelsAttach.call(ctx, n, request)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		m.mu.Lock()
+		d.taken = true
+		m.mu.Unlock()
+		return m.client.joinTunnel(life, t, frames.Config{Handler: true, Ticket: request.Ticket}), nil
+	}
+}

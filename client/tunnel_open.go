@@ -1,0 +1,171 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"io"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/schema"
+	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	tunnelsOpen  unary[edriv1.OpenTunnelRequest, edriv1.Tunnel]               = edriv1connect.TunnelsOpenProcedure
+	tunnelsWrite unary[edriv1.WriteTunnelRequest, edriv1.WriteTunnelResponse] = edriv1connect.TunnelsWriteProcedure
+)
+
+// TunnelOptions say how a caller opens a tunnel, or attaches to it. The zero TunnelOptions has all
+// defaults.
+type TunnelOptions struct {
+	// Subject of the opening event. Default: none.
+	Subject string
+	// Stream is where the opening event is appended. Default: the subject, else the source.
+	Stream string
+	// Key is a secret of 16 to 256 bytes that names the tunnel. If a tunnel has this key already, the
+	// caller attaches to it, and the earlier caller gets stale_token. Default: a random key.
+	Key string
+	// Kept asks for a kept tunnel. A registered type decides that itself.
+	Kept bool
+	// Timeout is how long the tunnel waits for its first handler; default 30 s.
+	Timeout time.Duration
+	// After leaves out the handler's messages up to this number. A live tunnel has only the messages
+	// that no earlier caller has taken: with 0 it begins at the first of them.
+	After uint64
+	// Confirm makes a live tunnel's handler keep each message until Tunnel.Confirm, not only until it is
+	// received. A caller that passes messages on can then be replaced without a loss.
+	Confirm bool
+	// Input, if set, is sent as bytes and ends the caller's direction; do not call Send then. If a live
+	// tunnel's handler fails before its first message, the next attempt gets the input from the start.
+	Input io.ReaderAt
+}
+
+// OpenTunnel opens a tunnel. first is the data of the opening event. OpenTunnel returns when that event
+// is committed, before a handler attaches. The error is no_responder if no subscription would receive it.
+//
+// The end of ctx detaches the caller, like Tunnel.Detach. Call Tunnel.Close when you are done.
+func OpenTunnel[In, Out any](ctx context.Context, c *Client, typ schema.Tunnel[In, Out], first In, options ...TunnelOptions) (*Tunnel[In, Out], error) {
+	f, err := frames.Encode(first)
+	if err != nil {
+		return nil, err
+	}
+	e := event.Event{Type: string(typ)}
+	if len(f.Data) > 0 {
+		e.Data, e.DataContentType = f.Data, f.ContentType()
+	}
+	return typedTunnel[In, Out](c.openTunnel(ctx, &e, "", firstOptions(options)))
+}
+
+// OpenTunnelEvent is OpenTunnel for any opening event. It sets the event's kind. The event's ID and
+// source have defaults.
+func OpenTunnelEvent(ctx context.Context, c *Client, e event.Event, o TunnelOptions) (*Tunnel[schema.Message, schema.Message], error) {
+	return typedTunnel[schema.Message, schema.Message](c.openTunnel(ctx, &e, "", o))
+}
+
+// AttachTunnel takes the place of a tunnel's caller, who gets stale_token. That is possible until an hour
+// after the tunnel's end. The error is not_found if no tunnel of the type has the key. An empty type is any.
+func AttachTunnel[In, Out any](ctx context.Context, c *Client, typ schema.Tunnel[In, Out], key string, options ...TunnelOptions) (*Tunnel[In, Out], error) {
+	o := firstOptions(options)
+	if o.Key = key; key == "" {
+		return nil, event.Errorf(event.CodeInvalid, "the tunnel's key is missing")
+	}
+	return typedTunnel[In, Out](c.openTunnel(ctx, nil, string(typ), o))
+}
+
+func firstOptions(options []TunnelOptions) TunnelOptions {
+	if len(options) == 0 {
+		return TunnelOptions{}
+	}
+	return options[0]
+}
+
+func typedTunnel[In, Out any](a attachment, err error) (*Tunnel[In, Out], error) {
+	if err != nil {
+		return nil, err
+	}
+	return &Tunnel[In, Out]{a}, nil
+}
+
+// attachment is a Tunnel without its Go types.
+type attachment struct {
+	end     *frames.End
+	id      event.Position
+	key     string
+	existed bool
+}
+
+// openTunnel attaches to the tunnel of a type if there is no event.
+func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o TunnelOptions) (a attachment, err error) {
+	request := &edriv1.OpenTunnelRequest{
+		Key: cmp.Or(o.Key, rand.Text()), Ticket: newTicket(), Stream: o.Stream, Kept: o.Kept, Timeout: int64(o.Timeout),
+		Type: typ, Repeatable: o.Input != nil,
+	}
+	if e != nil {
+		e.Source, e.Subject = cmp.Or(e.Source, c.cfg.Source), cmp.Or(e.Subject, o.Subject)
+		if request.Event, err = openingEvent(*e); err != nil {
+			return a, err
+		}
+	}
+	var t *edriv1.Tunnel
+	err = c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
+		t, err = tunnelsOpen.call(ctx, n, request)
+		return err
+	})
+	if err != nil {
+		return a, err
+	}
+	a = attachment{id: event.Position(t.Id), key: request.Key, existed: t.Callers > 1}
+	a.end = c.joinTunnel(ctx, t, frames.Config{
+		Ticket: request.Ticket, Again: a.existed, After: o.After, Confirm: o.Confirm, Input: o.Input, Problem: tunnelProblem,
+	})
+	return a, nil
+}
+
+func openingEvent(e event.Event) (*edriv1.CloudEvent, error) {
+	e, err := runwire.WithID(withKind(e, event.KindTunnel))
+	if err != nil {
+		return nil, err
+	}
+	encoded, err := event.AppendValid(nil, &e)
+	if err != nil {
+		return nil, err
+	}
+	message := new(edriv1.CloudEvent)
+	if err := proto.Unmarshal(encoded, message); err != nil {
+		return nil, event.Errorf(event.CodeInvalid, "encode the opening event: %v", err)
+	}
+	return message, nil
+}
+
+// tunnelProblem returns a handler's problem as a *Problem.
+func tunnelProblem(problem string) error {
+	return AsProblem(&event.Recorded{Event: event.Event{DataContentType: problemType, Data: []byte(problem)}})
+}
+
+// WriteTunnel sends one message to a tunnel's handler, without replacing the caller that is attached.
+// m.Number is its place in the input: a repeat changes nothing, and a gap is invalid. With end, the frame
+// of this number is the half-close instead. Do not mix WriteTunnel and Tunnel.Send in one tunnel.
+//
+// It returns when the message is committed, or when a live tunnel's handler has taken it. The error is
+// already_answered if the tunnel has ended.
+func (c *Client) WriteTunnel(ctx context.Context, key string, m schema.Message, end bool) error {
+	f, err := frames.Encode(m)
+	if end {
+		f, err = frames.Frame{Kind: frames.KindClose}, nil
+	}
+	if f.Number = m.Number; cmp.Or(err, f.Check()) != nil {
+		return cmp.Or(err, f.Check())
+	}
+	request := &edriv1.WriteTunnelRequest{Key: key, Frame: &edriv1.TunnelFrame{Number: f.Number, Kind: edriv1.TunnelFrame_Kind(f.Kind), Data: f.Data}}
+	return c.repeatAt(ctx, c.servers.any, lasting, func(ctx context.Context, n *server) error {
+		_, err := tunnelsWrite.call(ctx, n, request)
+		return err
+	})
+}

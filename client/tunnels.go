@@ -1,0 +1,112 @@
+package client
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+)
+
+const (
+	tunnelsGet   unary[edriv1.GetTunnelRequest, edriv1.Tunnel]                = edriv1connect.TunnelsGetProcedure
+	tunnelsList  unary[edriv1.ListTunnelsRequest, edriv1.ListTunnelsResponse] = edriv1connect.TunnelsListProcedure
+	tunnelsClose unary[edriv1.CloseTunnel, edriv1.CloseTunnelResponse]        = edriv1connect.TunnelsCloseProcedure
+)
+
+// TunnelInfo describes a tunnel for operators.
+type TunnelInfo struct {
+	// ID is the position of the opening event, which has the Type and the Stream.
+	ID           event.Position
+	Type, Stream string
+	Kept         bool
+	// State is waiting (for a handler), attached or ended.
+	State string
+	// Subscription, Member and Attempt are the last handler's. Reason is why the last failed attempt failed.
+	// The texts are empty without a right to the subscription.
+	Subscription, Member, Reason string
+	Attempt                      int
+	// Ended is zero while the tunnel is open.
+	Opened, Ended time.Time
+	// In and Out are what the caller and the handler of a kept tunnel have written. Read is the last
+	// input that the handler has handled.
+	In, Out TunnelDirection
+	Read    uint64
+	// Err is the *Problem or *event.Error with which the tunnel has ended, or nil.
+	Err error
+}
+
+// TunnelDirection is what one end of a kept tunnel has written. The half-close counts as a frame.
+type TunnelDirection struct {
+	Frames, Bytes uint64
+	Closed        bool
+}
+
+// Tunnels yields the open tunnels whose opening events the client may read, the oldest first. With ended,
+// it also yields the tunnels that have ended in the last hour. The sequence ends with an error.
+func (c *Client) Tunnels(ctx context.Context, ended bool) iter.Seq2[TunnelInfo, error] {
+	return func(yield func(TunnelInfo, error) bool) {
+		for request := (&edriv1.ListTunnelsRequest{Ended: ended}); ; {
+			var page *edriv1.ListTunnelsResponse
+			err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
+				page, err = tunnelsList.call(ctx, n, request)
+				return err
+			})
+			if err != nil {
+				yield(TunnelInfo{}, err)
+				return
+			}
+			for _, t := range page.Tunnels {
+				if !yield(newTunnelInfo(t), nil) {
+					return
+				}
+			}
+			if request.After = page.Next; page.Next == 0 {
+				return
+			}
+		}
+	}
+}
+
+// TunnelInfo describes a tunnel, until an hour after its end.
+func (c *Client) TunnelInfo(ctx context.Context, id event.Position) (info TunnelInfo, err error) {
+	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+		t, err := tunnelsGet.call(ctx, n, &edriv1.GetTunnelRequest{Id: uint64(id)})
+		if err == nil {
+			info = newTunnelInfo(t)
+		}
+		return err
+	})
+	return info, err
+}
+
+// CloseTunnel ends a tunnel. Both ends get the error broken with the reason. A tunnel that has ended
+// stays as it is.
+func (c *Client) CloseTunnel(ctx context.Context, id event.Position, reason string) error {
+	return c.repeat(ctx, func(ctx context.Context, n *server) error {
+		_, err := tunnelsClose.call(ctx, n, &edriv1.CloseTunnel{Tunnel: uint64(id), Reason: reason})
+		return err
+	})
+}
+
+func newTunnelInfo(t *edriv1.Tunnel) TunnelInfo {
+	info := TunnelInfo{
+		ID: event.Position(t.Id), Type: t.Type, Stream: t.Stream, Kept: t.Kept, State: t.State,
+		Subscription: t.Subscription, Member: t.Member, Reason: t.Reason, Attempt: int(t.Attempt),
+		Opened: time.Unix(0, t.Opened).UTC(), Read: t.Mark.GetRead(),
+		In:  TunnelDirection{t.In.GetFrames(), t.In.GetBytes(), t.In.GetClosed()},
+		Out: TunnelDirection{t.Out.GetFrames(), t.Out.GetBytes(), t.Out.GetClosed()},
+	}
+	if t.Ended != 0 {
+		info.Ended = time.Unix(0, t.Ended).UTC()
+	}
+	switch {
+	case t.Error != nil:
+		info.Err = &event.Error{Code: event.Code(t.Error.Code), Message: t.Error.Message}
+	case t.Problem != "":
+		info.Err = tunnelProblem(t.Problem)
+	}
+	return info
+}

@@ -1,0 +1,69 @@
+package core
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+)
+
+// EndStreams purges and forgets streams of a state machine, which all begin with a prefix. No
+// stream with that prefix has an event that the machine still needs at or below the position unneeded.
+//
+// Purges are kept in memory, and a machine may end any number of streams. So a rule of retention without
+// an age ends everything up to unneeded, and replaces the purges of these events. If half of maxPurges
+// is reached nevertheless, the streams' events stay until that rule comes to them.
+//
+// It cannot be taken back: call it only from a timer.
+func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...string) error {
+	c := t.core
+	for _, name := range streams {
+		stream, err := c.heads.get(c.tx, c.tables.streams, []byte(name))
+		if err != nil {
+			return err
+		}
+		if stream.revision == 0 {
+			continue
+		}
+		if stream.position > unneeded && stream.position >= t.First() && c.purges.Len() < maxPurges/2 {
+			c.purges.Set(name, stream.position)
+			c.put(c.tables.purges, []byte(name), be8(uint64(stream.position)))
+		}
+		c.heads.drop(stream)
+		c.tx.Delete(c.tables.streams, []byte(name))
+	}
+	c.bounded = true
+	return c.endUpTo(prefix, min(unneeded, c.meta.Mark.Last))
+}
+
+// endUpTo ends the events of the streams with a prefix up to a position.
+func (c *State) endUpTo(prefix string, through event.Position) error {
+	rule := Rule{StreamPrefix: prefix}
+	row, err := c.tx.Get(c.tables.settings, rule.key())
+	if err == nil && row != nil {
+		rule, err = decodeRule(rule.key(), row)
+	}
+	if err != nil {
+		return fmt.Errorf("read rule of retention: %w", err)
+	}
+	if through <= rule.Through || through < c.meta.Mark.First {
+		return nil
+	}
+	rule.Through = through
+	c.put(c.tables.settings, rule.key(), rule.row())
+	c.purges.SetRule(rule.ended())
+	var replaced [][]byte
+	it := c.tx.Scan(c.tables.purges, []byte(prefix), prefixEnd(prefix), false)
+	for it.Next() {
+		if c.purges.Through(string(it.Key())) <= rule.Through {
+			replaced = append(replaced, bytes.Clone(it.Key()))
+		}
+	}
+	err = it.Err()
+	it.Close()
+	for _, name := range replaced {
+		c.purges.Unset(string(name))
+		c.delete(c.tables.purges, name)
+	}
+	return err
+}

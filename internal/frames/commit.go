@@ -1,0 +1,259 @@
+package frames
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+const (
+	// A kept tunnel commits a batch of frames when it has so many bytes, or after so much time.
+	batchBytes = 64 << 10
+	batchTime  = 50 * time.Millisecond
+	// againTime is the wait before a commit without a result is sent again.
+	againTime = 100 * time.Millisecond
+)
+
+// All stands for all input that was read, in Commit and MarkThrough.
+const All = math.MaxUint64
+
+// committer has the commits of an End. One is under way at a time.
+type committer struct {
+	batch uint64
+	// cancel is set while a commit is under way. exclusive: Send waits for that commit.
+	cancel    context.CancelFunc
+	exclusive bool
+	// waiting counts the calls that wait for their turn to commit. They go before the next batch.
+	waiting int
+	// refused says that the tunnel has ended; the leader's report is still to come.
+	refused bool
+	// closed says that a caller has closed or detached.
+	closed bool
+
+	// mark is the handler's mark, and marked the mark that is committed.
+	mark, marked Mark
+	// began is when the last batch with frames began.
+	began time.Time
+	// Frames go without a wait up to the number urgent, and if they may answer a message.
+	urgent  uint64
+	answers bool
+}
+
+// scheduleLocked commits a kept tunnel's frames and mark, now or later.
+func (e *End) scheduleLocked() {
+	c, s := &e.commit, &e.out
+	if c.cancel != nil || c.waiting > 0 || c.refused || e.overLocked() != nil || len(s.queue) == 0 && c.mark == c.marked {
+		return
+	}
+	wait := batchTime
+	if len(s.queue) > 0 {
+		wait -= time.Since(c.began)
+		if wait <= 0 || s.held >= batchBytes || s.sent.Closed || c.answers || c.urgent > s.forgotten() {
+			e.startBatchLocked()
+			return
+		}
+	}
+	if !s.timer.armed {
+		s.timer.set(wait, e.batchIsDue)
+	}
+}
+
+func (e *End) batchIsDue() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	c := &e.commit
+	e.out.timer.rang()
+	if c.cancel == nil && c.waiting == 0 && !c.refused && e.overLocked() == nil && (len(e.out.queue) > 0 || c.mark != c.marked) {
+		e.startBatchLocked()
+	}
+}
+
+// startBatchLocked commits in a goroutine, which ends with the commit.
+func (e *End) startBatchLocked() {
+	ctx := e.takeTurnLocked()
+	go func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if err := e.commitLocked(ctx, nil, e.commit.mark, nil); err != nil && !e.commit.refused && !e.ended {
+			e.stopLocked(err)
+		}
+	}()
+}
+
+func (e *End) takeTurnLocked() (ctx context.Context) {
+	e.out.timer.stop()
+	ctx, e.commit.cancel = context.WithCancel(e.parent)
+	return ctx
+}
+
+// awaitTurnLocked waits until no commit is under way.
+func (e *End) awaitTurnLocked() {
+	e.commit.waiting++
+	for e.commit.cancel != nil {
+		e.changed.Wait()
+	}
+	e.commit.waiting--
+}
+
+// writeLocked returns the next commit's operation.
+func (e *End) writeLocked(frames []Frame, mark Mark, end Ending) []byte {
+	e.commit.batch++
+	w := Write{Tunnel: e.cfg.Tunnel, Handler: e.cfg.Handler, Ticket: e.cfg.Ticket, Batch: e.commit.batch, Ending: end}
+	if e.cfg.Kept {
+		w.Frames, w.Mark = frames, mark
+	}
+	return w.Encode()
+}
+
+// commitLocked commits the queue and more frames behind it, and gives up the turn. It unlocks meanwhile.
+func (e *End) commitLocked(ctx context.Context, more []Frame, mark Mark, effects any) error {
+	c, s := &e.commit, &e.out
+	if e.cfg.Kept && len(s.queue)+len(more) > 0 {
+		c.began, c.answers = time.Now(), false
+	}
+	last := s.sent.Frames
+	w := e.writeLocked(append(slices.Clip(s.queue), more...), mark, Ending{})
+	e.mu.Unlock()
+	err := e.send(ctx, w, effects)
+	e.mu.Lock()
+	c.cancel()
+	c.cancel, c.exclusive = nil, false
+	switch code := event.CodeOf(err); {
+	case err == nil && e.cfg.Kept:
+		s.forget(last)
+		for i := range more {
+			s.sent.Add(&more[i])
+		}
+		c.mark, c.marked = c.mark.Max(mark), mark
+	case code == event.CodeAlreadyAnswered:
+		c.refused = true
+	case code == event.CodeStaleToken || code == event.CodeOutcomeUnknown:
+		e.stopLocked(err)
+	}
+	e.changed.Broadcast()
+	if e.cfg.Kept && (err == nil || effects != nil || more != nil) {
+		e.scheduleLocked()
+	}
+	return err
+}
+
+// send commits until the outcome is known, or ctx ends. The batch number makes a repeat harmless.
+func (e *End) send(ctx context.Context, write []byte, effects any) error {
+	var unknown error
+	for {
+		err := e.cfg.Commit(ctx, write, effects)
+		var failed *event.Error
+		if errors.As(err, &failed) && len(failed.Violations) > 0 && failed.Violations[0].Op == 0 {
+			err = failed.Violations[0].Err
+		}
+		switch event.CodeOf(err) {
+		case "", event.CodeAlreadyAcked:
+			return nil
+		case event.CodeOutcomeUnknown:
+			unknown = err
+		case event.CodeNoSpace:
+		case event.CodeCheckFailed, event.CodeAlreadyAnswered:
+			return err // apply has seen that the batch is new
+		default:
+			return cmp.Or(unknown, err)
+		}
+		select {
+		case <-ctx.Done():
+			return cmp.Or(unknown, err)
+		case <-time.After(againTime):
+		}
+	}
+}
+
+// markLocked returns the mark for the input up to a number, and for all output so far.
+func (e *End) markLocked(through uint64, sent *Direction) Mark {
+	return e.commit.mark.Max(Mark{Read: min(through, e.in.read), Frames: sent.Frames, Bytes: sent.Bytes})
+}
+
+// Mark marks all input that was read as handled. The next batch commits the mark.
+func (e *End) Mark() { e.MarkThrough(All) }
+
+// MarkThrough is Mark for the input up to a number. Only a kept tunnel's handler has marks.
+func (e *End) MarkThrough(number uint64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !e.cfg.Kept || !e.cfg.Handler || min(number, e.in.read) <= e.commit.mark.Read {
+		return
+	}
+	e.commit.mark = e.markLocked(number, &e.out.sent)
+	e.out.skipFrames, e.out.skipBytes = 0, 0
+	e.scheduleLocked()
+}
+
+// Marked returns the last input frame that is marked.
+func (e *End) Marked() uint64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.commit.mark.Read
+}
+
+// Continue stops the skipping of output, and returns how many messages were still to be skipped.
+func (e *End) Continue() int {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	n := e.out.skipFrames
+	e.out.skipFrames, e.out.skipBytes = 0, 0
+	return int(n)
+}
+
+// Commit is a handler's commit of effects. In a kept tunnel it also marks the input up to a number, and
+// writes all output with the messages out. In a live tunnel, out is sent afterwards. If the effects are
+// refused, neither the mark nor out takes effect, and the tunnel goes on.
+func (e *End) Commit(through uint64, effects any, out []Frame) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.awaitTurnLocked()
+	sent, err := e.numberLocked(out)
+	if err != nil {
+		if e.cfg.Kept {
+			e.scheduleLocked()
+		}
+		return err
+	}
+	e.commit.exclusive = e.cfg.Kept
+	err = e.commitLocked(e.takeTurnLocked(), out, e.markLocked(through, &sent), effects)
+	for e.commit.refused && e.overLocked() == nil {
+		e.changed.Wait()
+	}
+	switch {
+	case e.commit.refused:
+		return e.overLocked()
+	case err != nil && e.cfg.Kept:
+		e.scheduleLocked()
+		return err
+	case e.cfg.Kept:
+		e.out.skipFrames, e.out.skipBytes = 0, 0
+		return nil
+	}
+	for i := 0; i < len(out) && err == nil; i++ {
+		err = e.sendLocked(Frame{Kind: out[i].Kind, Data: out[i].Data})
+	}
+	return err
+}
+
+// numberLocked numbers and checks the messages of a Commit. It returns the direction with them.
+func (e *End) numberLocked(out []Frame) (Direction, error) {
+	sent := e.out.sent
+	if sent.Closed && len(out) > 0 {
+		return sent, io.ErrClosedPipe
+	}
+	for i := range out {
+		out[i].Number = sent.Frames + 1
+		if err := e.checkLocked(&sent, &out[i]); err != nil {
+			return sent, err
+		}
+		sent.Add(&out[i])
+	}
+	return sent, e.overLocked()
+}

@@ -1,0 +1,194 @@
+package managers
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/schema"
+)
+
+// tunnelHandler serves a tunnel to which the manager has attached.
+type tunnelHandler func(context.Context, *served) error
+
+// served is one attempt at a tunnel.
+type served struct {
+	end      *frames.End
+	delivery *Delivery
+	source   string
+	// name and commits make the ids of effects unique. The batch number, not the id, prevents repeats.
+	name    string
+	commits atomic.Uint64
+}
+
+// complete returns effects for frames.End: a *Effects, or nil if there are none.
+func (s *served) complete(e Effects) (any, error) {
+	commit := s.name + "." + strconv.FormatUint(s.commits.Add(1), 10) + "/"
+	e, err := origin{s.source, s.delivery, commit}.complete(e)
+	if err != nil || len(e.Appends)+len(e.Keys) == 0 {
+		return nil, err
+	}
+	return &e, nil
+}
+
+// serving has the tunnels of a run.
+type serving struct {
+	life     context.Context // of all tunnels
+	handlers sync.WaitGroup
+	slots    atomic.Int64 // that are taken
+}
+
+// errStopping ends the tunnels of a manager that stops.
+var errStopping = errors.New("the manager stops")
+
+// begin lets tunnels live until grace after ctx has ended, or after end was called. end waits for their
+// handlers. No tunnel may begin during end.
+func (s *serving) begin(ctx context.Context, grace time.Duration) (end func()) {
+	life, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	s.life = life
+	ctx, cancel := context.WithCancel(ctx)
+	stopped := make(chan struct{})
+	context.AfterFunc(ctx, func() {
+		defer close(stopped)
+		select {
+		case <-time.After(grace):
+			stop(errStopping)
+		case <-life.Done():
+		}
+	})
+	return func() {
+		cancel()
+		s.handlers.Wait()
+		stop(errStopping)
+		<-stopped
+	}
+}
+
+// isTunnel reports whether the event may open a tunnel.
+func (d *Delivery) isTunnel() bool {
+	kind := d.Extensions[event.AttrKind]
+	return kind.String() == event.KindTunnel
+}
+
+var errNoTunnel = Reject(errors.New("the handler serves tunnels, and the event opens none"))
+
+// tunnelHandlerOf returns the handler of a delivery that HandleTunnel has registered, or nil.
+func (r *run) tunnelHandlerOf(d *Delivery) handler {
+	h, otherwise := r.tunnels[d.Type], errNoTunnel
+	if h == nil {
+		h, otherwise = r.tunnels[""], ErrSkip
+	}
+	if h == nil {
+		return nil
+	}
+	return func(ctx context.Context, d *Delivery) (Effects, error) {
+		if !d.isTunnel() {
+			return Effects{}, otherwise
+		}
+		return Effects{}, r.attach(ctx, d, h)
+	}
+}
+
+// serveTunnel is attach for a handler of untyped messages.
+func (r *run) serveTunnel(ctx context.Context, d *Delivery, h func(context.Context, *Tunnel[schema.Message, schema.Message]) error) (Effects, error) {
+	return Effects{}, r.attach(ctx, d, typedTunnelHandler(h))
+}
+
+// attach takes a slot, attaches to the delivery's tunnel, and starts h. If it returns an error, h is not called.
+func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
+	attacher := frames.AttacherOf(ctx)
+	if attacher == nil {
+		return errors.New("this cluster cannot serve tunnels; run the manager with a client.Client")
+	}
+	slots := &r.serving.slots
+	if slots.Add(1) > int64(r.cfg.Tunnels) {
+		slots.Add(-1)
+		return fmt.Errorf("the manager serves %d tunnels, which is its limit", r.cfg.Tunnels)
+	}
+	end, err := attacher(ctx, r.serving.life)
+	if err != nil {
+		slots.Add(-1)
+		switch event.CodeOf(err) {
+		case event.CodeNotFound:
+			r.cfg.Logger.Warn("event is skipped: it has no tunnel, or its tunnel ended long ago", r.fields(d)...)
+			return ErrSkip
+		case event.CodeAlreadyAnswered:
+			return ErrSkip // another subscription has the tunnel, or its caller has closed it
+		}
+		return err
+	}
+	r.serving.handlers.Go(func() {
+		defer slots.Add(-1)
+		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, name: rand.Text()[:10]}, h)
+	})
+	return nil
+}
+
+// serve calls a tunnel's handler, and commits how it has ended.
+func (r *run) serve(s *served, h tunnelHandler) {
+	defer s.end.Stop(errStopping)
+	var last Effects
+	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &last)
+	err := r.callTunnel(ctx, s, h)
+	if err == nil || errors.Is(err, ErrSkip) {
+		if err != nil {
+			last = Effects{}
+		}
+		var effects any
+		if effects, err = s.complete(last); err == nil {
+			if err = s.end.Finish(frames.Ending{Verb: frames.Done}, effects); err == nil {
+				return
+			}
+		}
+	}
+	over := ctx.Err() != nil // then the error is no news
+	ending := r.endingOf(ctx, err)
+	switch err := s.end.Finish(ending, nil); {
+	case err == nil && (ending.Verb == frames.Fail || ending.Verb == frames.Reject):
+		r.cfg.Logger.Warn("tunnel's handler failed", r.fields(s.delivery, "reason", ending.Reason)...)
+	case event.CodeOf(err) == event.CodeStaleToken || err != nil && !over:
+		r.cfg.Logger.Warn("tunnel was lost", r.fields(s.delivery, "error", err)...)
+	}
+}
+
+// callTunnel calls the handler and makes an error of a panic.
+func (r *run) callTunnel(ctx context.Context, s *served, h tunnelHandler) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			r.cfg.Logger.Error("handler panicked", r.fields(s.delivery, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))...)
+			err = fmt.Errorf("panic: %v", p)
+		}
+	}()
+	return h(ctx, s)
+}
+
+// maxProblemText keeps a problem within the size that the cluster accepts, however JSON escapes it.
+const maxProblemText = 400
+
+// endingOf says how an attempt ends whose handler has returned an error.
+func (r *run) endingOf(ctx context.Context, err error) frames.Ending {
+	if p := (*Problem)(nil); errors.As(err, &p) && !errors.As(err, new(*verdict)) {
+		encoded, _ := json.Marshal(p) // it has only texts and a number
+		if len(encoded) > maxReasonBytes {
+			encoded, _ = json.Marshal(Problem{cut(p.Type, maxProblemText), cut(p.Title, maxProblemText), p.Status, cut(p.Detail, maxProblemText)})
+		}
+		return frames.Ending{Verb: frames.Problem, Reason: string(encoded)}
+	}
+	s := settlementOf(ctx, err)
+	switch {
+	case s.Verb == Park:
+		return frames.Ending{Verb: frames.Reject, Reason: s.Reason}
+	case r.serving.life.Err() != nil:
+		return frames.Ending{Verb: frames.GiveBack, Reason: errStopping.Error()}
+	}
+	return frames.Ending{Verb: frames.Fail, Reason: s.Reason, Delay: min(s.Delay, 7*24*time.Hour)}
+}

@@ -1,0 +1,104 @@
+package router
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// Taken is a delivery that another state machine has taken over. That machine keeps it in a row:
+//
+//	BE8 generation | BE8 position | failures
+//
+// For its subscription the event is done, so it counts against no limit and holds no ordering key.
+type Taken []byte
+
+// Return says why a Taken goes back to its subscription.
+type Return int
+
+// The reasons.
+const (
+	Unfinished Return = iota // the attempt does not count
+	Failed                   // as by a nak
+	Lost                     // as when a member's lease ends
+	Rejected                 // to the dead letters now
+)
+
+func (t Taken) parse() (generation uint64, position event.Position, f failures, err error) {
+	r := wire.ReadRow(t)
+	generation, position = r.BE8(), event.Position(r.BE8())
+	f = readFailures(&r)
+	return generation, position, f, r.Done(errRow, "delivery that was taken over")
+}
+
+// TakeOver executes an edri.v1.Settle that acknowledges, and returns the delivery with the number of
+// its attempt. The taker pins the event for as long as it may call HandBack.
+func (m *Machine) TakeOver(tx *core.Tx, settle []byte) (_ Taken, attempt int, _ error) {
+	tx = tx.In(machineName)
+	o, err := decodeSettle(settle)
+	if err != nil {
+		return nil, 0, fmt.Errorf("%w: settle: %v", core.ErrUndecodable, err)
+	}
+	t, _ := parseToken(o.token) // settle reports a bad token
+	p, _, err := getPending(tx, t.generation, o.position)
+	if err != nil {
+		return nil, 0, err
+	}
+	taken := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, t.generation), uint64(o.position))
+	taken = p.failures.append(taken)
+	_, err = m.settle(tx, o)
+	return taken, p.failures.count + 1, err
+}
+
+// HandBack makes the event pending again, outside the order of keys. It reports false if no further
+// attempt follows: the event is a dead letter now, or its generation is over.
+func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, delay time.Duration) (again bool, _ error) {
+	tx = tx.In(machineName)
+	generation, position, failed, err := Taken(bytes.Clone(t)).parse()
+	if err != nil {
+		return false, err
+	}
+	g, ok, err := getProgress(tx, generation)
+	if !ok || err != nil {
+		return false, err
+	}
+	g.name = bytes.Clone(g.name) // the row changes
+	if err := lowerPin(tx, generation, &g, position); err != nil {
+		return false, err
+	}
+	putProgress(tx, generation, &g)
+	c := &claim{Machine: m, tx: tx, generation: generation, position: position, pending: pending{failures: failed}, verb: verbNak}
+	putPending(tx, generation, position, &c.pending)
+	tx.Note(noteReturned{generation, position, failed.count})
+	o := settleOp{name: g.name, reason: []byte(reason), delay: int64(delay), delayed: delay > 0}
+	switch why {
+	case Unfinished:
+		return true, nil
+	case Rejected:
+		c.verb = verbPark
+		c.addFailure(o.reason)
+		return false, c.giveUpAs(g.name)
+	case Lost:
+		c.verb, o.delayed = verbLost, failed.count == 0 // the first loss has no backoff
+	}
+	gone, err := c.nak(&o)
+	return !gone, err
+}
+
+// Pending reports whether a delivery that was handed back may still reach a member.
+func (t Taken) Pending(v *core.View) (bool, error) {
+	generation, position, _, err := t.parse()
+	if err != nil {
+		return false, err
+	}
+	if row, err := v.Get(machineName, generationPin(generation)); row == nil || err != nil {
+		return false, err
+	}
+	row, err := v.Get(machineName, eventKey(kindPending, generation, position))
+	return isPending(row), err
+}

@@ -1,0 +1,128 @@
+package tunnels
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/log"
+)
+
+// reading is how far an end of a kept tunnel has come in the frames of the other side.
+type reading struct {
+	// sent is the last frame that the end has, or that is on its way. position is that frame's; 0: not known.
+	sent     uint64
+	position event.Position
+	// room is the cost of the batch that the end has asked for; 0: it has not asked.
+	room   int
+	listed bool // in Session.readable
+}
+
+// askLocked takes an end's request for a batch. An end that has not yet got the last batch asks again.
+func (e *end) askLocked(a *frames.Ack) {
+	if a.Have < e.sent || e.listed {
+		return
+	}
+	if a.Have > e.sent {
+		e.sent, e.position = a.Have, 0
+	}
+	e.room = int(min(a.Window, frames.MaxWindow))
+	e.offerLocked()
+}
+
+// offerLocked lists the end if it has asked, and the other side has written more.
+func (e *end) offerLocked() {
+	if s := e.session; e.room > 0 && !e.listed && e.tunnel.sides[1-e.side].written.Frames > e.sent && s.err == nil {
+		e.listed, s.readable = true, append(s.readable, e)
+		signal(s.ready)
+	}
+}
+
+// sendKept sends the batches of some listed ends, in one message.
+func (s *Session) sendKept(send func([]byte) error) error {
+	e, row, at := s.nextReadable()
+	if e == nil {
+		return nil
+	}
+	m := spareMessages.Get().(*message)
+	defer m.release()
+	for e != nil {
+		v := s.relay.node.View() // at least as new as the row
+		var err error
+		m.bytes, err = at.read(m.bytes, v, row.stream(1-e.side), e.channel)
+		v.Close()
+		if err := s.finishRead(e, at, err); err != nil {
+			return err
+		}
+		if len(m.bytes) >= messageBytes {
+			break
+		}
+		e, row, at = s.nextReadable()
+	}
+	signal(s.ready) // more ends may be listed
+	if len(m.bytes) == 0 {
+		return nil
+	}
+	return send(m.bytes)
+}
+
+func (s *Session) nextReadable() (*end, *Tunnel, reading) {
+	s.relay.mu.Lock()
+	defer s.relay.mu.Unlock()
+	for len(s.readable) > 0 {
+		e := s.readable[0]
+		if s.readable[0], s.readable = nil, s.readable[1:]; e.session != nil {
+			return e, e.tunnel.Tunnel, e.reading
+		}
+	}
+	return nil, nil, reading{}
+}
+
+// finishRead notes how far a read has come. Frames that an administrator has purged end this end alone.
+func (s *Session) finishRead(e *end, at reading, err error) error {
+	s.relay.mu.Lock()
+	defer s.relay.mu.Unlock()
+	e.reading = reading{sent: at.sent, position: at.position}
+	if code := event.CodeOf(err); code != event.CodeCompacted && code != event.CodeNotFound {
+		return err
+	}
+	if e.session != nil {
+		s.refuseLocked(e.channel, event.Errorf(event.CodeCompacted, "frame %d of tunnel %d was purged", at.sent+1, e.tunnel.ID))
+		e.leaveLocked(false)
+	}
+	return nil
+}
+
+// read appends the packets of the next frames, until they fill the room. There is at least one.
+func (at *reading) read(dst []byte, v *core.View, stream string, channel uint64) ([]byte, error) {
+	head, err := v.Stream(stream)
+	if err != nil {
+		return dst, err
+	}
+	from := at.position + 1
+	switch next := event.Revision(at.sent + 1); {
+	case next == head.Revision:
+		from = head.Position
+	case at.position == 0:
+		if from, err = v.Journal().Find(stream, next, head.Position); err != nil {
+			return dst, err
+		}
+	}
+	q := log.Query{Stream: stream, To: head.Position}
+	q.From = max(from, v.Journal().Begin(q))
+	r := v.Journal().Read(q)
+	defer r.Close()
+	before := at.sent
+	for at.room > 0 && r.Next() && uint64(r.Record().Revision) == at.sent+1 {
+		record := r.Record()
+		f, err := frameOf(record.Revision, record.Event)
+		if err != nil {
+			return dst, err
+		}
+		dst = (&frames.Packet{Channel: channel, What: frames.IsFrame, Frame: f}).Append(dst)
+		at.sent, at.position, at.room = f.Number, record.Position, at.room-f.Cost()
+	}
+	if r.Err() == nil && at.sent == before {
+		return dst, event.Errorf(event.CodeCompacted, "the frame is gone")
+	}
+	return dst, r.Err()
+}

@@ -1,0 +1,141 @@
+package tunnels
+
+import (
+	"sync"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+)
+
+const (
+	// Live packets are dropped while a session has maxQueued bytes waiting. While all sessions together
+	// have maxAllQueued, each may have only one window.
+	maxQueued    = 32 << 20
+	maxAllQueued = 256 << 20
+	// maxTold is how many bytes of states may wait. Beyond that the session ends.
+	maxTold = 16 << 20
+	// messageBytes is the size at which a message of packets is full.
+	messageBytes = 256 << 10
+)
+
+// queue has the packets that wait for a session's client, as messages.
+type queue struct {
+	messages []*message
+	bytes    int
+	told     int // bytes of states
+}
+
+// message is an edri.v1.TunnelPackets.
+type message struct {
+	bytes []byte
+	told  int
+}
+
+var spareMessages = sync.Pool{New: func() any { return new(message) }}
+
+func (m *message) release() {
+	*m = message{bytes: m.bytes[:0]}
+	spareMessages.Put(m)
+}
+
+func (s *Session) appendLocked(p *frames.Packet) {
+	if n := len(s.messages); n == 0 || len(s.messages[n-1].bytes) >= messageBytes {
+		s.messages = append(s.messages, spareMessages.Get().(*message))
+	}
+	m := s.messages[len(s.messages)-1]
+	size := -len(m.bytes)
+	m.bytes = p.Append(m.bytes)
+	size += len(m.bytes)
+	s.bytes += size
+	s.relay.queued += size
+	if p.What == frames.IsState {
+		m.told += size
+		s.told += size
+	}
+	signal(s.ready)
+}
+
+// roomLocked returns how many bytes of live packets the queue still takes.
+func (s *Session) roomLocked() int {
+	if s.relay.queued >= maxAllQueued {
+		return frames.MaxWindow - s.bytes
+	}
+	return maxQueued - s.bytes
+}
+
+// tellLocked queues a state, which must not be dropped.
+func (s *Session) tellLocked(p *frames.Packet) {
+	if s.told > maxTold {
+		s.failLocked(event.Errorf(event.CodeOverloaded, "the client does not read the stream of its tunnels"))
+	}
+	if s.err == nil {
+		s.appendLocked(p)
+	}
+}
+
+// pushLocked queues a live tunnel's packet for the end, or drops it.
+func (e *end) pushLocked(p *frames.Packet) {
+	s := e.session
+	if !e.stalled && s.roomLocked() <= 0 {
+		e.stalled, s.stalled = true, append(s.stalled, e)
+		signal(s.relay.wake)
+	}
+	if e.stalled || s.err != nil {
+		s.relay.dropped.Add(1)
+		return
+	}
+	p.Channel = e.channel
+	s.appendLocked(p)
+	s.relay.relayed.Add(uint64(len(p.Frame.Data)))
+}
+
+// resumeLocked lets stalled ends go on, the oldest first, as far as the queue has room for their windows.
+func (s *Session) resumeLocked() {
+	for room := s.roomLocked(); room >= frames.MaxWindow && len(s.stalled) > 0; {
+		e := s.stalled[0]
+		if s.stalled[0], s.stalled = nil, s.stalled[1:]; e.session != nil {
+			e.stalled, room = false, room-frames.MaxWindow
+			e.tunnel.tellLocked()
+		}
+	}
+}
+
+func (s *Session) failLocked(err error) {
+	if s.err == nil {
+		s.err = err
+		s.relay.queued -= s.bytes
+		s.queue, s.stalled, s.readable = queue{}, nil, nil
+		signal(s.ready)
+	}
+}
+
+// Flush sends one message of waiting packets and one of kept frames, if there are any. send must not
+// keep a message. An error ends the session.
+func (s *Session) Flush(send func(message []byte) error) error {
+	m, err := s.take()
+	if m != nil {
+		err = send(m.bytes)
+		m.release()
+	}
+	if err != nil {
+		return err
+	}
+	return s.sendKept(send)
+}
+
+func (s *Session) take() (*message, error) {
+	s.relay.mu.Lock()
+	defer s.relay.mu.Unlock()
+	if len(s.messages) == 0 {
+		s.resumeLocked()
+	}
+	if len(s.messages) == 0 {
+		return nil, s.err
+	}
+	m := s.messages[0]
+	s.messages[0], s.messages = nil, s.messages[1:]
+	s.bytes -= len(m.bytes)
+	s.told -= m.told
+	s.relay.queued -= len(m.bytes)
+	return m, nil
+}

@@ -1,0 +1,152 @@
+package tunnels
+
+import (
+	"encoding/binary"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/timers"
+)
+
+// Apply depends on these limits: change them only with the feature level.
+const (
+	maxAge         = 7 * 24 * time.Hour
+	keptAfterEnd   = time.Hour
+	maxOpen        = 100_000
+	maxReasonBytes = 1 << 10
+)
+
+// machine is the part that every node executes alike.
+type machine struct {
+	timers  *timers.Table
+	router  *router.Router
+	routing core.StateMachine // of router
+}
+
+var _ timers.Owner = (*machine)(nil)
+
+func (m *machine) stateMachine() core.StateMachine {
+	return core.StateMachine{Name: machineName, Needs: needs, Owner: owner, Ops: []core.Row{
+		core.Op(ops.OpenTunnel, "open_tunnel", decodeOpen, m.checkOpen, m.open).Since(feature.Tunnels).NeedsIn(opens),
+		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Since(feature.Tunnels).Needs(attaches),
+		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).Since(feature.Tunnels).NeedsIn(writes),
+		core.Op(ops.CloseTunnel, "close_tunnel", decodeClose, func(closeOp) error { return nil }, m.close).Since(feature.Tunnels).
+			Spares().NeedsIn(closes),
+		core.Op(ops.LoseTunnelEnd, "lose_tunnel_end", decodeLose, nil, m.lose).Since(feature.Tunnels).Spares(),
+	}}
+}
+
+// Name implements timers.Owner.
+func (m *machine) Name() string { return machineName }
+
+// Fire implements timers.Owner. The payload is the key of the tunnel's row.
+func (m *machine) Fire(tx *core.Tx, _ timers.Timer, payload []byte) error {
+	row, err := tx.Get(payload)
+	if err != nil {
+		return err
+	}
+	t, err := parseTunnel(row)
+	switch {
+	case err != nil:
+		return err
+	case t.State == stateEnded:
+		return forget(tx, t)
+	case t.sides[handler].attachment == 0:
+		t.fail(event.CodeDeadlineExceeded, "no handler attached to the tunnel in time")
+	default:
+		t.fail(event.CodeDeadlineExceeded, "the tunnel has been open for 7 days, which is the limit")
+	}
+	return m.end(tx, t)
+}
+
+// save writes a tunnel's row and tells the leader. The tunnel must not change afterwards.
+func save(tx *core.Tx, t *Tunnel) {
+	t.changes++
+	tx.Put(idKey(kindTunnel, t.ID), t.encode())
+	tx.Note(t)
+}
+
+// wakeAt replaces a tunnel's timer.
+func (m *machine) wakeAt(tx *core.Tx, t *Tunnel, due uint64) {
+	if t.timer != 0 {
+		m.timers.Cancel(tx, timers.Timer{Due: int64(t.due), Number: t.timer})
+	}
+	t.setTimer(m.timers.Set(tx, m, int64(due), idKey(kindTunnel, t.ID)))
+}
+
+func now(tx *core.Tx) uint64 { return uint64(max(tx.Now(), 1)) }
+
+// fail sets the error with which the tunnel ends.
+func (t *Tunnel) fail(code event.Code, message string) { t.code, t.message = string(code), message }
+
+// end ends a tunnel and saves it.
+func (m *machine) end(tx *core.Tx, t *Tunnel) error {
+	t.State, t.Ended = stateEnded, now(tx)
+	m.wakeAt(tx, t, t.Ended+uint64(keptAfterEnd))
+	tx.Delete(idKey(kindDelivery, t.ID))
+	if !t.Kept {
+		tx.Unpin(t.ID, pinName)
+	}
+	save(tx, t)
+	_, err := countOpen(tx, -1)
+	return err
+}
+
+// forget deletes a tunnel, and purges its frames.
+func forget(tx *core.Tx, t *Tunnel) error {
+	tx.Delete(idKey(kindTunnel, t.ID))
+	tx.Delete(keyKey(t.keyHash))
+	tx.Note(forgotten(t.ID))
+	if !t.Kept {
+		return nil
+	}
+	tx.Unpin(t.ID, pinName)
+	unneeded := tx.Position()
+	it := tx.Scan([]byte{kindTunnel}, []byte{kindTunnel + 1}, false)
+	if it.Next() {
+		unneeded = event.Position(binary.BigEndian.Uint64(it.Key()[1:])) // all frames follow their opening events
+	}
+	err := it.Err()
+	if it.Close(); err != nil {
+		return err
+	}
+	return tx.EndStreams(event.TunnelStreamPrefix, unneeded, t.stream(caller), t.stream(handler))
+}
+
+// forgotten is the note of a tunnel whose row is deleted. The note of any other change is the *Tunnel.
+type forgotten event.Position
+
+// countOpen changes the number of open tunnels, and returns it.
+func countOpen(tx *core.Tx, change int) (int, error) {
+	key := []byte{kindCount}
+	row, err := tx.Get(key)
+	if err != nil {
+		return 0, err
+	}
+	n := change
+	if row != nil {
+		r := wire.ReadRow(row)
+		n += int(r.Uvarint())
+		if err := r.Done(errRow, "number of tunnels"); err != nil {
+			return 0, err
+		}
+	}
+	if n < 0 {
+		return 0, fmt.Errorf("%w: more tunnels have ended than were opened", errRow)
+	}
+	tx.Put(key, binary.AppendUvarint(nil, uint64(n)))
+	return n, nil
+}
+
+// cut returns valid UTF-8 of at most so many bytes.
+func cut(text string, most int) string {
+	return strings.ToValidUTF8(text[:min(len(text), most)], "")
+}

@@ -1,0 +1,72 @@
+package tunnels
+
+import (
+	"cmp"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+)
+
+// opens returns the rights to append the opening event. A caller that attaches again needs the right to
+// the tunnel's stream. Apply asks for that right, since it may find a tunnel that the node did not see.
+func opens(v *core.View, o openOp) ([]core.Right, error) {
+	rights := core.Appends(o.stream, o.event)
+	if o.event == nil {
+		rights = nil
+	} else if len(rights) > 0 {
+		rights = append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: rights[0].Name, Deferred: true})
+	}
+	if v == nil {
+		return rights, nil
+	}
+	t, err := WithKey(v, o.keyHash)
+	switch {
+	case err == nil:
+		return append(rights, core.Found(t.right(caller))...), nil
+	case isNoKey(err) && o.event != nil:
+		return rights, nil
+	}
+	return rights, err
+}
+
+func attaches(o attachOp) []core.Right {
+	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: o.subscription}}
+}
+
+// writes returns the right of the writer's side. The ticket or the key proves that it is that side.
+func writes(v *core.View, w frames.Write) ([]core.Right, error) {
+	if v == nil {
+		return nil, nil
+	}
+	t, err := Get(v, w.Tunnel)
+	if err != nil {
+		return nil, err
+	}
+	if w.Handler && t.sides[handler].former == string(w.Ticket) {
+		return nil, nil // apply answers stale_token, whichever subscription has the tunnel now
+	}
+	return []core.Right{t.right(sideOf(w.Handler))}, nil
+}
+
+func closes(v *core.View, o closeOp) ([]core.Right, error) {
+	if v == nil {
+		return nil, nil
+	}
+	t, err := Get(v, o.id)
+	if err != nil {
+		return nil, err
+	}
+	return core.Found(t.closeRight()), nil
+}
+
+// closeRight returns the right to close a tunnel. Before its first handler it belongs to any subscription.
+func (t *Tunnel) closeRight() core.Right {
+	return core.Right{Verb: core.Control, Object: core.Subscriptions, Name: cmp.Or(t.Subscription, "*"), Of: "tunnel " + t.ID.String()}
+}
+
+// owner implements core.StateMachine.Owner.
+func owner(_ *core.View, p core.Pin) (core.Owner, error) {
+	// Its name is a position, which whoever asks for holders may know.
+	return core.Owner{Kind: event.KindTunnel, Name: p.Position.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}, nil
+}

@@ -1,0 +1,112 @@
+package tunnels
+
+import (
+	"crypto/sha256"
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/schema"
+)
+
+const frameSource = "/edri/tunnels"
+
+// frameTypes are the types of the events that have frames, by the frames' kinds.
+var frameTypes = [...]string{
+	schema.MessageBytes: "edri.tunnel.message",
+	schema.MessageText:  "edri.tunnel.message",
+	schema.MessageJSON:  "edri.tunnel.message",
+	schema.MessageFile:  "edri.tunnel.file",
+	frames.KindClose:    "edri.tunnel.closed",
+}
+
+// write executes write_tunnel.
+func (m *machine) write(tx *core.Tx, w frames.Write) ([]byte, error) {
+	t, err := rows(tx.Get).tunnel(w.Tunnel)
+	if err != nil {
+		return nil, err
+	}
+	side := sideOf(w.Handler)
+	s := &t.sides[side]
+	switch {
+	case w.KeyHash != nil && string(w.KeyHash) != t.keyHash:
+		return nil, errNoKey
+	case w.KeyHash != nil && len(w.Frames) > 0 && w.Frames[len(w.Frames)-1].Number <= s.written.Frames:
+		return nil, nil // also after the end
+	case w.KeyHash != nil:
+	case s.ticket != string(w.Ticket):
+		return nil, stale(t, side)
+	case w.Batch <= s.batch:
+		return nil, event.Errorf(event.CodeAlreadyAcked, "batch %d of tunnel %d was executed before", w.Batch, t.ID)
+	default:
+		s.batch = w.Batch
+	}
+	if t.State == stateEnded {
+		return nil, hasEnded(t)
+	}
+	if w.Handler {
+		tx.Settles(t.ID)
+	}
+	if err := appendFrames(tx, t, side, w.Frames); err != nil {
+		return nil, err
+	}
+	in, out := t.Written()
+	if t.Mark = t.Mark.Max(w.Mark); t.Mark.Read > in.Frames || t.Mark.Frames > out.Frames || t.Mark.Bytes > out.Bytes {
+		return nil, event.Errorf(event.CodeInvalid, "the mark is beyond the frames of tunnel %d", t.ID)
+	}
+	return nil, m.finish(tx, t, w.Ending)
+}
+
+// appendFrames appends the frames that a side has not written before.
+func appendFrames(tx *core.Tx, t *Tunnel, side int, list []frames.Frame) error {
+	if len(list) == 0 {
+		return nil
+	}
+	if !t.Kept {
+		return event.Errorf(event.CodeInvalid, "tunnel %d is live: its frames are not committed", t.ID)
+	}
+	written, stream := &t.sides[side].written, t.stream(side)
+	// A client that could guess an id could take it first.
+	secret := sha256.Sum256([]byte(t.keyHash + stream))
+	for i := range list {
+		f := &list[i]
+		switch {
+		case f.Number <= written.Frames:
+			continue
+		case written.Closed:
+			return event.Errorf(event.CodeInvalid, "frame %d of tunnel %d comes after the end of its direction", f.Number, t.ID)
+		case f.Number != written.Frames+1:
+			return gap(t, f.Number, written.Frames)
+		}
+		if err := written.Fits(f); err != nil {
+			return err
+		}
+		e := event.Event{
+			ID: fmt.Sprintf("%x-%d", secret[:8], f.Number), Source: frameSource, Type: frameTypes[f.Kind],
+			DataContentType: f.ContentType(), Data: f.Data,
+		}
+		if _, _, err := tx.Append(stream, event.Expected(written.Frames), event.AppendEvent(make([]byte, 0, len(f.Data)+160), &e)); err != nil {
+			return err
+		}
+		written.Add(f)
+	}
+	return nil
+}
+
+func gap(t *Tunnel, number, last uint64) *event.Error {
+	return event.Errorf(event.CodeInvalid, "frame %d of tunnel %d is out of order: send frame %d first", number, t.ID, last+1)
+}
+
+// frameOf returns the frame that an event has. Its data aliases the event.
+func frameOf(revision event.Revision, encoded []byte) (frames.Frame, error) {
+	h, err := event.ScanHeader(encoded)
+	f := frames.FrameOf(string(h.DataContentType), h.Data)
+	switch f.Number = uint64(revision); string(h.Type) {
+	case frameTypes[schema.MessageFile]:
+		f.Kind = schema.MessageFile
+	case frameTypes[frames.KindClose]:
+		f.Kind = frames.KindClose
+	}
+	return f, err
+}

@@ -1,0 +1,38 @@
+package server
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/edri-io/edri/router/tunnels"
+)
+
+// tunnelsCollector reads the figures of the relay when it is asked.
+type tunnelsCollector struct{ tunnels *tunnels.Tunnels }
+
+var _ prometheus.Collector = tunnelsCollector{}
+
+var (
+	descTunnels       = gaugeDesc("tunnels", "Open tunnels by kind, live or kept, on the leader.", "kind")
+	descTunnelRelayed = gaugeDesc("tunnel_relayed_bytes_total", "Data of live tunnels that this node has passed on.")
+	descTunnelQueued  = gaugeDesc("tunnel_queued_bytes", "Packets of tunnels that wait on this node for their receivers.")
+	descTunnelDropped = gaugeDesc("tunnel_dropped_packets_total", "Packets that found a queue full. Their senders resend them.")
+	descTunnelLost    = gaugeDesc("tunnel_lost_ends_total", "Callers and handlers that stayed away too long, while this node led.")
+)
+
+// Describe implements prometheus.Collector.
+func (tunnelsCollector) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{descTunnels, descTunnelRelayed, descTunnelQueued, descTunnelDropped, descTunnelLost} {
+		ch <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c tunnelsCollector) Collect(ch chan<- prometheus.Metric) {
+	s := c.tunnels.Stats()
+	ch <- prometheus.MustNewConstMetric(descTunnels, prometheus.GaugeValue, float64(s.Live), "live")
+	ch <- prometheus.MustNewConstMetric(descTunnels, prometheus.GaugeValue, float64(s.Kept), "kept")
+	ch <- prometheus.MustNewConstMetric(descTunnelRelayed, prometheus.CounterValue, float64(s.RelayedBytes))
+	ch <- prometheus.MustNewConstMetric(descTunnelQueued, prometheus.GaugeValue, float64(s.QueuedBytes))
+	ch <- prometheus.MustNewConstMetric(descTunnelDropped, prometheus.CounterValue, float64(s.DroppedPackets))
+	ch <- prometheus.MustNewConstMetric(descTunnelLost, prometheus.CounterValue, float64(s.LostEnds))
+}
