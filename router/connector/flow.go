@@ -24,6 +24,7 @@ type flow struct {
 	events, bytes uint64
 	older, newer  count
 	refused       *edriv1.LinkRefusal
+	refusedAt     time.Time
 }
 
 type count struct {
@@ -86,7 +87,17 @@ func (f *flow) committed(b *batch) {
 func (f *flow) refuse(r *edriv1.LinkRefusal) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if r.GetPosition() != f.refused.GetPosition() {
+		f.refusedAt = time.Now()
+	}
 	f.refused = r
+}
+
+// refusal returns the event that is refused, nil for none, and when that began or ended.
+func (f *flow) refusal() (*edriv1.LinkRefusal, time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.refused, f.refusedAt
 }
 
 // skip passes the refused event at a position.

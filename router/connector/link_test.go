@@ -300,6 +300,23 @@ func TestASourceThatWasPutBackWithoutARestoreStopsTheLink(t *testing.T) {
 	})
 }
 
+func TestBothSidesNameARefusedEvent(t *testing.T) {
+	eachWay(t, holdFor(0), func(t *testing.T, w *world, from, to *cluster, flow func() *edriv1.LinkFlow) {
+		time.Sleep(time.Minute)
+		to.deny("order")
+		at, ids := time.Now().UnixNano(), from.put("order", 2)
+		time.Sleep(2 * greetEvery)
+		for _, m := range []*edriv1.Link{w.cluster("site").status("hub"), w.cluster("hub").status("site")} {
+			if m.State != stateStopped || m.Since < at || !strings.Contains(m.Reason, `id "`+ids[0]) {
+				t.Errorf("the link is %v", m)
+			}
+		}
+		if f := flow(); f.Refused.GetPosition() != 1 || f.Behind != 2 {
+			t.Errorf("the flow is %v", f)
+		}
+	})
+}
+
 func TestALinkBeginsWhereItIsTold(t *testing.T) {
 	t.Parallel()
 	inWorld(t, func(t *testing.T, w *world) {
@@ -411,6 +428,22 @@ func TestCatchingUpYieldsToCommitsThatWait(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestBatchesOfOneEntryDoNotYieldToEachOther(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(func() int { return 2 }) // until the entry's last batch has its result
+		first, second := must(g.enter(t.Context(), true)), must(g.enter(t.Context(), true))
+		time.Sleep(10 * time.Millisecond)
+		first()
+		time.Sleep(roundTime / 10)
+		second()
+		began := time.Now()
+		if must(g.enter(t.Context(), true)); time.Since(began) > 0 {
+			t.Errorf("the next batch waits %v", time.Since(began))
+		}
+	})
 }
 
 func TestTheOtherSideCannotSendWhatWasNotAskedFor(t *testing.T) {

@@ -199,8 +199,8 @@ func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*ed
 	}
 	s := c.stateOf(l)
 	for _, f := range []*flow{s.sent, s.received} {
-		if m, _ := f.message(0); m.Refused != nil && (position == 0 || position == m.Refused.Position) {
-			if err := f.skip(ctx, m.Refused.Position); err != nil {
+		if r, _ := f.refusal(); r != nil && (position == 0 || position == r.Position) {
+			if err := f.skip(ctx, r.Position); err != nil {
 				return nil, err
 			}
 			return c.changed(name)

@@ -86,6 +86,8 @@ const (
 	maxYield = 9
 	// maxPause bounds the pause after a batch that has waited for an election.
 	maxPause = time.Second
+	// roundTime is within which the batches of one round of apply get their results.
+	roundTime = time.Millisecond
 )
 
 // gate makes the links that catch up yield to the cluster's other commits. After a batch, each commit that
@@ -95,9 +97,12 @@ type gate struct {
 	turns   chan struct{}
 
 	mu     sync.Mutex
-	inside int       // batches that have no result
-	left   time.Time // when the last batch that catches up had its result
-	until  time.Time // no such batch enters before
+	inside int // batches that have no result
+	// The batches that got their results since a round began. The leader still counts them for a moment.
+	answered int
+	round    time.Time
+	left     time.Time // when the last batch that catches up had its result
+	until    time.Time // no such batch enters before
 }
 
 func newGate(waiting func() int) *gate {
@@ -119,7 +124,11 @@ func (g *gate) enter(ctx context.Context, catchesUp bool) (leave func(), err err
 		waiting, now := g.waiting(), time.Now()
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		others := min(waiting-g.inside, maxYield)
+		if now.Sub(g.round) > roundTime {
+			g.round, g.answered = now, 0
+		}
+		others := min(waiting-g.inside-g.answered, maxYield)
+		g.answered++
 		if g.inside--; !catchesUp {
 			return
 		}

@@ -136,8 +136,8 @@ type condition struct {
 
 func (c *Connector) conditionOf(l *links.Link) condition {
 	s := c.stateOf(l)
-	sent, _ := s.sent.message(0)
-	received, _ := s.received.message(0)
+	sent, sentAt := s.sent.refusal()
+	received, receivedAt := s.received.refusal()
 	stalled := max(s.sent.stalled(), s.received.stalled())
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,6 +153,9 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	case l.Accepted && time.Since(s.heard) <= silentAfter:
 		k.state, k.report = stateConnected, s.report
 		k.refused(s.report.GetReceived().GetRefused(), s.report.GetSent().GetRefused(), "at the other side")
+		if k.state == stateStopped {
+			k.since = time.Unix(0, s.report.Since)
+		}
 	case l.Accepted && time.Since(s.since) > silentAfter:
 		if k.state, k.reason = stateDown, "the other side does not call"; !s.heard.IsZero() {
 			k.since = s.heard
@@ -166,7 +169,8 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 		if s.stalls = stalled > alarmStalled; s.stalls {
 			k.alarms, k.reason = true, fmt.Sprintf("events wait, and none has arrived for %v", stalled.Round(time.Minute))
 		}
-		k.refused(sent.Refused, received.Refused, "with 'edri links skip "+l.Name+"'")
+		k.since = slices.MaxFunc([]time.Time{k.since, sentAt, receivedAt}, time.Time.Compare)
+		k.refused(sent, received, "with 'edri links skip "+l.Name+"'")
 	}
 	return k
 }
