@@ -37,7 +37,7 @@ func (d *dispatcher) load() error {
 // them from the leader before.
 func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	q := newQueue(s)
-	q.start = d.start
+	q.start, q.expectedUntil = d.start, now+int64(returnTime)
 	if err := q.loadBarriers(v); err != nil {
 		return err
 	}

@@ -23,8 +23,8 @@ import (
 type queue struct {
 	Subscription
 	order orderKey
-	// forwards: it belongs to a link, see lead_forward.go. expectedUntil: a member has gone, and may
-	// come back before this time.
+	// forwards: it belongs to a link, see lead_forward.go. expectedUntil: the queue is new or a
+	// member has gone, and a member may come before this time.
 	forwards      bool
 	expectedUntil int64
 

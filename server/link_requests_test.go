@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -18,144 +17,12 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-const (
-	reserve        = "stock.reserve"
-	answersReserve = "edri.answer." + reserve
-)
-
-var stock = []string{"stock.*"}
-
-func clusters(t *testing.T, n int) (list []*linked) {
-	t.Helper()
-	for range n {
-		list = append(list, newLinked(t, single(t)))
-	}
-	return list
-}
-
-// linkOver makes a link over a line that can fail.
-func (n *linked) linkOver(name string, to *linked, config client.LinkConfig) *line.Line {
-	n.Helper()
-	l := must[*line.Line](n.T)(line.Open(strings.TrimPrefix(to.URL(), "http://")))
-	n.Cleanup(l.Close)
-	config.To = l.Addresses()
-	must[client.Link](n.T)(n.CreateLink(n.ctx, name, config, managers.Start{}))
-	return l
-}
-
-// handles runs a manager of a request type until the test ends or stop is called. Its effect is an event
-// in the stream done, and its response is the site's name. first, if not nil, may fail the request.
-func (n *linked) handles(site, typ string, first func(context.Context, managers.Delivery) error) (stop func()) {
-	n.Helper()
-	m := must[*managers.Manager](n.T)(managers.New(typ, managers.Config{Concurrency: 16}))
-	managers.Handle(m, typ, func(ctx context.Context, d managers.Delivery) (effects managers.Effects, err error) {
-		if first != nil {
-			err = first(ctx, d)
-		}
-		if d.IsRecorded() {
-			effects.Emit("done", "done", d.Data)
-		}
-		effects.Respond([]byte(site))
-		return effects, err
-	})
-	ctx, cancel := context.WithCancel(n.ctx)
-	var running sync.WaitGroup
-	running.Go(func() { _ = m.Run(ctx, n.Client) }) // members shows that it runs
-	stop = func() { cancel(); running.Wait() }
-	n.Cleanup(stop)
-	n.members(typ, 1)
-	return stop
-}
-
-// members waits until a subscription has so many members; -1: until it is gone.
-func (n *linked) members(subscription string, want int) {
-	n.Helper()
-	await(n.ctx, n.T, fmt.Sprint(want, " members of ", subscription), func() bool {
-		s, err := n.Subscription(n.ctx, subscription, client.Linearizable)
-		return err == nil && s.Members == want || want < 0 && event.CodeOf(err) == event.CodeNotFound
-	})
-}
-
-func requestOf(typ, id string) event.Event {
-	return event.Event{ID: id, Source: "/shop", Type: typ, Data: []byte(`{"name":"` + id + `"}`), DataContentType: "application/json"}
-}
-
-// calls makes a request, and returns the name of the site that answers.
-func (n *linked) calls(typ, id string) (site string, err error) {
-	response, err := n.Call(n.ctx, "orders", requestOf(typ, id), client.CallOptions{Timeout: time.Minute})
-	return string(response.Data), err
-}
-
-func (n *linked) hears(typ, id, want string) {
-	n.Helper()
-	if got, err := n.calls(typ, id); err != nil || got != want {
-		n.Fatalf("request %s: %q, %v; want a response from %s", id, got, err, want)
-	}
-}
-
-func (n *linked) fails(typ, id, text string) {
-	n.Helper()
-	if _, err := n.calls(typ, id); err == nil || !strings.Contains(err.Error(), text) {
-		n.Fatalf("request %s: %v, want %q", id, err, text)
-	}
-}
-
-func (n *linked) hasNoResponder(typ, id string) {
-	n.Helper()
-	_, err := n.calls(typ, id)
-	codeIs(n.T, id, err, event.CodeNoResponder)
-}
-
-// effects counts the effects of each request in some clusters.
-func effects(all ...*linked) map[string]int {
-	counts := map[string]int{}
-	for _, n := range all {
-		for _, e := range n.events(client.Query{Stream: "done"}) {
-			counts[strings.Split(string(e.Data), `"`)[3]]++
-		}
-	}
-	return counts
-}
-
-func haveEffects(t *testing.T, all []*linked, ids ...string) {
-	t.Helper()
-	want := map[string]int{}
-	for _, id := range ids {
-		want[id] = 1
-	}
-	if got := effects(all...); fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("the effects are %v, want %v", got, want)
-	}
-}
-
-// bothWays runs a test with a link that asks, and with a link that answers. The asking side has the subscription.
-func bothWays(t *testing.T, patterns []string, test func(t *testing.T, asking, answering *linked, link func() (dials *linked, subscription string))) {
-	t.Run("ask", func(t *testing.T) {
-		t.Parallel()
-		c := clusters(t, 2)
-		test(t, c[0], c[1], func() (*linked, string) {
-			c[0].link("l", c[1], client.LinkConfig{Ask: patterns, As: "l"})
-			c[0].members("edri.ask.l", 1)
-			return c[0], "edri.ask.l"
-		})
-	})
-	t.Run("answer", func(t *testing.T) {
-		t.Parallel()
-		c := clusters(t, 2)
-		test(t, c[0], c[1], func() (*linked, string) {
-			c[1].link("l", c[0], client.LinkConfig{Answer: patterns, As: "l"})
-			c[0].members("edri.answer."+patterns[0], 1)
-			return c[1], "edri.answer." + patterns[0]
-		})
-	})
-}
-
 func TestARequestCrossesALink(t *testing.T) {
 	t.Parallel()
 	bothWays(t, stock, func(t *testing.T, asking, answering *linked, link func() (*linked, string)) {
 		dials, subscription := link()
 		asking.hasNoResponder(reserve, "early")
-		seen := make(chan managers.Delivery, 10)
+		seen := make(chan managers.Delivery, 1000)
 		answering.handles("far", reserve, func(_ context.Context, d managers.Delivery) error {
 			if seen <- d; d.ID == "bad" {
 				return managers.Reject(errors.New("no such article"))
@@ -188,7 +55,7 @@ func TestARequestCrossesALink(t *testing.T) {
 		var waited []string
 		for _, pauses := range []*linked{asking, answering} {
 			must[client.Link](t)(pauses.PauseLink(asking.ctx, "l", ""))
-			for i := 0; ; i++ { // a member learns of the other side's pause with a request
+			for { // a member learns of the other side's pause with a request
 				waited = append(waited, fmt.Sprint("w", len(waited)))
 				p := must[event.Position](t)(asking.Send(asking.ctx, "orders", requestOf(reserve, waited[len(waited)-1]), client.CallOptions{Timeout: time.Minute}))
 				var left bool
@@ -202,7 +69,6 @@ func TestARequestCrossesALink(t *testing.T) {
 					asking.members(subscription, 1)
 					break
 				}
-				<-seen
 				time.Sleep(200 * time.Millisecond)
 			}
 		}
@@ -333,9 +199,9 @@ func TestRequestsDoNotGoRound(t *testing.T) {
 			last.hears(reserve, "q3", "last")
 			last.hasNoResponder("stock.count", "after") // the links have seen q3
 			haveEffects(t, c, "q1", "q2", "q3")
-			for i, n := range c {
-				if got := n.events(client.Query{Type: reserve}); len(got) > 0 && got[0].ID == "nobody" && len(got) > 1 && got[1].ID == "nobody" {
-					t.Errorf("cluster %d has the request twice", i)
+			for i, n := range c[:len(c)-1] {
+				if got := n.events(client.Query{Type: reserve}); slices.ContainsFunc(got, func(e event.Recorded) bool { return e.ID == "q3" || i == 0 && e.Origin != "" }) {
+					t.Errorf("a request has come back, or has left its handler: cluster %d has %+v", i, got)
 				}
 			}
 		})
@@ -446,5 +312,32 @@ func TestForwardedRequestsNeedTheRightsOfBothEnds(t *testing.T) {
 	codeIs(t, "withdraw", err, event.CodeDenied)
 	_, err = eve.Forwarding().Claim(hub.ctx, "edri.answer.stock.count", 1, event.Epoch{1}, false)
 	codeIs(t, "claim", err, event.CodeDenied)
+	haveEffects(t, c, "q1", "q2")
+}
+
+// The demand of a site reaches a switch behind its own, outlasts a restart there, and goes again.
+func TestARequestPassesTwoSwitches(t *testing.T) {
+	t.Parallel()
+	c, far := clusters(t, 3), newLinked(t, fixed(t))
+	near, paris, shop := c[0], c[1], c[2]
+	share := client.LinkConfig{Share: stock}
+	paris.link("near", near, share)
+	near.link("far", far, share)
+	shop.link("far", far, share)
+	shop.members("edri.ask.far", 1)
+	stop := paris.handles("paris", reserve, nil)
+	far.members(answersReserve, 1)
+	shop.hears(reserve, "q1", "paris")
+
+	far.ok(far.stop())
+	waits := must[event.Position](t)(shop.Send(shop.ctx, "orders", requestOf(reserve, "q2"), client.CallOptions{Timeout: time.Hour}))
+	far = newLinked(t, far.cfg)
+	if r := must[event.Recorded](t)(shop.Attach(shop.ctx, waits)); string(r.Data) != "paris" {
+		t.Errorf("the response is %q", r.Data)
+	}
+	stop()
+	paris.ok(paris.DeleteSubscription(paris.ctx, reserve))
+	far.members(answersReserve, -1)
+	shop.hasNoResponder(reserve, "q3")
 	haveEffects(t, c, "q1", "q2")
 }

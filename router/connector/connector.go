@@ -58,6 +58,7 @@ type Connector struct {
 	watcher      *watcher
 	gate         *gate
 	joining      sync.Map // by cluster id; see claim
+	subscribed   sync.Map // revisions by link; see hasSubscribed
 	newTransport func(*line) transport
 
 	mu      sync.Mutex

@@ -300,7 +300,7 @@ func (c *Connector) settle(ctx context.Context, name string) (*links.Link, error
 		s.mu.Lock()
 		settled, why := s.settled == l.Revision, s.err
 		s.mu.Unlock()
-		if settled {
+		if settled && (why != nil || c.hasSubscribed(l)) {
 			return l, why
 		}
 		if sleep(ctx, settleLook) != nil {

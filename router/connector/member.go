@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -50,12 +51,13 @@ type member struct {
 	subscription event.Subscription
 	from, to     requestSide
 	concurrency  int
-	made         bool // the subscription is taken to exist
+	made         bool   // the subscription is taken to exist
+	tried        func() // tells requests.starting of the first try to make it
 }
 
 func (r *requests) member(s event.Subscription, from, to requestSide, concurrency int) *member {
-	// Sites share a subscription at the other side, so no site replaces its settings.
-	return &member{requests: r, subscription: s, from: from, to: to, concurrency: concurrency, made: !forward.IsAsk(s.Name)}
+	r.starting.Add(1)
+	return &member{requests: r, subscription: s, from: from, to: to, concurrency: concurrency, tried: sync.OnceFunc(r.started)}
 }
 
 // run is a member whenever the link can take requests, until ctx ends.
@@ -116,12 +118,13 @@ func (m *member) subscribe(ctx context.Context) (err error) {
 	case m.made:
 	case forward.IsAsk(m.subscription.Name):
 		_, err = m.from.client.EnsureSubscription(ctx, m.subscription, managers.Start{})
-	default:
+	default: // sites share it, so no site replaces its settings
 		if _, err = m.from.client.CreateSubscription(ctx, m.subscription, managers.Start{}); event.CodeOf(err) == event.CodeExists {
 			err = nil
 		}
 	}
 	m.made = err == nil
+	m.tried()
 	return err
 }
 

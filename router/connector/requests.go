@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -22,13 +23,14 @@ const retireWithin = 5 * time.Second
 // Run makes this node a member of the subscriptions of all links that this side dials, until ctx ends. Call
 // it on every node. An error is one of storage.
 func (c *Connector) Run(ctx context.Context) error {
-	forwards := func(l *links.Link) bool { return !l.Accepted && len(asks(l))+len(l.Config.Answer) > 0 }
 	return c.each(ctx, forwards, func(revision context.Context, l *links.Link) {
 		if err := c.forward(ctx, revision, l); err != nil {
 			c.cfg.Logger.Error("the link cannot forward requests", "link", l.Name, "error", err)
 		}
 	})
 }
+
+func forwards(l *links.Link) bool { return !l.Accepted && len(asks(l))+len(l.Config.Answer) > 0 }
 
 // asks returns the patterns of the requests that a link takes to the other side. The router keeps a request
 // at home if a subscription here names its type.
@@ -41,6 +43,21 @@ type requests struct {
 	open        bool
 	here, there requestSide
 	prober      *prober
+	// starting counts the members that have not tried to make their subscriptions, and 1 while more may come.
+	starting atomic.Int32
+}
+
+// started counts starting down.
+func (r *requests) started() {
+	if r.starting.Add(-1) == 0 {
+		r.subscribed.Store(r.link.Name, r.link.Revision)
+	}
+}
+
+// hasSubscribed reports whether this node has made the subscriptions of a link's revision, or has failed to.
+func (c *Connector) hasSubscribed(l *links.Link) bool {
+	revision, _ := c.subscribed.Load(l.Name)
+	return !forwards(l) || l.Paused || revision == l.Revision
 }
 
 // forward runs the members of a link until revision ends. life is the node's.
@@ -96,9 +113,11 @@ func (c *Connector) newRequests(line *line) (*requests, error) {
 // run runs the members until ctx ends, and closes the clients. It returns the patterns that it answered last.
 func (r *requests) run(ctx context.Context) (answered []string) {
 	var members, closing sync.WaitGroup
+	r.starting.Add(1)
+	defer r.subscribed.Delete(r.link.Name)
 	if patterns := asks(r.link); len(patterns) > 0 {
-		s := subscription(forward.Ask(r.link.Name), patterns, askDescription)
-		members.Go(func() { r.member(s, r.here, r.there, askConcurrency).run(ctx) })
+		m := r.member(subscription(forward.Ask(r.link.Name), patterns, askDescription), r.here, r.there, askConcurrency)
+		members.Go(func() { m.run(ctx) })
 	}
 	if r.open {
 		members.Go(func() { answered = r.answer(ctx) })
@@ -139,7 +158,9 @@ func (r *requests) answer(ctx context.Context) (patterns []string) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	stops := map[string]context.CancelFunc{}
+	started := sync.OnceFunc(r.started)
 	take := func(d demand, _ int64) {
+		defer started()
 		patterns = slices.Concat(r.link.Config.Answer, d.answer)
 		for pattern, stop := range stops {
 			if !slices.Contains(patterns, pattern) {
@@ -153,9 +174,9 @@ func (r *requests) answer(ctx context.Context) (patterns []string) {
 			}
 			wanted, stop := context.WithCancel(ctx)
 			stops[pattern] = stop
+			m := r.member(subscription(forward.Answer(pattern), []string{pattern}, answerDescription), r.there, r.here, answerConcurrency)
 			running.Go(func() {
-				s := subscription(forward.Answer(pattern), []string{pattern}, answerDescription)
-				r.member(s, r.there, r.here, answerConcurrency).run(wanted)
+				m.run(wanted)
 				r.retire(ctx, r.there.client, pattern)
 			})
 		}

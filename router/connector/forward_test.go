@@ -1,0 +1,109 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/managers"
+)
+
+// scriptedCalls fails each call with the next code of its list; the last code repeats. It logs the calls.
+type scriptedCalls struct {
+	claims, forwards, withdrawals []event.Code
+	claimTakes                    []time.Duration
+	deadline                      time.Time
+	log                           []string
+}
+
+func (s *scriptedCalls) next(what string, codes *[]event.Code) error {
+	s.log = append(s.log, what)
+	if len(*codes) == 0 {
+		return nil
+	}
+	code := (*codes)[0]
+	if len(*codes) > 1 {
+		*codes = (*codes)[1:]
+	}
+	if code == "" {
+		return nil
+	}
+	return event.Errorf(code, "scripted")
+}
+
+func (s *scriptedCalls) Claim(_ context.Context, _ string, _ event.Position, _ event.Epoch, decline bool) (time.Duration, error) {
+	left := time.Until(s.deadline)
+	if len(s.claimTakes) > 0 {
+		time.Sleep(s.claimTakes[0])
+		s.claimTakes = s.claimTakes[1:]
+	}
+	return left, s.next(map[bool]string{false: "claim", true: "decline"}[decline], &s.claims)
+}
+
+func (s *scriptedCalls) Forward(ctx context.Context, _ *forward.Request) (event.Recorded, error) {
+	deadline, _ := ctx.Deadline()
+	return event.Recorded{}, s.next(fmt.Sprint("send ", time.Until(deadline)), &s.forwards)
+}
+
+func (s *scriptedCalls) Withdraw(context.Context, *forward.Request) (event.Position, error) {
+	return 0, s.next("withdraw", &s.withdrawals)
+}
+
+func TestAForwarderFailsARequestOnlyAfterItsWithdrawal(t *testing.T) {
+	t.Parallel()
+	type codes = []event.Code
+	for name, c := range map[string]struct {
+		calls scriptedCalls
+		away  error
+		want  string
+		verb  managers.Verb
+	}{
+		"answered":     {want: "claim, send 1.2s", verb: managers.Ack},
+		"link is down": {away: errors.New("down"), want: "leave", verb: giveBack.Verb},
+		"not its own":  {calls: scriptedCalls{claims: codes{event.CodeExists}}, want: "claim", verb: giveBack.Verb},
+		"slow claim":   {calls: scriptedCalls{claimTakes: []time.Duration{time.Second}}, want: "claim, claim, send 200ms", verb: managers.Ack},
+		"lost answer":  {calls: scriptedCalls{forwards: codes{event.CodeOutcomeUnknown, ""}}, want: "claim, send 1.2s, send 700ms", verb: managers.Ack},
+		"no responder": {calls: scriptedCalls{forwards: codes{event.CodeNoResponder}}, want: "claim, send 1.2s, withdraw, decline", verb: giveBack.Verb},
+		"refused":      {calls: scriptedCalls{forwards: codes{event.CodeTooLarge}}, want: "claim, send 1.2s, withdraw", verb: managers.Park},
+		"not withdrawn": {calls: scriptedCalls{forwards: codes{event.CodeDenied}, withdrawals: codes{event.CodeDenied}},
+			want: "claim, send 1.2s, withdraw, send 700ms, withdraw, send 200ms, withdraw", verb: giveBack.Verb},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := &c.calls
+				s.deadline = time.Now().Add(1200 * time.Millisecond)
+				f := &forwarder{
+					from: requestSide{id: event.Epoch{1}, Calls: s}, to: requestSide{id: event.Epoch{2}, Calls: s},
+					reach: func(context.Context) error { return c.away }, leave: func(error) { s.log = append(s.log, "leave") },
+				}
+				// The asking side's clock is a day behind.
+				got := f.handle(t.Context(), managers.Delivery{Recorded: event.Recorded{Position: 7}, Deadline: s.deadline.Add(-24 * time.Hour)})
+				if log := strings.Join(s.log, ", "); log != c.want || got.Verb != c.verb {
+					t.Errorf("got %q and verb %d, want %q and %d", log, got.Verb, c.want, c.verb)
+				}
+			})
+		})
+	}
+}
+
+func TestADemandKeepsItsTimeAndFollowsTheOtherClock(t *testing.T) {
+	t.Parallel()
+	hour := int64(time.Hour)
+	got := renew([]want{{"a.*", 2 * hour}, {"a.b", hour}, {"gone", 1}}, []string{"a.b", "a.c", "b.*"}, 3*hour)
+	if want := []want{{"a.b", hour}, {"a.c", 2 * hour}, {"b.*", 3 * hour}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if near, ahead := inTimeOf(got, time.Millisecond), inTimeOf(got, -time.Hour); !slices.Equal(near, got) || !slices.Equal(ahead, got) {
+		t.Errorf("got %v and %v, want %v", near, ahead, got)
+	}
+	if got, want := inTimeOf(got, 2*time.Hour), []want{{"a.b", 0}, {"a.c", 0}, {"b.*", hour}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
