@@ -72,7 +72,6 @@ var allowed = []struct{ role, follows, may string }{
 		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
 		Tunnels: Attach Close
 		Op: attach_tunnel close_tunnel
-		Op: redrive dismiss settle create_bucket update_bucket delete_bucket
 		Op: create_schedule update_schedule delete_schedule pause_schedule trigger_schedule backfill_schedule stop_backfill
 		Op: define_workflow set_workflow_version advance_run complete_step
 		Op: cancel_run terminate_run pause_run retry_run reset_run delete_run`},
