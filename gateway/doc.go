@@ -24,6 +24,7 @@
 // Some routes then keep the connection (session.go), or take files:
 //
 //	socket                 socket*.go, internal/ws
+//	tunnel                 tunnel*.go, tunnel.js
 //	max_body               upload*.go, internal/spool
 //
 // # Data

@@ -2,7 +2,7 @@ package gateway
 
 import "time"
 
-// RecheckEvery sets how often the guard is asked about the client of a session. Call it before serving.
+// RecheckEvery sets how often the guard is asked about the client of a session. Call it while there is none.
 func (h *Handler) RecheckEvery(d time.Duration) { h.recheckInterval = d }
 
 // SpoolUsed returns the bytes of uploads that the gateway holds.

@@ -24,12 +24,13 @@ func TestFragmentsOfTheSocketsGuideWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	routes := "routes:\n"
-	for _, chapter := range []string{"Sockets", "Uploads"} {
+	for _, chapter := range []string{"Sockets", "Uploads", "Tunnels"} {
 		routes += strings.TrimPrefix(f.take(t, chapter+": yaml"), "# site.yaml\nroutes:\n")
 	}
 	g := s.another(t, siteOf(t, map[string]string{"site.yaml": routes, "types.yaml": string(types)}), gateway.Options{})
 	socket, messages := f.take(t, "Sockets: js"), f.take(t, "Sockets: json")
 	commands, data := f.take(t, "Uploads: sh"), f.take(t, "Uploads: json")
+	chat := f.take(t, "Tunnels: js")
 	for name := range f {
 		t.Errorf("no test uses the fragment %q", name)
 	}
@@ -38,6 +39,10 @@ func TestFragmentsOfTheSocketsGuideWork(t *testing.T) {
 		runInNode(t, g, socket, shown(event), shown(answer))
 	})
 	t.Run("upload", func(t *testing.T) { guideUpload(t, g, commands, data) })
+	t.Run("tunnel", func(t *testing.T) {
+		script := g.do(t, "GET", "/_edri/tunnel.js", "").text
+		runInNode(t, g, script+chat+"chat.end();", "room: 'lobby'", "text: 'Hello'", "The chat has ended")
+	})
 }
 
 // shown returns a pattern for output of which the guide leaves out some parts.

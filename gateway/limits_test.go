@@ -152,7 +152,7 @@ func TestAnUploadMustKeepItsPace(t *testing.T) {
 			defer sending.Wait()
 			defer ours.Close()
 			sending.Go(func() {
-				_, err := fmt.Fprintf(ours, "POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: %d\r\n\r\n", pieces*pieceBytes)
+				_, err := fmt.Fprintf(ours, "POST / HTTP/1.1\r\nHost: shop\r\nAccept-Encoding: gzip\r\nContent-Length: %d\r\n\r\n", pieces*pieceBytes)
 				for i := 0; i < pieces && err == nil; i++ {
 					time.Sleep(20 * time.Second)
 					_, err = ours.Write(make([]byte, pieceBytes))

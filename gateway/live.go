@@ -82,17 +82,17 @@ func (x *exchange) sendEvents(rt *route) error {
 	return err
 }
 
-// scriptFor returns the element for the live blocks of a page, whose data is read afterwards.
+// scriptFor returns the elements for tunnels and for the live blocks of a page, whose data is read afterwards.
 func (x *exchange) scriptFor(rt *route) (template.HTML, error) {
 	if !rt.isLive() || !isRead(x.r) {
-		return "", nil
+		return x.tunnelScriptTag(), nil
 	}
 	hub, err := x.following()
 	if err != nil {
 		return "", err
 	}
 	at, err := hub.Now(x.context())
-	return live.ScriptTag(x.prefix+scriptPath, "", at), err
+	return live.ScriptTag(x.prefix+scriptPath, "", at) + x.tunnelScriptTag(), err
 }
 
 // sendBlocks sends the live blocks of a page whenever they change. They are made once for all clients

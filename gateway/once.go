@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
@@ -66,7 +65,7 @@ func (s *Site) keyScope(rt *route) any {
 	if s.name != unnamed {
 		return s.name
 	}
-	scope := [3]string{cmp.Or(rt.request, rt.notify).name}
+	scope := [3]string{rt.sends().name}
 	if rt.stream != nil {
 		scope[1] = rt.stream.text
 	}

@@ -96,11 +96,6 @@ func (rt *route) describe(c components, pathNames []string) object {
 		about["summary"] = t.name
 	case rt.socket != nil:
 		about["summary"] = "WebSocket for " + strings.Join(slices.Sorted(maps.Keys(rt.socket)), ", ")
-		for _, s := range rt.from {
-			if s.kind == "query" {
-				parameters = append(parameters, object{"name": s.name, "in": "query", "required": true, "schema": textSchema})
-			}
-		}
 	case rt.events != nil:
 		about["summary"] = "events"
 	case rt.page == nil:
@@ -116,6 +111,8 @@ func (rt *route) describe(c components, pathNames []string) object {
 	}
 	about["parameters"] = parameters
 	switch {
+	case rt.tunnel != nil || rt.framesOf != nil:
+		rt.describeTunnel(about)
 	case rt.maxBody > 0:
 		about["requestBody"] = rt.describeUpload(c)
 	}

@@ -34,6 +34,7 @@ var statuses = map[event.Code]int{
 	event.CodeTooLarge:         http.StatusRequestEntityTooLarge,
 	event.CodeQuotaExceeded:    http.StatusTooManyRequests,
 	event.CodeNoSpace:          http.StatusInsufficientStorage,
+	event.CodeStaleToken:       http.StatusConflict,
 	event.CodeNoResponder:      http.StatusServiceUnavailable,
 	event.CodeOverloaded:       http.StatusServiceUnavailable,
 	event.CodeNotLeader:        http.StatusServiceUnavailable,

@@ -49,7 +49,7 @@ func (g *received) addQuery(r *http.Request) error {
 
 // uses reports whether the route or one of its types names a field.
 func (rt *route) uses(name string) bool {
-	return name == keyField || rt.request.declares(name) || rt.notify.declares(name) ||
+	return name == keyField || rt.sends().declares(name) ||
 		rt.stream != nil && slices.Contains(rt.stream.names, name) ||
 		slices.ContainsFunc(rt.with, func(r read) bool { return r.request.declares(name) })
 }

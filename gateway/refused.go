@@ -65,7 +65,7 @@ func (x *exchange) scriptForRefused(of *route, given fields) (template.HTML, err
 	at, err := hub.Now(x.context())
 	url := withQuery(x.prefix+of.pathOf(given), of.queryOf(given, false))
 	tag := string(live.ScriptTag(x.prefix+scriptPath, url, at))
-	return template.HTML(strings.Replace(tag, " data-last=", " data-refused data-last=", 1)), err
+	return template.HTML(strings.Replace(tag, " data-last=", " data-refused data-last=", 1)) + x.tunnelScriptTag(), err
 }
 
 // pinBlocks ends the updates of the live blocks that show the form's input or its errors. An update would

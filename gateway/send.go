@@ -17,6 +17,9 @@ import (
 func (x *exchange) follow(rt *route) error {
 	x.route = rt
 	x.varyByAccept()
+	if rt.framesOf != nil {
+		return x.postFrame(rt.framesOf)
+	}
 	wrong, err := x.receive(rt)
 	if err != nil {
 		return err
@@ -35,6 +38,8 @@ func (x *exchange) follow(rt *route) error {
 		err = x.send(rt, rt.request, wrong, x.request)
 	case rt.notify != nil:
 		err = x.send(rt, rt.notify, wrong, x.notify)
+	case rt.tunnel != nil:
+		return x.serveTunnel(rt, wrong)
 	case len(wrong) > 0:
 		return wrong
 	case rt.socket != nil:

@@ -93,7 +93,7 @@ func (x *exchange) beginSession(rt *route) (*session, error) {
 	s := &session{tasks: x.tasks}
 	s.ctx, s.end = context.WithCancelCause(x.r.Context())
 	s.unlink = context.AfterFunc(x.rules.ctx, func() { s.end(context.Cause(x.rules.ctx)) })
-	if rt.allow != nil || x.site.guard != nil && !rt.open {
+	if rt.allow != nil || x.user != nil {
 		s.workers.Go(func() { s.end(x.keepAdmitted(s.ctx, rt)) })
 	}
 	return s, nil
@@ -115,16 +115,23 @@ func (x *exchange) keepAdmitted(ctx context.Context, rt *route) error {
 			return nil
 		case <-time.After(x.recheckInterval):
 		}
-		again := &exchange{served: x.served, w: newRecorder(), r: x.r.WithContext(ctx), prefix: x.prefix, uncached: true}
-		passed, err := again.pass(rt.open, rt.allow)
-		again.end()
-		switch {
-		case err != nil && problemOf(err).Status >= http.StatusInternalServerError:
-			return event.Errorf(event.CodeUnavailable, "ask the guard: %v", err)
-		case !passed || again.user.id() != x.user.id() || !bytes.Equal(rt.encodedOwn(again), rt.encodedOwn(x)):
-			return errNotAdmitted
+		if err := x.admitAgain(ctx, rt); err != nil {
+			return err
 		}
 	}
+}
+
+// admitAgain returns an error unless the route still admits the client, as the same user.
+func (x *exchange) admitAgain(ctx context.Context, rt *route) error {
+	again := &exchange{served: x.served, w: newRecorder(), r: x.r.WithContext(ctx), prefix: x.prefix, uncached: true}
+	defer again.end()
+	switch passed, err := again.pass(rt.open, rt.allow); {
+	case err != nil && problemOf(err).Status >= http.StatusInternalServerError:
+		return event.Errorf(event.CodeUnavailable, "ask the guard: %v", err)
+	case !passed || again.user.id() != x.user.id() || !bytes.Equal(rt.encodedOwn(again), rt.encodedOwn(x)):
+		return errNotAdmitted
+	}
+	return nil
 }
 
 // encodedOwn returns the values that the route takes from the user.

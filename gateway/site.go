@@ -178,6 +178,7 @@ func (l *loader) loadSite() {
 			l.register(r, mux, route.line, route.pattern())
 		}
 	}
+	l.addFrameRoutes()
 	for _, m := range r.members(top["static"]) {
 		if a := l.parseAssets(r, m); a != nil {
 			l.site.assets = append(l.site.assets, a)

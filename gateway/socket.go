@@ -119,6 +119,11 @@ func (s *socket) read(work context.Context) error {
 		m, rt, err := s.route.parseMessage(text)
 		handle := func() {
 			defer func() { <-s.slots }()
+			if err == nil && s.x.site.accounts != nil && s.x.user != nil { // a logout holds at once, as for HTTP
+				if err = s.x.admitAgain(work, s.route); err != nil {
+					s.end(err)
+				}
+			}
 			if s.conn.Write(s.x.answerMessage(work, m, rt, err), false) != nil {
 				s.end(errClientLeft)
 			}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/coder/websocket"
 
@@ -30,6 +31,7 @@ func TestSockets(t *testing.T) {
 		"new rules end the socket, new pages don't": socketReload,
 		"each message counts for the rate":          socketRate,
 		"the handshakes of other browsers":          socketBrowsers,
+		"a logout from an account holds at once":    socketAccount,
 		"wrong frames end the socket":               socketWrongFrames,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -50,7 +52,7 @@ func socketAnswers(t *testing.T, s *talk) {
 		p.say(sent)
 		p.await(`"status":`, want)
 	}
-	s.do(t, "GET", "/_edri/openapi.json", "", as("ann")...).want(t, 200, `"101":{`, "WebSocket for order.place")
+	s.do(t, "GET", "/_edri/openapi.json", "", as("ann")...).want(t, 200, `"101":{`, "WebSocket for order.place", `"in":"query","name":"id"`)
 }
 
 func socketErrors(t *testing.T, s *talk) {
@@ -219,4 +221,29 @@ func socketBrowsers(t *testing.T, s *talk) {
 	upgraded := answer{Response: response}
 	upgraded.want(t, 101)
 	upgraded.wantHeader(t, "Sec-WebSocket-Extensions", "")
+}
+
+func socketAccount(t *testing.T, s *talk) {
+	g := s.another(t, siteOf(t, map[string]string{
+		"types.yaml": "set: club\ntypes: {club.said: {}}",
+		"site.yaml": `
+accounts: {bucket: members}
+routes:
+  POST /signup: {account: signup, open: true}
+  POST /logout: {account: logout}
+  GET /socket: {socket: [club.said]}`,
+	}), gateway.Options{})
+	var cookie []string
+	for _, c := range g.do(t, "POST", "/signup", "name=ann&password=a+long+password").Cookies() {
+		cookie = append(cookie, c.Name+"="+c.Value)
+	}
+	session := []string{"Cookie", strings.Join(cookie, "; ")}
+	g.handler.RecheckEvery(time.Hour)
+	p := g.dial(t, "/socket", session...)
+	p.say(`{"id":1,"type":"club.said"}`)
+	p.next(`"status":202`)
+	g.do(t, "POST", "/logout", "", session...)
+	p.say(`{"id":2,"type":"club.said"}`)
+	p.next(`"status":403`)
+	p.wantClose(websocket.StatusPolicyViolation)
 }

@@ -52,6 +52,7 @@ func openTalk(t *testing.T) *talk {
 		managers.Handle(m, "session.check", s.checkSession)
 		s.handleOrders(m)
 		s.handleFiles(m)
+		s.handleTunnels(m)
 	})
 	s.shop = s.another(t, s.dir, gateway.Options{})
 	return s

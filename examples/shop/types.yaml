@@ -9,3 +9,18 @@ types:
       properties:
         name: {type: string, minLength: 1, maxLength: 50}
         item: {type: string, minLength: 1, maxLength: 50}
+  photo.store:
+    kind: request
+    data:
+      type: object
+      required: [id, photo]
+      properties:
+        id: {type: string}
+        photo: {type: object} # a file: name, type, size and sha256
+  photo.fetch:
+    kind: tunnel
+    data: {type: object, properties: {id: {type: string}}}
+  order.chat:
+    kind: tunnel
+    kept: true
+    data: {type: object, properties: {id: {type: string}, text: {type: string}}}

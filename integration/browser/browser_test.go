@@ -77,7 +77,7 @@ func order(t *testing.T, s *shop, tab context.Context, press func(chromedp.CSS, 
 // awaitOrder waits until a tab is at the page of an order, and returns its URL.
 func awaitOrder(t *testing.T, tab context.Context) string {
 	t.Helper()
-	await(t, "the form leads to an order", func() bool { return ask(t, tab, `location.pathname.split("/")[1]`) == "orders" })
+	await(t, "the form leads to an order", func() bool { return ask(t, tab, `location.pathname.split("/").at(-2)`) == "orders" })
 	return ask(t, tab, "location.href")
 }
 

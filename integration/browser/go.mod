@@ -6,5 +6,8 @@ require github.com/chromedp/chromedp v0.24.8
 
 require (
 	github.com/chromedp/cdproto v0.161.4 // indirect
+	github.com/edri-io/edri v0.0.0
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // indirect
 )
+
+replace github.com/edri-io/edri => ../..

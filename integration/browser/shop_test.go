@@ -14,14 +14,14 @@ import (
 	"time"
 )
 
-// programs is the folder of edri-server, shop and tickets.
+// programs is the folder of edri, edri-server, shop and tickets.
 var programs string
 
 func TestMain(m *testing.M) {
 	code := 1
 	dir, err := os.MkdirTemp("", "edri-browser-*")
 	if err == nil {
-		build := exec.Command("go", "build", "-ldflags=-w", "-o", dir+"/", "./cmd/edri-server", "./examples/shop", "./examples/tickets")
+		build := exec.Command("go", "build", "-ldflags=-w", "-o", dir+"/", "./cmd/edri", "./cmd/edri-server", "./examples/shop", "./examples/tickets")
 		build.Dir, build.Stderr = "../..", os.Stderr
 		build.Env = append(os.Environ(), "CGO_ENABLED=0")
 		err = build.Run()
@@ -73,7 +73,7 @@ func openShop(t *testing.T, more ...string) *shop {
 	t.Helper()
 	s := develop(t, copyShop(t, more))
 	worker := program("shop")
-	worker.Env = append(os.Environ(), "EDRI_URL="+s.api)
+	worker.Env = append(os.Environ(), "EDRI_URL="+s.api, "TMPDIR="+t.TempDir())
 	run(t, worker)
 	s.worker = worker.Process
 	await(t, "the shop takes orders", func() bool {
@@ -139,9 +139,14 @@ func count(t *testing.T, page, text string) int {
 // await looks at a condition until it holds.
 func await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for end := time.Now().Add(30 * time.Second); !holds(); time.Sleep(50 * time.Millisecond) {
+	awaitWithin(t, 30*time.Second, what, holds)
+}
+
+func awaitWithin(t *testing.T, limit time.Duration, what string, holds func() bool) {
+	t.Helper()
+	for end := time.Now().Add(limit); !holds(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("not within 30 s: %s", what)
+			t.Fatalf("not within %v: %s", limit, what)
 		}
 	}
 }

@@ -26,6 +26,7 @@ var runBy = map[blocks]string{
 	{"gateway-sockets.md", "json"}:     "TestFragmentsOfTheSocketsGuideWork",
 	{"gateway-sockets.md", "sh"}:       "TestFragmentsOfTheSocketsGuideWork",
 	{"gateway-sockets.md", "yaml"}:     "TestFragmentsOfTheSocketsGuideWork",
+	{"gateway-sockets.md", "nginx"}:    "TestPhotoAndChatSurviveKills",
 	{"http.md", "nginx"}:               "TestCommandLineAndGoClientBehindNginx",
 	{"http.md", "sh"}:                  "TestCommandsOfTheHTTPPageGetTheAnswersShown",
 	{"import.md", "plain"}:             "TestCommandsOfTheUsersPagesRun",

@@ -1,0 +1,166 @@
+package gateway
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+	"unicode/utf8"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/schema"
+)
+
+// lastField is the parameter with the number of the last message that a client has.
+const lastField = "last"
+
+// tunnel is the gateway's end of a tunnel. The gateway is the caller, on behalf of its client.
+type tunnel = client.Tunnel[schema.Message, schema.Message]
+
+// tunnelCall is a client's request to open a tunnel, or to continue it.
+type tunnelCall struct {
+	event   event.Event
+	options client.TunnelOptions // without a Key if the client has sent none
+	resumes bool                 // the client has all messages up to options.After
+}
+
+var errNeedsKey = invalid{{pointerTo(keyField), "is missing; it names the tunnel for later requests"}}
+
+// serveTunnel answers the GET of a route with the option tunnel: by WebSocket, by an event stream, or as a download.
+func (x *exchange) serveTunnel(rt *route, wrong invalid) error {
+	write := *x.r
+	write.Method = http.MethodPost
+	if !x.site.origins.allow(&write) { // any site can make a browser send a GET
+		return originRefusal(x.r)
+	}
+	if !isWebSocket(x.r) && x.r.Header.Get("Sec-WebSocket-Key") != "" {
+		return x.needUpgrade()
+	}
+	call, err := x.tunnelCall(rt, wrong)
+	switch {
+	case err != nil:
+		return err
+	case x.r.Method == http.MethodHead: // opens no tunnel
+		x.w.Header()["Cache-Control"] = noStore
+		return nil
+	case isWebSocket(x.r):
+		return x.tunnelBySocket(rt, call)
+	case isEventSource(x.r):
+		return x.tunnelByEvents(rt, call)
+	}
+	return x.download(call)
+}
+
+// tunnelCall makes the opening event of the request's fields.
+func (x *exchange) tunnelCall(rt *route, wrong invalid) (call tunnelCall, err error) {
+	if call.options.Key, err = x.tunnelKey(rt); err != nil {
+		return call, err
+	}
+	if last := x.r.URL.Query().Get(lastField); last != "" {
+		if err := call.resumeAfter(last); err != nil {
+			return call, err
+		}
+	}
+	delete(x.fields, lastField)
+	err = x.send(rt, rt.tunnel, wrong, func(_ *route, stream string, e event.Event) error {
+		call.event, call.options.Stream = e, stream
+		return nil
+	})
+	return call, err
+}
+
+func (c *tunnelCall) resumeAfter(last string) (err error) {
+	if c.options.After, err = strconv.ParseUint(last, 10, 64); err != nil {
+		return invalid{{pointerTo(lastField), "must be the number of a message"}}
+	}
+	if c.resumes = true; c.options.Key == "" {
+		return errNeedsKey
+	}
+	return nil
+}
+
+// tunnelKey returns the tunnel's key, or "" if the client has sent none. It covers the user and the URL, so
+// a client cannot reach a tunnel at a URL other than the one that the guard has seen.
+func (x *exchange) tunnelKey(rt *route) (string, error) {
+	query := x.r.URL.Query()
+	key := x.r.Header.Get(keyField)
+	if key == "" {
+		key = query.Get(keyField)
+	}
+	if key == "" {
+		return "", nil
+	}
+	if len(key) > maxKey || x.user.id() == "" && len(key) < minKey {
+		return "", invalid{{pointerTo(keyField), fmt.Sprintf("must have %d to %d characters", minKey, maxKey)}}
+	}
+	query.Del(keyField)
+	query.Del(lastField)
+	// Encoding as JSON would make all invalid bytes alike.
+	parts := fmt.Sprintf("%q", []string{rt.path, x.user.id(), key, x.r.URL.EscapedPath(), query.Encode()})
+	return "gateway/" + hex.EncodeToString(digestOf(x.site.keyScope(rt), parts)), nil
+}
+
+// openTunnel opens the tunnel, or attaches to it. ctx limits only this call. The caller must call detach,
+// after which the tunnel waits for another attachment unless it was closed.
+func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, detach func(), err error) {
+	x.createBuckets(ctx)
+	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, cancel)()
+	defer time.AfterFunc(answerTime, cancel).Stop()
+	if call.resumes {
+		t, err = client.AttachTunnel(life, x.client, schema.Tunnel[schema.Message, schema.Message](call.event.Type), call.options.Key, call.options)
+	} else {
+		t, err = client.OpenTunnelEvent(life, x.client, call.event, call.options)
+	}
+	if err != nil {
+		if life.Err() != nil {
+			err = event.Errorf(event.CodeUnavailable, "the tunnel did not open in time: %v", err)
+		}
+		cancel()
+		return nil, nil, err
+	}
+	return t, func() { t.Detach(); cancel() }, nil
+}
+
+// outputOf returns a function that reads the tunnel's messages. A client that resumes gets no gap: a live
+// tunnel no longer has the messages that were lost with the client's connection.
+func outputOf(t *tunnel, call tunnelCall) func() (schema.Message, error) {
+	first := call.resumes
+	return func() (schema.Message, error) {
+		m, err := t.Next()
+		if err == nil && first && m.Number != call.options.After+1 {
+			return m, event.Errorf(event.CodeBroken, "the messages %d to %d are lost", call.options.After+1, m.Number-1)
+		}
+		first = false
+		return m, err
+	}
+}
+
+// mayResume reports whether a client should connect again after an error.
+func mayResume(err error) bool {
+	if errors.As(err, new(*client.Problem)) {
+		return false
+	}
+	switch event.CodeOf(err) {
+	case event.CodeUnavailable, event.CodeNotLeader, event.CodeOverloaded, event.CodeOutcomeUnknown, event.CodeNoResponder:
+		return true
+	}
+	return false
+}
+
+// tunnelProblem returns the problem with which a tunnel has ended, in JSON. It logs the site's own faults.
+func (x *exchange) tunnelProblem(err error) []byte {
+	p := problemOf(err)
+	if p.Status == http.StatusInternalServerError {
+		x.logger.Error("tunnel failed", "request", x.id, "route", x.r.Pattern, "error", err)
+	}
+	if own := encoded(json.RawMessage(p.body)); len(p.body) > 0 && own != nil && utf8.Valid(own) {
+		return own
+	}
+	return encoded(p)
+}

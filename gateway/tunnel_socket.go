@@ -1,0 +1,131 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+	"unicode/utf8"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/ws"
+	"github.com/edri-io/edri/schema"
+)
+
+// errTunnelEnded is the cause of a session whose tunnel has ended well.
+var errTunnelEnded = closing{ws.Normal, ""}
+
+// tunnelSocket joins a WebSocket to a tunnel.
+type tunnelSocket struct {
+	*session
+	x      *exchange
+	conn   *ws.Conn
+	tunnel *tunnel
+	next   func() (schema.Message, error)
+}
+
+// tunnelBySocket upgrades the request, and serves the WebSocket until it ends. The tunnel opens after the
+// upgrade, because a browser hides the reason for a failed upgrade from its page.
+func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
+	numbered := offers(x.r, tunnelProtocol)
+	limit := int64(maxBody)
+	switch {
+	case numbered && call.options.Key == "":
+		return errNeedsKey
+	case numbered:
+		limit, call.options.Confirm = maxNumberedMessage, true
+	default:
+		call.options.Key, call.options.After, call.resumes = "", 0, false
+	}
+	session, err := x.beginSession(rt)
+	if err != nil {
+		return err
+	}
+	defer session.close()
+	conn := ws.Accept(x.w, x.r, limit, tunnelProtocol)
+	if conn == nil {
+		return nil
+	}
+	s := &tunnelSocket{session: session, x: x, conn: conn}
+	t, detach, err := x.openTunnel(s.ctx, call)
+	if err != nil {
+		s.end(err)
+	} else {
+		defer detach()
+		s.tunnel, s.next = t, outputOf(t, call)
+	}
+	if numbered {
+		s.serveNumbered()
+	} else {
+		s.servePlain()
+	}
+	return nil
+}
+
+// servePlain passes on each message as it is. The tunnel ends with the connection.
+func (s *tunnelSocket) servePlain() {
+	if s.tunnel != nil {
+		defer s.tunnel.Close()
+		s.workers.Go(func() { s.end(s.readPlain()) })
+		s.workers.Go(func() { s.end(s.writePlain()) })
+	}
+	<-s.ctx.Done()
+	s.x.closeSocket(s.conn, context.Cause(s.ctx))
+}
+
+// readPlain sends the client's messages to the handler. After a goodbye, the handler has drainTime to read the rest.
+func (s *tunnelSocket) readPlain() error {
+	for {
+		data, binary, err := s.conn.Read()
+		if ws.IsGoodbye(err) && s.tunnel.CloseSend() == nil {
+			select {
+			case <-s.ctx.Done():
+			case <-time.After(drainTime):
+			}
+		}
+		if err != nil {
+			return errClientLeft
+		}
+		m := schema.Message{Kind: schema.MessageText, Data: data}
+		if binary {
+			m.Kind = schema.MessageBytes
+		}
+		if err := s.tunnel.Send(m); isRefusedInput(err) {
+			return err
+		}
+	}
+}
+
+// isRefusedInput reports whether an error of sending is about the message. Other errors mean that the
+// tunnel has ended. The client then gets the rest of the output first, and the reason after it.
+func isRefusedInput(err error) bool {
+	code := event.CodeOf(err)
+	return err != nil && (code == event.CodeInvalid || code == event.CodeTooLarge || code == event.CodeQuotaExceeded)
+}
+
+// writePlain sends the handler's messages to the client, and returns why the tunnel has ended.
+func (s *tunnelSocket) writePlain() error {
+	for {
+		m, err := s.next()
+		if err == nil && m.Kind != schema.MessageFile {
+			if s.conn.Write(m.Data, m.Kind == schema.MessageBytes || !utf8.Valid(m.Data)) != nil {
+				s.conn.Close(errClientLeft.code, errClientLeft.reason) // the reader ends the session
+				err = io.EOF
+			}
+		}
+		if err != nil {
+			return s.outcome(err)
+		}
+	}
+}
+
+// outcome returns why the tunnel has ended, given the error that has ended its output.
+func (s *tunnelSocket) outcome(err error) error {
+	if errors.Is(err, io.EOF) {
+		err = s.tunnel.Wait()
+	}
+	if err == nil {
+		return errTunnelEnded
+	}
+	return err
+}
