@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
+	"path"
 	"reflect"
 	"strings"
 	"time"
@@ -52,7 +53,7 @@ func timeOf(v any) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	const year10000 = 253402300800
-	if n := exact(v); n != nil {
+	if n := ratOf(v); n != nil {
 		if seconds, _ := n.Float64(); -year10000 < seconds && seconds < year10000 {
 			return time.UnixMilli(int64(seconds * 1000)).UTC(), true
 		}
@@ -76,10 +77,22 @@ func formatDate(layout string, v any) string {
 	return formatTime(v, func(t time.Time) string { return t.Format(layout) })
 }
 
+// inZone returns a time in a zone. A date without a time stays the same day.
 func inZone(name string, v any) (any, error) {
+	// Zones stay in memory by their names, and a visitor may choose the name. So only one spelling counts.
+	if name != "" && name != path.Clean(name) {
+		return nil, fmt.Errorf("time zone %q: %w", name, zones.ErrUnknown)
+	}
 	zone, err := zones.Load(name)
 	if err != nil {
 		return nil, fmt.Errorf("time zone %q: %w", name, err)
+	}
+	text, _ := v.(string)
+	if day, err := time.ParseInLocation(time.DateOnly, text, zone); err == nil {
+		if day.Format(time.DateOnly) != text { // the change to summer time has skipped midnight
+			day = day.Add(time.Hour)
+		}
+		return day, nil
 	}
 	if t, ok := timeOf(v); ok {
 		return t.In(zone), nil

@@ -10,15 +10,26 @@ import (
 	"strings"
 )
 
+// maxNumberText is the longest number that functions read, in characters. It fits every float64. A visitor's
+// number of a million digits would take seconds.
+const maxNumberText = 1000
+
 // ratOf returns a number, or the number in a text, as its decimal digits say: 0.1 is exactly a tenth. It
 // returns nil for other values.
 func ratOf(v any) *big.Rat {
-	text, isText := v.(string)
-	if !isText && exact(v) == nil {
-		return nil
+	var text string
+	switch v := v.(type) {
+	case string:
+		text = v
+	case large:
+		text = string(v)
+	default:
+		if exact(v) != nil {
+			text = fmt.Sprint(v)
+		}
 	}
-	if !isText {
-		text = fmt.Sprint(v)
+	if len(text) > maxNumberText {
+		return nil
 	}
 	n, _ := new(big.Rat).SetString(readNumber(strings.TrimSpace(text), true)) // readNumber bounds the exponent
 	return n

@@ -37,7 +37,13 @@ func numberOf(n json.Number) any {
 func (n whole) Format(s fmt.State, verb rune) { formatInteger(s, verb, big.NewInt(int64(n))) }
 
 // Format implements fmt.Formatter.
-func (n large) Format(s fmt.State, verb rune) { formatInteger(s, verb, n.integer()) }
+func (n large) Format(s fmt.State, verb rune) {
+	if fmt.FormatString(s, verb) == "%v" { // to convert a million digits takes seconds
+		fmt.Fprint(s, string(n))
+		return
+	}
+	formatInteger(s, verb, n.integer())
+}
 
 func (n large) integer() *big.Int {
 	i, _ := new(big.Int).SetString(string(n), 10) // JSON has checked the digits
