@@ -48,6 +48,9 @@ func (x *exchange) accounts() accounts.Store {
 	return s
 }
 
+// hasLogin reports whether the client is logged in to the site's accounts.
+func (x *exchange) hasLogin() bool { return x.site.accounts != nil && x.user != nil }
+
 // identify sets the user if the client has a session.
 func (x *exchange) identify() error {
 	store := x.accounts()
@@ -171,10 +174,14 @@ func (x *exchange) takeAccountForm(rt *route, wrong invalid) (form accountForm, 
 func (x *exchange) changeAccount(rt *route, form accountForm) (token string, err error) {
 	store, ctx := x.accounts(), x.context()
 	store.From = remote.Network(x.rate.proxies.Caller(x.r))
+	x.warnOfUnnamedProxy(x.r, "the limits of logins")
 	switch rt.account {
 	case logIn:
 		return store.LogIn(ctx, form.Name, form.Password)
 	case logOut:
+		if x.user == nil { // else anybody could cause commits with a made-up token
+			return "", nil
+		}
 		return "", store.LogOut(ctx)
 	case changePassword:
 		return store.ChangePassword(ctx, x.user.id(), form.Old, form.Password)

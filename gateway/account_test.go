@@ -17,11 +17,12 @@ const cheapHash = "pbkdf2_sha256$1000$seasalt$5YiHwF1rNiJ4xu4PaMv7Ug593iwwyqua8D
 const accountSite = `
 accounts: {bucket: people, session: 2d}
 docs: true
-error_pages: {404: who.html}
+error_pages: {404: who.html, 405: who.html}
 routes:
   GET /: {page: who.html, with: {all: keys people/users/}}
   GET /open: {page: who.html, with: {all: keys people/users/}, open: true}
   GET /files/{path...}: {page: who.html}
+  GET /api: {with: {all: keys people/users/}}
   GET /login: {page: form.html, open: true}
   POST /login: {account: login, then: /, message: "Hello {name}{password}", open: true}
   POST /signup: {account: signup, form: /login, then: /, open: true}
@@ -152,7 +153,9 @@ func strangers(t *testing.T, s *shop) {
 		s.wantUser(t, browser, "")
 	}
 	s.do(t, "GET", "/", "", ann...).wantHeader(t, "Cache-Control", "no-store")
+	s.do(t, "GET", "/api", "", ann...).wantHeader(t, "Cache-Control", "no-store")
 	s.do(t, "GET", "/none", "", ann...).want(t, 404, "ann staff>")
+	s.do(t, "GET", "/notes", "", ann...).want(t, 405, "ann staff>")
 	s.do(t, "GET", "/_edri/openapi.json", "", ann...).want(t, 200, `"summary":"account.login"`, `"in":"cookie"`)
 	s.do(t, "GET", "/files/a?b=c", "", browser...).wantHeader(t, "Location", "/login?next=%2Ffiles%2Fa%3Fb%3Dc")
 	s.do(t, "POST", "/notes", "a=b").want(t, 401)

@@ -38,7 +38,7 @@ func (x *exchange) showProblem(p problem, err error) {
 		p.write(x.w, true)
 		return
 	}
-	if x.site.accounts != nil && x.user == nil && p.Status == http.StatusNotFound {
+	if x.site.accounts != nil && x.user == nil && (p.Status == http.StatusNotFound || p.Status == http.StatusMethodNotAllowed) {
 		_ = x.identify() // no route has done so. The page also works without the user.
 		defer x.end()
 	}

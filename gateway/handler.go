@@ -267,12 +267,17 @@ func (s *served) admit(r *http.Request, bodyLimit int64) error {
 	case isWebSocket(r) && !s.routeOf(r).takesWebSocket():
 		return refusal{http.StatusBadRequest, "this path takes no WebSocket: its route has neither socket nor tunnel"}
 	case !s.rate.allows(r):
-		if len(s.rate.proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
-			s.warnOnce("proxy", "all clients of a proxy share one rate: name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
-		}
+		s.warnOfUnnamedProxy(r, "one rate")
 		return errRate
 	}
 	return nil
+}
+
+// warnOfUnnamedProxy warns if a request comes from a proxy whose clients the gateway cannot tell apart.
+func (s *served) warnOfUnnamedProxy(r *http.Request, shared string) {
+	if len(s.rate.proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
+		s.warnOnce(shared, "all clients of a proxy share "+shared+": name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
+	}
 }
 
 func hasDots(path string) bool {

@@ -67,7 +67,7 @@ func (x *exchange) sendData(rt *route) error {
 		return fmt.Errorf("encode data: %w", err)
 	}
 	h := x.w.Header()
-	h["Content-Type"], h["Cache-Control"] = typeJSON, privateNoCache
+	h["Content-Type"], h["Cache-Control"] = typeJSON, noStore
 	_, _ = x.w.Write(append(body, '\n')) // fails only if the client has left
 	return nil
 }

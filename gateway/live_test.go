@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"bufio"
 	"context"
+	"io"
 	"net/http"
 	"regexp"
 	"strings"
@@ -16,7 +17,22 @@ import (
 // listen opens a stream of events, and returns a function that waits for a line with a text.
 func (s *shop) listen(t *testing.T, path string, headers ...string) (await func(text string)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	lines := bufio.NewScanner(s.openStream(t, path, headers...))
+	return func(text string) {
+		t.Helper()
+		for lines.Scan() {
+			if strings.Contains(lines.Text(), text) {
+				return
+			}
+		}
+		t.Errorf("GET %s: the stream ended before %q: %v", path, text, lines.Err())
+	}
+}
+
+// openStream returns the body of an event stream, which fails after 40 s.
+func (s *shop) openStream(t *testing.T, path string, headers ...string) io.Reader {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
 	t.Cleanup(cancel)
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+path, nil)
 	if err != nil {
@@ -35,16 +51,7 @@ func (s *shop) listen(t *testing.T, path string, headers ...string) (await func(
 	if kind := response.Header.Get("Content-Type"); response.StatusCode != 200 || !strings.HasPrefix(kind, "text/event-stream") {
 		t.Fatalf("GET %s: got status %d, type %q", path, response.StatusCode, kind)
 	}
-	lines := bufio.NewScanner(response.Body)
-	return func(text string) {
-		t.Helper()
-		for lines.Scan() {
-			if strings.Contains(lines.Text(), text) {
-				return
-			}
-		}
-		t.Errorf("GET %s: the stream ended before %q: %v", path, text, lines.Err())
-	}
+	return response.Body
 }
 
 func eventStream(t *testing.T, s *shop) {

@@ -239,7 +239,7 @@ func jsonValues(t *testing.T, s *shop) {
 	a := s.do(t, "GET", "/one/7", "", browser...)
 	a.want(t, 200, `{"it":{"n":1.10000000000000000001,"big":1e400,"html":"\u003cb\u003e"},"maybe":null,"run":null}`)
 	a.wantHeader(t, "Content-Type", "application/json")
-	a.wantHeader(t, "Cache-Control", "private")
+	a.wantHeader(t, "Cache-Control", "no-store")
 	s.do(t, "GET", "/one/8", "").want(t, 404, `"status":404`)
 	if a := s.do(t, "GET", "/events/few", ""); strings.Contains(a.text, "/test") || !strings.Contains(a.text, `"type":"noted","stamp":"20`) {
 		t.Errorf("the events are %s", a.text)

@@ -45,7 +45,7 @@ func (x *exchange) sendPage(p *rendered, status int) {
 	}
 	h["Content-Type"] = typeHTML
 	h["Cache-Control"] = privateNoCache
-	if x.showsMessage || x.site.accounts != nil && x.user != nil {
+	if x.showsMessage || x.hasLogin() {
 		h["Cache-Control"] = noStore // else the back button shows the message again, or the page after a logout
 	}
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}

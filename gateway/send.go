@@ -33,6 +33,13 @@ func (x *exchange) follow(rt *route) error {
 	if x.once, err = x.takeKey(rt); err != nil {
 		return err
 	}
+	if x.hasLogin() && isRead(x.r) && rt.isEndless(x.r) {
+		stop, err := x.watchLogin(rt)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
 	switch {
 	case rt.request != nil:
 		err = x.send(rt, rt.request, wrong, x.request)

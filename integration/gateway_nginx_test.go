@@ -32,24 +32,15 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 	must(t, err)
 	site = []byte(strings.Replace(string(site), "routes:\n", "routes:\n  GET /feed: {events: guestbook}\n", 1))
 	must(t, os.WriteFile(filepath.Join(dir, "site.yaml"), site, 0o600))
-	guide, err := os.ReadFile("../docs/gateway.md")
-	must(t, err)
-	directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(guide)
-	if directives == nil {
-		t.Fatal("the guide has no directives for nginx")
-	}
-	underPath := func(url string) string {
-		return nginx.Start(t, strings.ReplaceAll(string(directives[1]), "http://127.0.0.1:8080", url)) + "/book/"
-	}
 	url := runGateway(t, c, dir)
 
 	t.Run("defaults", func(t *testing.T) { signBook(t, nginx.Proxy(t, url)+"/", "Sec-Fetch-Site", "same-origin") })
 	t.Run("under a path", func(t *testing.T) {
-		home := underPath(url)
+		home := underPath(t, url)
 		signBook(t, home, "Origin", strings.TrimSuffix(home, "/book/")) // as over plain HTTP
 	})
 	t.Run("rate", func(t *testing.T) {
-		home := underPath(runGateway(t, c, dir, "--rate", "2", "--trusted-proxies", "127.0.0.1"))
+		home := underPath(t, runGateway(t, c, dir, "--rate", "2", "--trusted-proxies", "127.0.0.1"))
 		if runtime.GOOS != "linux" {
 			t.Skip("the visitors need other loopback addresses than the proxy")
 		}
@@ -68,6 +59,49 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 			t.Error("another visitor is limited too")
 		}
 	})
+}
+
+// The site of 'edri gateway new --login' works under a path with the directives of docs/gateway.md.
+func TestALoginWorksBehindNginx(t *testing.T) {
+	t.Parallel()
+	nginx.Find(t)
+	c := start(t, 1)
+	dir := filepath.Join(t.TempDir(), "book")
+	edri(t, c.URLs()[0], nil, "gateway", "new", dir, "--login")
+	home := underPath(t, runGateway(t, c, dir, "--trusted-proxies", "127.0.0.1"))
+	jar, err := cookiejar.New(nil)
+	must(t, err)
+	v := &visitor{t, within(t, 50*time.Second), &http.Client{Jar: jar}} // less than the minute that a stream lasts
+	visit := func(method, path, form, wantPath, wantText string) {
+		t.Helper()
+		got, page := v.load(method, home+path, form, "Origin", strings.TrimSuffix(home, "/book/"))
+		if got.Request.URL.String() != home+wantPath || !strings.Contains(page, wantText) {
+			t.Fatalf("%s /%s led to %s with %s, want /%s with %q:\n%s", method, path, got.Request.URL, got.Status, wantPath, wantText, page)
+		}
+	}
+	const login, ann = "login?next=%2Faccount", "name=ann&password=correct-horse"
+	visit(http.MethodPost, "signup", ann, "", "Welcome, ann.")
+	blocks := v.send(http.MethodGet, home, "", "Accept", "text/event-stream")
+	visit(http.MethodPost, "logout", "", "", "You are logged out.")
+	if _, err := io.ReadAll(blocks.Body); err != nil || blocks.StatusCode != http.StatusOK {
+		t.Errorf("the live blocks have not ended with the logout: %s, %v", blocks.Status, err)
+	}
+	v.ctx = within(t, time.Minute)
+	visit(http.MethodGet, "account", "", login, `name="password"`)
+	visit(http.MethodPost, login, "name=ann&password=wrong", login, "The name or the password is wrong.")
+	visit(http.MethodPost, login, ann, "account", ">ann<")
+}
+
+// underPath starts nginx with the directives of docs/gateway.md, and returns the site's URL there.
+func underPath(t *testing.T, url string) string {
+	t.Helper()
+	guide, err := os.ReadFile("../docs/gateway.md")
+	must(t, err)
+	directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(guide)
+	if directives == nil {
+		t.Fatal("the guide has no directives for nginx")
+	}
+	return nginx.Start(t, strings.ReplaceAll(string(directives[1]), "http://127.0.0.1:8080", url)) + "/book/"
 }
 
 // runGateway serves a site until the test ends, and returns its URL when it answers.

@@ -58,17 +58,23 @@ func TestHashesWaitInABoundedLine(t *testing.T) {
 		l.hashing = make(chan struct{}, 2)
 		ctx, leave := context.WithCancel(t.Context())
 		var callers sync.WaitGroup
-		for range maxWaiting {
-			callers.Go(func() { _ = l.run(ctx, func() error { started <- struct{}{}; <-proceed; return nil }) })
+		from := netip.MustParseAddr("192.0.2.1")
+		for range maxWaiting / maxWaitingPerAddress {
+			for range 2 * maxWaitingPerAddress { // of which half are refused
+				callers.Go(func() { _ = l.run(ctx, from, func() error { started <- struct{}{}; <-proceed; return nil }) })
+			}
+			if synctest.Wait(); l.waitingOf[from] != maxWaitingPerAddress {
+				t.Errorf("%s has %d places, want %d", from, l.waitingOf[from], maxWaitingPerAddress)
+			}
+			from = from.Next()
 		}
-		synctest.Wait()
-		if err := l.run(ctx, nil); event.CodeOf(err) != event.CodeOverloaded || len(started) != 2 {
+		if err := l.run(ctx, from, nil); event.CodeOf(err) != event.CodeOverloaded || len(started) != 2 {
 			t.Errorf("%d hashes run, and one more caller got %v", len(started), err)
 		}
 		leave()
 		synctest.Wait()
-		if len(l.waiting) != 2 {
-			t.Errorf("%d places are taken after the waiting callers have left", len(l.waiting))
+		if l.waiting != 2 || len(l.waitingOf) != 1 {
+			t.Errorf("after the waiting callers have left, %d places are taken: %v", l.waiting, l.waitingOf)
 		}
 		close(proceed)
 		callers.Wait()

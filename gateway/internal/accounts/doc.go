@@ -19,5 +19,6 @@
 // # Limits
 //
 // A hash takes about a tenth of a second, and a gateway may run inside a node. So a [Limiter] gives the hashes
-// at most half of the processors, and bounds the callers that wait. It also counts wrong passwords.
+// at most half of the processors, and bounds the callers that wait, also for each address. It counts wrong
+// passwords too.
 package accounts

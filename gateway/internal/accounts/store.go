@@ -52,18 +52,25 @@ type Store struct {
 
 // Identify returns the name and the fields of the caller, or ErrNoSession.
 func (s Store) Identify(ctx context.Context) (name string, fields []byte, err error) {
-	name, key, ok := sessionOf(s.Token)
+	name, _, ok := sessionOf(s.Token)
 	if !ok {
 		return "", nil, ErrNoSession
 	}
-	found, err := s.get(ctx, Users+name, passwords+name, key)
+	found, err := s.get(ctx, s.LoginKeys()...)
 	if err != nil {
 		return "", nil, err
 	}
-	if found[0] == nil || found[1] == nil || found[2] == nil || string(found[2].Value) != digest(hashIn(found[1])) {
+	user, password, session := found[0], found[1], found[2]
+	if user == nil || password == nil || session == nil || string(session.Value) != digest(hashIn(password)) {
 		return "", nil, ErrNoSession
 	}
-	return name, found[0].Value, nil
+	return name, user.Value, nil
+}
+
+// LoginKeys returns the keys on which the caller's session depends: the user, the password and the session.
+func (s Store) LoginKeys() []string {
+	name, session, _ := sessionOf(s.Token)
+	return []string{Users + name, passwords + name, session}
 }
 
 // SignUp creates a user, or returns ErrTaken. With logIn it also begins a session, and returns its token.
@@ -110,8 +117,8 @@ func (s Store) LogOut(ctx context.Context) error {
 	return err
 }
 
-// ChangePassword ends all sessions of a user, and returns the token of a new session. Its errors are
-// those of LogIn.
+// ChangePassword ends all sessions of a user, and returns the token of a new session, or
+// ErrWrong or ErrTooManyTries.
 func (s Store) ChangePassword(ctx context.Context, name, old, password string) (token string, err error) {
 	known, err := s.check(ctx, name, old)
 	if err != nil {
@@ -141,7 +148,7 @@ func (s Store) check(ctx context.Context, name, password string) (*client.KeyEnt
 }
 
 func (s Store) hash(ctx context.Context, password string) (hash string, err error) {
-	err = s.Limiter.run(ctx, func() error {
+	err = s.Limiter.run(ctx, s.From, func() error {
 		hash = hashOf(password)
 		return nil
 	})
