@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"strings"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -162,6 +163,8 @@ func fromCall(err error) error {
 		return decodeError(detail)
 	case errors.As(err, &certificate):
 		return event.Errorf(event.CodeUnauthenticated, "%v; check the address, and give the link the other side's authority", certificate)
+	case lacksHTTP2(err):
+		return event.Errorf(event.CodeUnavailable, "the other side does not speak HTTP/2: check the address; a reverse proxy must pass HTTP/2 on, as nginx does with http2 and grpc_pass")
 	case !errors.As(err, &call):
 		return event.Errorf(event.CodeUnavailable, "%v", err)
 	case call.Code() == connect.CodeUnimplemented:
@@ -170,6 +173,11 @@ func fromCall(err error) error {
 		return event.Errorf(event.CodeTooLarge, "%s", call.Message())
 	}
 	return event.Errorf(event.CodeUnavailable, "%s", withoutURL(call))
+}
+
+// lacksHTTP2 reports whether a server has answered in HTTP/1. These errors of net/http and crypto/tls have no types.
+func lacksHTTP2(err error) bool {
+	return strings.Contains(err.Error(), "looked like an HTTP/1.1 header") || strings.Contains(err.Error(), "no application protocol")
 }
 
 // withoutURL returns the message of an error without the URL of the call, which is not the link's address.
