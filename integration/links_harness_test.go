@@ -120,10 +120,11 @@ func (s *linked) awaitAlarm(text string) {
 // await asks until there is no error.
 func (s *linked) await(ask func() error) {
 	s.t.Helper()
-	for err := ask(); err != nil; err = ask() {
+	var earlier error
+	for err := ask(); err != nil; earlier, err = err, ask() {
 		select {
 		case <-s.ctx.Done():
-			s.t.Fatalf("%s: %v: %v", s.name, context.Cause(s.ctx), err)
+			s.t.Fatalf("%s: %v: %v; before that: %v", s.name, context.Cause(s.ctx), err, earlier)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

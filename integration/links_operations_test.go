@@ -1,0 +1,174 @@
+package integration
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/nginx"
+)
+
+func TestALinkWorksBehindNginx(t *testing.T) {
+	t.Parallel()
+	nginx.Find(t)
+	hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
+	hq.reserve()
+	edge.link("hq", startNginxOfThePage(t, hq.Nodes()[0]), bothWays+" --ask "+stockReserve)
+	for range 2 {
+		edge.order(3000)
+		hq.order(3000)
+		edge.await(func() error { _, err := edge.callStock("tea"); return err })
+		must(t, hq.KillAll())
+		hq.restart()
+		hq.hasOrders(edge)
+		edge.hasOrders(hq)
+	}
+
+	other := newLinked(t, "other", 1)
+	other.do("links create hq --send order.* --to " + nginx.Proxy(t, hq.address()))
+	other.awaitLink("hq", client.LinkDown, "grpc_pass")
+}
+
+func TestALeaderWithoutTheSecretSaysSoAndGoesOnWhenItComes(t *testing.T) {
+	t.Parallel()
+	hq, site := newLinked(t, "hq", 1), newLinked(t, "site", 3)
+	token := hq.do("tokens create site")
+	give := func(n *cluster.Node) {
+		must(t, os.MkdirAll(filepath.Join(n.DataDir, "secrets"), 0o700))
+		must(t, os.WriteFile(filepath.Join(n.DataDir, "secrets", "hq.token"), []byte(token), 0o600))
+	}
+	for _, n := range site.Nodes() {
+		give(n)
+	}
+	site.link("hq", hq.address(), "--token hq.token "+bothWays)
+	site.order(10)
+	hq.hasOrders(site)
+
+	first := leader(t, site.Cluster)
+	rest := site.Followers(first)
+	for _, n := range rest {
+		must(t, os.RemoveAll(filepath.Join(n.DataDir, "secrets")))
+	}
+	must(t, first.Kill())
+	site.awaitLink("hq", client.LinkStopped, "hq.token")
+	site.order(10)
+	site.awaitAlarm("hq.token")
+	hq.hasExactly(site, numbersFrom(1, 10))
+
+	for _, n := range rest {
+		give(n)
+	}
+	hq.hasOrders(site)
+	site.awaitLink("hq", client.LinkConnected, "")
+}
+
+// Each side in turn is restored to a backup from before both cursors. Its own later orders are lost
+// there, and stay at the other side.
+func TestALinkIsResumedAfterARestore(t *testing.T) {
+	t.Parallel()
+	for _, side := range []string{"edge", "hq"} {
+		t.Run(side, func(t *testing.T) {
+			t.Parallel()
+			hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
+			restored, other := edge, hq
+			if side == "hq" {
+				restored, other = hq, edge
+			}
+			exchange := func() {
+				edge.order(100)
+				hq.order(100)
+				edge.hasOrders(hq)
+				hq.hasOrders(edge)
+			}
+			edge.link("hq", hq.address(), bothWays)
+			exchange()
+			backup := filepath.Join(t.TempDir(), "backup.edri")
+			restored.do("backup --quiet " + backup)
+			exchange()
+
+			must(t, restored.KillAll())
+			must(t, os.RemoveAll(restored.Nodes()[0].DataDir))
+			restoreInto(t, restored.Cluster, backup)
+			restored.client = linkedOf(t, side, restored.Cluster).client
+			restored.order(150) // beyond the other side's cursor
+			other.order(100)
+			if side == "edge" {
+				edge.awaitLink("hq", client.LinkPaused, "restored")
+			} else {
+				edge.awaitLink("hq", client.LinkStopped, "restored")
+				edge.awaitAlarm("restored")
+			}
+			restored.hasExactly(other, numbersFrom(1, 100))
+			other.hasExactly(restored, numbersFrom(1, 200))
+
+			edge.do("links resume hq")
+			restored.hasOrders(other)
+			other.hasOrders(restored, other)
+			restored.hasExactly(restored, slices.Concat(numbersFrom(1, 100), numbersFrom(201, 350)))
+		})
+	}
+}
+
+func TestARestoredCopyBesideItsOriginalDisturbsNoLink(t *testing.T) {
+	t.Parallel()
+	hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
+	edge.link("hq", hq.address(), bothWays)
+	edge.order(10)
+	backup := filepath.Join(t.TempDir(), "backup.edri")
+	edge.do("backup --quiet " + backup)
+	c := prepare(t, 1)
+	restoreInto(t, c, backup)
+	trial := linkedOf(t, "trial", c)
+	trial.order(10)
+	trial.awaitLink("hq", client.LinkPaused, "restored")
+	trial.do("links rm hq") // a test's clean-up must not reach the original's link
+
+	edge.order(10)
+	hq.order(10)
+	hq.hasOrders(edge)
+	edge.hasOrders(hq)
+	hq.hasExactly(trial, nil)
+	trial.hasExactly(hq, nil)
+}
+
+// restoreInto restores a backup as the only node of a cluster, and starts it.
+func restoreInto(t *testing.T, c *cluster.Cluster, backup string) {
+	t.Helper()
+	n := c.Nodes()[0]
+	if out := edri(t, "", nil, "restore", backup, "--data-dir", n.DataDir, "--node-id", n.Name, "--raft-advertise", n.Raft, "--quiet"); out.code != 0 {
+		t.Fatalf("restore: exit code %d, %s", out.code, out.stderr)
+	}
+	ctx := within(t, time.Minute)
+	must(t, c.StartAll(ctx))
+	must(t, c.WaitReady(ctx))
+}
+
+// The link waits while the other side runs the release without links, and loses nothing.
+func TestALinkWaitsUntilTheOtherSideIsUpgraded(t *testing.T) {
+	t.Parallel()
+	if !soak() {
+		t.Skip("compiles another version: set EDRI_SOAK=1")
+	}
+	c := prepare(t, 3)
+	program := buildReleased(t, within(t, 10*time.Minute), "7da67d52")
+	for _, n := range c.Nodes() {
+		n.SetProgram(program)
+	}
+	hq, edge := linkedOf(t, "hq", c), newLinked(t, "edge", 1)
+	hq.restart()
+	if out := hq.try("links ls"); out.code == 0 || !strings.Contains(out.stderr, "upgrade") {
+		t.Errorf("links ls at the release: got %+v, want the advice to upgrade", out)
+	}
+	edge.do("links create hq --send order.* --to " + hq.address())
+	for _, n := range c.Nodes() {
+		edge.order(10)
+		edge.awaitLink("hq", client.LinkStopped, "upgrade")
+		restartAs(t, hq.ctx, n, "edri-server")
+	}
+	hq.hasOrders(edge)
+}
