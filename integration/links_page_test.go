@@ -1,0 +1,168 @@
+package integration
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/linkfields"
+)
+
+const (
+	linksPage      = "../docs/links.md"
+	acrossMachines = "Across machines"
+)
+
+var (
+	startsNode  = regexp.MustCompile(`^edri-server .*--listen (\S+)`)
+	createsLink = regexp.MustCompile(`^(edri .*links) create (\w+)`)
+)
+
+// The chapters that need one machine run one after the other, in one shell.
+func TestCommandsOfTheLinksPageRun(t *testing.T) {
+	t.Parallel()
+	chapters, err := guide.Read(linksPage)
+	must(t, err)
+	_, noPython := exec.LookPath("python3")
+	var commands, texts []string
+	files := map[string]string{}
+	for _, chapter := range chapters[1:] {
+		if chapter.Title == acrossMachines {
+			continue
+		}
+		if chapter.Title == "Requests" && noPython != nil {
+			t.Logf("requests are left out: %v", noPython)
+			continue
+		}
+		for _, command := range chapter.Commands() {
+			commands = append(commands, withItsWaits(command)...)
+		}
+		for name, text := range chapter.Files() {
+			files[name], texts = text, append(texts, text)
+		}
+	}
+	commands = append(commands,
+		"! edri --server $paris events query --stream order/b1 | grep order.placed",
+		"edri --server $hub retention show | grep 7d",
+		"edri --server $hq events query --stream sale/1 -o jsonl | grep edriorigin | grep edriroute",
+	)
+	free := freeAddressesFor(t, slices.Concat(commands, texts)...)
+	s := newShell(t)
+	s.limit = 3 * time.Minute
+	for name, text := range files {
+		s.write(t, name, free.Replace(text))
+	}
+	for i := range commands {
+		commands[i] = free.Replace(commands[i])
+	}
+	s.run(t, commands)
+	printed, err := os.ReadFile(filepath.Join(s.dir, "commands.log"))
+	must(t, err)
+	for _, b := range chapterOf(t, linksPage, "around a switch").Blocks {
+		if shown := strings.Join(b.Lines, "\n") + "\n"; b.Language == "mermaid" && !strings.Contains(string(printed), shown) {
+			t.Errorf("no command printed the graph:\n%s", printed)
+		}
+	}
+}
+
+// withItsWaits adds the waits that a person needs no command for, and that a busy machine needs.
+func withItsWaits(command string) []string {
+	until := func(condition string, args ...any) string {
+		return "until " + fmt.Sprintf(condition, args...) + " >/dev/null 2>&1; do sleep 0.1; done"
+	}
+	if m := startsNode.FindStringSubmatch(command); m != nil {
+		return []string{command, until("curl -fs http://%s/readyz", m[1])}
+	}
+	if m := createsLink.FindStringSubmatch(command); m != nil {
+		return []string{command, until("%s show %s | grep 'state  *connected'", m[1], m[2])}
+	}
+	switch {
+	case strings.Contains(command, "--config edge.yaml"):
+		return []string{command, until("curl -fs http://127.0.0.1:7440/readyz")}
+	case strings.Contains(command, "request call"):
+		return []string{until("edri --server $shop subscriptions show edri.ask.hq"), command + " | grep '\"tax\": *20'"}
+	}
+	return []string{command}
+}
+
+func TestTheLinksPageHasEverySetting(t *testing.T) {
+	t.Parallel()
+	var want [][]string
+	for _, f := range linkfields.Of(new(client.LinkConfig)) {
+		want = append(want, []string{f.Name, f.Help})
+	}
+	if got := chapterOf(t, linksPage, "Settings").Tables[0].Rows; !slices.EqualFunc(got, want, slices.Equal) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The switch is n1, Berlin n2 and Paris n3. Paris types the commands of the chapter. Berlin's system
+// trusts the switch's authority, so it types the command at the top of the page, as the switch does
+// after a crash.
+func TestSitesLinkToASwitchAcrossMachines(t *testing.T) {
+	t.Parallel()
+	top := chapterOf(t, linksPage, "").Commands()
+	chapter := chapterOf(t, linksPage, acrossMachines)
+	typed := chapter.Commands()
+	if len(top) != 2 || len(typed) != 9 {
+		t.Fatal("the page has other commands than this test expects")
+	}
+	certs, serve, rights, link := typed[0], typed[1], typed[2:8], typed[8]
+	const (
+		site    = "serve edri-server run --node-id n1 --data-dir /var/lib/edri --peers n1=127.0.0.1:7421"
+		hubIsUp = "until curl -fs --cacert certs/admin/ca.crt https://hub.example.org:7420/readyz; do sleep 0.1; done"
+	)
+	until := func(host, condition string) string { return on(host, "until "+condition+"; do sleep 0.1; done") }
+	s := newMachines(t, chapter.Files()["/etc/edri/edri.yaml"])
+	s.write(t, "roles.yaml", chapter.Files()["roles.yaml"])
+	s.runOnMachines(t, slices.Concat([]string{
+		"rm -f etc/hosts etc/resolv.conf etc/nsswitch.conf && echo 'hosts: files' >etc/nsswitch.conf",
+		"printf '127.0.0.1 localhost\\n10.0.0.1 hub.example.org\\n' >etc/hosts",
+		certs, "cp -r certs/switch hosts/n1/etc/tls", on("n1", "serve "+serve),
+		"cp certs/admin/ca.crt hosts/n2/etc/system.crt", on("n2", "SSL_CERT_FILE=/etc/edri/system.crt "+site), on("n3", site),
+		hubIsUp, until("n2", "curl -fs 127.0.0.1:7420/readyz"), until("n3", "curl -fs 127.0.0.1:7420/readyz"),
+	}, rights, []string{
+		"mkdir -p hosts/n{2,3}/lib/edri/secrets",
+		"cp berlin.token hosts/n2/lib/edri/secrets/hub.token",
+		"cp paris.token hosts/n3/lib/edri/secrets/hub.token && cp certs/admin/ca.crt hosts/n3/lib/edri/secrets/hub.crt",
+		on("n2", "edri subscriptions create orders --type-prefix order."), on("n2", top[1]), on("n3", link),
+		until("n2", "edri links ls | grep connected"), until("n3", "edri links ls | grep connected"),
+		"crash n1",
+		on("n2", "edri events append --source /berlin --type order.placed --stream order/b1"),
+		on("n3", "edri events append --source /paris --type order.placed --stream order/p1"),
+		on("n1", "EDRI_CONFIG=/etc/edri/edri.yaml serve "+top[0]), hubIsUp,
+		on("n2", "edri subscriptions consume orders --limit 2 | grep order/p1"),
+		on("n3", "edri events tail --stream order/b1 --from 1 --limit 1"),
+		"edri events query --stream order/p1 --actor token/paris | grep order.placed",
+
+		// Berlin answers a request that is made at the switch.
+		on("n2", "edri subscriptions create stock --type stock.asked"),
+		"until edri subscriptions show edri.answer.stock.asked; do sleep 0.1; done",
+		"edri request send --type stock.asked --stream stock/tea",
+		on("n2", "edri subscriptions consume stock --limit 1 | grep stock.asked"),
+
+		// Paris cannot speak for Berlin, and its later events wait.
+		on("n3", "edri events append --source /berlin --type order.cancelled --stream order/b1"),
+		on("n3", "edri events append --source /paris --type order.placed --stream order/p2"),
+		until("n3", "edri links show hub | grep 'refused.*order.cancelled'"),
+		"! edri events query --consistency linearizable | grep -e order.cancelled -e order/p2",
+		on("n3", "edri links skip hub"),
+		on("n2", "edri events tail --stream order/p2 --from 1 --limit 1"),
+
+		// Without its role a site is cut off, and it says why.
+		"edri roles unbind token/berlin link",
+		on("n2", "edri events append --source /berlin --type order.placed --stream order/b2"),
+		until("n2", "edri links ls | grep token/berlin"),
+		"! edri events query --consistency linearizable | grep order/b2",
+		"edri roles bind token/berlin link",
+		on("n3", "edri events tail --stream order/b2 --from 1 --limit 1"),
+	}))
+}
