@@ -32,6 +32,8 @@ type settings struct {
 	fullEvents    int
 	steady        time.Duration
 	sleepers      int
+	backlog       int
+	spokeCount    int
 	sizes         string
 	large, hog    bool
 	nodes         int
@@ -49,6 +51,8 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
+	flags.IntVar(&s.backlog, "backlog", 5_000_000, "events that a link catches up with")
+	flags.IntVar(&s.spokeCount, "sites", 200, "idle sites that link to a switch; each is a node, with 40 MB on the disk")
 	flags.StringVar(&s.sizes, "sizes", "1000000,10000000", "numbers of events for growth")
 	flags.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 50 GB of the disk for each node")
 	flags.IntVar(&s.nodes, "nodes", 3, "nodes of the cluster; 1 lets growth fit on a smaller disk")
@@ -146,6 +150,7 @@ var all = []struct {
 	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},
 	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
+	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
 }
 
 // usual are the parts that are measured unasked: all but the longest.

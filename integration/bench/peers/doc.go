@@ -3,6 +3,8 @@
 //
 //	peers nats append HOST:PORT,... CLIENTS DURATION
 //	peers nats deliver HOST:PORT,... CLIENTS DURATION
+//	peers nats copy LEAF:PORT,...,HUB:PORT,... CLIENTS DURATION
+//	peers nats catchup LEAF:PORT,...,HUB:PORT,... CLIENTS DURATION
 //	peers etcd append HOST:PORT,... CLIENTS DURATION
 //	peers dbos workflow POSTGRES-URL CLIENTS DURATION
 //

@@ -30,6 +30,8 @@ type load func(ctx context.Context, servers []string, clients int, duration time
 var loads = map[string]load{
 	"nats append":  natsAppend,
 	"nats deliver": natsDeliver,
+	"nats copy":    natsCopy,
+	"nats catchup": natsCatchUp,
 	"etcd append":  etcdAppend,
 
 	"dbos workflow": dbosWorkflow,
@@ -47,7 +49,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|deliver HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|deliver|copy|catchup HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {
