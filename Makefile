@@ -99,7 +99,7 @@ peers: ## Install NATS, etcd and their clients into ./bin, for make bench with -
 	  $(GO) build -o $(BIN)/etcd go.etcd.io/etcd/server/v3
 
 .PHONY: demo
-demo: build ## Import, run workflows, take orders, kill, restart and count on three local nodes
+demo: build ## Import, run workflows, take orders, kill, restart and count on three local nodes; then link two sites
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop
 	$(GO) run ./integration/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
 

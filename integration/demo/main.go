@@ -63,7 +63,10 @@ func run(ctx context.Context, binaries, events, site string, keep bool) (err err
 	if err := d.orders(ctx, binaries, dir); err != nil {
 		return err
 	}
-	return d.webOrders(ctx, binaries, site, dir)
+	if err := d.webOrders(ctx, binaries, site, dir); err != nil {
+		return err
+	}
+	return d.sites(ctx, binaries, dir)
 }
 
 // demo is one run.
