@@ -149,8 +149,9 @@ func TestALinkCopiesTheChosenEventsBothWays(t *testing.T) {
 	site, hub := newLinked(t, single(t)), newLinked(t, single(t))
 	site.put("eu/1:order.placed:a0")
 	hub.put("eu/1:price.set:b0")
-	l := site.link("hub", hub, client.LinkConfig{Send: []string{"order.*", "stock.low"}, Receive: anyType, StreamPrefix: "eu/", Prefix: "far/", As: "berlin"})
-	if l.State != client.LinkConnected || l.PeerName != "berlin" {
+	site.link("hub", hub, client.LinkConfig{Send: []string{"order.*", "stock.low"}, Receive: anyType, StreamPrefix: "eu/", Prefix: "far/", As: "berlin"})
+	l := site.is("hub", client.LinkConnected, "")
+	if l.PeerName != "berlin" {
 		t.Fatalf("the new link is %+v", l)
 	}
 	site.put("eu/1:order.placed:a1", "us/1:order.placed:a2", "eu/1:stock.lower:a3")
