@@ -35,7 +35,7 @@
 // # Goroutines and processes
 //
 // Handlers run on goroutines of Cluster.Consume. Each worker process has a goroutine that starts it
-// and waits for it, on its own thread (see groupAttributes). Three more read its output, read its
+// and waits for it, on its own thread (see procgroup.Attributes). Three more read its output, read its
 // log and watch its timeouts. Run owns all of them.
 //
 //	Run ── pool ── supervise ── instance.run ─┬─ readStdout: messages of the worker

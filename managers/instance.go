@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"sync"
 	"time"
+
+	"github.com/edri-io/edri/internal/procgroup"
 )
 
 // drainTime is how long the output of a process that has ended is read at most: one of
@@ -139,7 +141,7 @@ func (i *instance) launch() (err error) {
 	}
 	// As files, so that Wait waits for the process alone.
 	i.cmd.Stdin, i.cmd.Stdout, i.cmd.Stderr = i.theirs[0], i.theirs[1], i.theirs[2]
-	i.cmd.SysProcAttr = groupAttributes()
+	i.cmd.SysProcAttr = procgroup.Attributes()
 	i.heard = time.Now()
 	return i.begin()
 }

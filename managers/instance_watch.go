@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"syscall"
 	"time"
+
+	"github.com/edri-io/edri/internal/procgroup"
 )
 
 // watch holds the process to its times, and ends it when it is to end.
@@ -68,9 +70,9 @@ func (i *instance) checkPulse() {
 
 // terminate ends the process, and all that it started, by force.
 func (i *instance) terminate(grace time.Duration) {
-	signalGroup(i.cmd.Process, syscall.SIGTERM)
+	procgroup.Signal(i.cmd.Process, syscall.SIGTERM)
 	if !i.exits(grace) {
-		signalGroup(i.cmd.Process, syscall.SIGKILL)
+		procgroup.Signal(i.cmd.Process, syscall.SIGKILL)
 	}
 }
 

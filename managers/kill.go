@@ -4,6 +4,8 @@ import (
 	"errors"
 	"sync"
 	"syscall"
+
+	"github.com/edri-io/edri/internal/procgroup"
 )
 
 // living has the worker processes of this program, each at the head of a group. If the
@@ -36,7 +38,7 @@ func kill(m *Manager) {
 	}
 	for i := range living.group {
 		if m == nil || i.pool.manager == m {
-			signalGroup(i.cmd.Process, syscall.SIGKILL)
+			procgroup.Signal(i.cmd.Process, syscall.SIGKILL)
 		}
 	}
 }
@@ -60,6 +62,6 @@ func (i *instance) begin() error {
 func (i *instance) killRest() {
 	living.mu.Lock()
 	defer living.mu.Unlock()
-	signalGroup(i.cmd.Process, syscall.SIGKILL)
+	procgroup.Signal(i.cmd.Process, syscall.SIGKILL)
 	delete(living.group, i)
 }

@@ -74,7 +74,7 @@ func (p *pool) wait() { p.supervisors.Wait() }
 // supervise runs instance n, again and again.
 func (p *pool) supervise(ctx context.Context, n int) {
 	// Linux kills a child when the thread that started it ends, not the process: this
-	// one must last as long as the child, see groupAttributes.
+	// one must last as long as the child, see procgroup.Attributes.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstRestart
