@@ -52,7 +52,8 @@ func otherRole() func() error {
 	for _, role := range []struct {
 		env string
 		run func(string) error
-	}{{sleeperEnv, runSleeper}, {workerEnv, runWorker}, {mortalEnv, runMortal}, {memberEnv, runMember}, {flowEnv, runFlows}} {
+	}{{sleeperEnv, runSleeper}, {workerEnv, runWorker}, {mortalEnv, runMortal}, {memberEnv, runMember}, {flowEnv, runFlows},
+		{bridgeEnv, runBridge}} {
 		if value := os.Getenv(role.env); value != "" {
 			return func() error { return role.run(value) }
 		}

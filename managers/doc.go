@@ -42,9 +42,11 @@
 //	                 (one each)    (Wait)     ├─ readStderr: its log
 //	                                          └─ watch: hello, heartbeat, end
 //
-// This package has no queue. A delivery waits on its own goroutine until a process has room. A
+// Deliveries have no queue. A delivery waits on its own goroutine until a process has room. A
 // delivery that failed before may wait for an idle process (place.go). Consume takes only as many
 // deliveries as there is room for. At most one line of a worker's output, up to 8 MiB, is buffered.
 //
-// No two locks are held together: pool.mu, instance.mu and living.mu are held one at a time.
+// A tunnel of a process has three goroutines, and a queue that its window bounds (instance_tunnel.go).
+//
+// pool.mu, instance.mu and living.mu are held one at a time. workerTunnel.mu may be locked under instance.mu.
 package managers

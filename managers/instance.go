@@ -45,6 +45,7 @@ type instance struct {
 
 	// Under the pool's mu.
 	capacity, free int
+	tunnelSlots    int    // that are free
 	lone           *place // it is, or is to be, this one's alone
 	retired        bool
 
@@ -53,6 +54,10 @@ type instance struct {
 	cause   error // of end; nil: not called
 	pending map[uint64]expected
 	lastID  uint64
+	// tunnels is nil unless the hello asked for some. draining: the process has exited.
+	tunnels  map[uint64]*workerTunnel
+	draining bool
+
 	gone    error         // the reason of its end, once nothing is pending any more
 	served  bool          // it answered a delivery
 	ofEvent bool          // it died of its only delivery, see diedOfEvent
@@ -101,7 +106,9 @@ func (i *instance) run(ctx context.Context) error {
 	over()
 	i.pool.retire(i)
 	i.killRest()
+	i.drainTunnels()
 	until := time.Now().Add(drainTime)
+	_ = i.stdin.SetWriteDeadline(until)
 	_ = i.stdout.SetReadDeadline(until)
 	_ = i.stderr.SetReadDeadline(until)
 	i.tasks.Wait()
@@ -180,6 +187,9 @@ func (i *instance) finish() error {
 		reason = fmt.Sprintf("%s; its last words: %s", reason, i.said)
 	}
 	i.gone = errors.New(reason)
+	for id := range i.tunnels {
+		i.answerTunnelLocked(id, answer{err: i.gone})
+	}
 	only := len(i.pending) == 1
 	for id, d := range i.pending {
 		i.ofEvent = only && d.attempt >= aloneFrom
@@ -191,7 +201,7 @@ func (i *instance) finish() error {
 
 // deliver gives the process a delivery and waits for its answer. A process that has
 // none when ctx ends is ended: there is no other way to have it stop.
-func (i *instance) deliver(ctx context.Context, d *Delivery) answer {
+func (i *instance) deliver(ctx context.Context, d *Delivery, files []fileMessage) answer {
 	id, answers, err := i.expect(d.Attempt)
 	if err != nil {
 		return answer{err: err}
@@ -209,7 +219,9 @@ func (i *instance) deliver(ctx context.Context, d *Delivery) answer {
 	if deadline, ok := ctx.Deadline(); ok {
 		left = max(time.Until(deadline), time.Millisecond)
 	}
-	if err := i.send(newDeliver(id, d, left)); err != nil {
+	m := newDeliver(id, d, left)
+	m.Deliver.Files = files
+	if err := i.send(m); err != nil {
 		i.end(fmt.Errorf("write delivery: %w", err))
 	}
 	select {
@@ -240,9 +252,13 @@ func (i *instance) send(m hostMessage) error {
 	if err != nil {
 		return err
 	}
+	return i.sendLine(line)
+}
+
+func (i *instance) sendLine(line []byte) error {
 	i.writing.Lock()
 	defer i.writing.Unlock()
-	_, err = i.stdin.Write(line)
+	_, err := i.stdin.Write(line)
 	return err
 }
 

@@ -37,7 +37,7 @@ func (i *instance) readStdout() {
 		line := lines.Bytes()
 		m, err := decodeMessage(line)
 		if err == nil {
-			err = i.accept(m)
+			err = i.accept(m, len(line)+1)
 		}
 		if err != nil {
 			i.end(fmt.Errorf("it wrote a line that is not in the protocol: %w: %s", err, shown(line)))
@@ -67,8 +67,8 @@ func shown(line []byte) string {
 	return strconv.Quote(string(line))
 }
 
-// accept takes a message.
-func (i *instance) accept(m workerMessage) error {
+// accept takes a message. size is that of its line.
+func (i *instance) accept(m workerMessage, size int) error {
 	i.mu.Lock()
 	i.heard = time.Now()
 	i.mu.Unlock()
@@ -90,6 +90,9 @@ func (i *instance) accept(m workerMessage) error {
 	case m.Get != nil:
 		i.get(m.Get)
 		return nil
+	}
+	if id, ok := m.tunnelID(); ok {
+		return i.tunnelLine(id, m, size)
 	}
 	return i.answer(m)
 }
@@ -118,7 +121,11 @@ func (i *instance) greet(h *workerHello) error {
 	if most := i.pool.process.Concurrency; most > 0 {
 		capacity = min(capacity, most)
 	}
+	tunnels := min(h.Tunnels, i.pool.manager.cfg.Tunnels)
 	i.mu.Lock()
+	if tunnels > 0 {
+		i.tunnels = make(map[uint64]*workerTunnel)
+	}
 	i.silence = time.Duration(h.HeartbeatMs) * time.Millisecond
 	if h.Name != "" {
 		i.title = cut(h.Name, maxLastWords)
@@ -126,7 +133,7 @@ func (i *instance) greet(h *workerHello) error {
 	i.mu.Unlock()
 	hello := &hostHello{
 		Protocol: protocolVersion, Subscription: i.pool.subscription,
-		Instance: i.number, Concurrency: capacity,
+		Instance: i.number, Concurrency: capacity, Tunnels: tunnels,
 	}
 	if err := i.send(hostMessage{Hello: hello}); err != nil {
 		return fmt.Errorf("answer hello: %w", err)
@@ -134,7 +141,7 @@ func (i *instance) greet(h *workerHello) error {
 	close(i.hello)
 	i.pool.logger.Info("worker process is ready", "worker", i.name(), "instance", i.number,
 		"pid", i.cmd.Process.Pid, "concurrency", capacity)
-	i.pool.greeted(i, capacity, h.Answers)
+	i.pool.greeted(i, capacity, tunnels, h.Answers)
 	return nil
 }
 
@@ -158,6 +165,10 @@ func (i *instance) answer(m workerMessage) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	d, ok := i.pending[id]
+	if !ok && i.answerTunnelLocked(id, a) {
+		i.served = true
+		return nil
+	}
 	if !ok {
 		return fmt.Errorf("it has no delivery %d", id)
 	}

@@ -41,14 +41,16 @@ type place struct {
 	alone bool
 	// given gets the instance; it has room for it.
 	given chan *instance
+	files *localFiles // nil: the delivery has none
 }
 
 type placeKey struct{}
 
 // await waits for a place, which is in the context that it returns: handle gives it back.
-// Where ctx ends before there is one, handle says so.
+// Where ctx ends before there is one, handle says so. Uploaded files are copied first, so that a
+// large file takes neither a place nor the delivery's time.
 func (p *pool) await(ctx context.Context, d *Delivery) context.Context {
-	at := &place{alone: p.isAlone(d), given: make(chan *instance, 1)}
+	at := &place{alone: p.isAlone(d), given: make(chan *instance, 1), files: copyFiles(ctx, d)}
 	p.mu.Lock()
 	p.line = append(p.line, at)
 	p.placeLocked()
@@ -74,13 +76,21 @@ func (p *pool) await(ctx context.Context, d *Delivery) context.Context {
 // handler of its types.
 func (p *pool) handle(ctx context.Context, d *Delivery) (Effects, error) {
 	at := ctx.Value(placeKey{}).(*place)
+	var files []fileMessage
+	if at.files != nil {
+		defer at.files.remove()
+		files = at.files.files
+	}
 	select {
 	case i := <-at.given:
 		defer p.release(i, at)
 		if ctx.Err() != nil {
 			break // the process would be ended for it
 		}
-		a := i.deliver(ctx, d)
+		if at.files != nil && at.files.err != nil {
+			return Effects{}, at.files.err
+		}
+		a := i.deliver(ctx, d, files)
 		p.note(d, a.nak)
 		if a.err != nil {
 			return Effects{}, a.err

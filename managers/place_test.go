@@ -25,7 +25,7 @@ func newHall(t *testing.T, capacities ...int) *hall {
 	h := &hall{T: t, pool: newPool(m, Process{Command: []string{"true"}, Instances: len(capacities)}, nil)}
 	for n, capacity := range capacities {
 		h.instances = append(h.instances, newInstance(h.pool, n))
-		h.greeted(h.instances[n], capacity, nil)
+		h.greeted(h.instances[n], capacity, 0, nil)
 	}
 	return h
 }

@@ -35,6 +35,8 @@ type pool struct {
 	ready []*instance
 	// answers has the types of unrecorded requests that the last hello named.
 	answers []string
+	// tunnels says that the last hello asked for tunnels.
+	tunnels bool
 	// line has who waits for a place, in the order in which they came.
 	line []*place
 	// answered has the last attempts that the worker failed by its own word.
@@ -116,16 +118,16 @@ func (p *pool) answersNow() []string {
 	return p.answers
 }
 
-// greeted makes an instance one that is ready, for so many deliveries at a time, and for unrecorded
-// requests of the types in answers.
-func (p *pool) greeted(i *instance, capacity int, answers []string) {
+// greeted makes an instance one that is ready, for so many deliveries and tunnels at a time, and for
+// unrecorded requests of the types in answers.
+func (p *pool) greeted(i *instance, capacity, tunnels int, answers []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.answers = answers
+	p.answers, p.tunnels = answers, tunnels > 0
 	if i.retired {
 		return // its hello was read when it had ended already
 	}
-	i.capacity, i.free = capacity, capacity
+	i.capacity, i.free, i.tunnelSlots = capacity, capacity, tunnels
 	p.ready = append(p.ready, i)
 	p.placeLocked()
 	close(p.changed)

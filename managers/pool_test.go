@@ -14,7 +14,7 @@ func TestAHelloOfAProcessThatHasEndedIsOfNoUse(t *testing.T) {
 	p := newPool(m, Process{Command: []string{"true"}, Instances: 1}, nil)
 	i := newInstance(p, 0)
 	p.retire(i)
-	p.greeted(i, 1, nil)
+	p.greeted(i, 1, 0, nil)
 	if len(p.ready) != 0 {
 		t.Error("the process is ready")
 	}

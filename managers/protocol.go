@@ -29,6 +29,9 @@ type hostMessage struct {
 	Hello   *hostHello      `json:"hello,omitempty"`
 	Deliver *deliverMessage `json:"deliver,omitempty"`
 	Value   *valueMessage   `json:"value,omitempty"`
+	Frame   *frameMessage   `json:"frame,omitempty"`
+	End     *hostEnd        `json:"end,omitempty"`
+	Window  *windowMessage  `json:"window,omitempty"`
 	Ping    *struct{}       `json:"ping,omitempty"`
 	Stop    *struct{}       `json:"stop,omitempty"`
 }
@@ -38,6 +41,7 @@ type hostHello struct {
 	Subscription string `json:"subscription"`
 	Instance     int    `json:"instance"`    // from 0
 	Concurrency  int    `json:"concurrency"` // as many deliveries at a time
+	Tunnels      int    `json:"tunnels,omitempty"`
 }
 
 type deliverMessage struct {
@@ -49,6 +53,8 @@ type deliverMessage struct {
 	TimeoutMs int64 `json:"timeoutMs,omitempty"`
 	// Deadline is until when a request may be answered.
 	Deadline string          `json:"deadline,omitempty"`
+	Tunnel   *tunnelMessage  `json:"tunnel,omitempty"`
+	Files    []fileMessage   `json:"files,omitempty"`
 	Event    json.RawMessage `json:"event"`
 }
 
@@ -83,6 +89,11 @@ type workerMessage struct {
 	Skip      *workerEnd   `json:"skip"`
 	Get       *workerGet   `json:"get"`
 	Heartbeat *struct{}    `json:"heartbeat"`
+
+	Frame  *frameMessage    `json:"frame"`
+	End    *workerTunnelEnd `json:"end"`
+	Window *windowMessage   `json:"window"`
+	Commit *workerCommit    `json:"commit"`
 }
 
 type workerHello struct {
@@ -94,6 +105,8 @@ type workerHello struct {
 	HeartbeatMs int64 `json:"heartbeatMs"`
 	// Answers are types of requests that it answers though they are not recorded.
 	Answers []string `json:"answers"`
+	// Tunnels is how many tunnels it serves at a time, beside its deliveries.
+	Tunnels int `json:"tunnels"`
 }
 
 func (h *workerHello) check() error {
@@ -103,6 +116,8 @@ func (h *workerHello) check() error {
 		return fmt.Errorf("hello: protocol %d is not supported, want %d", h.Protocol, protocolVersion)
 	case h.Concurrency < 0 || h.Concurrency > maxConcurrency:
 		return fmt.Errorf("hello: concurrency %d is not within 1 and %d", h.Concurrency, maxConcurrency)
+	case h.Tunnels < 0 || h.Tunnels > maxTunnels:
+		return fmt.Errorf("hello: tunnels %d is not within 0 and %d", h.Tunnels, maxTunnels)
 	case h.HeartbeatMs != 0 && (h.HeartbeatMs > maxHeartbeat.Milliseconds() || heartbeat < minHeartbeat):
 		return fmt.Errorf("hello: heartbeatMs %d is not within %d and %d", h.HeartbeatMs, minHeartbeat.Milliseconds(), maxHeartbeat.Milliseconds())
 	}
@@ -205,13 +220,19 @@ func decodeMessage(line []byte) (workerMessage, error) {
 		return m, errors.New("something follows the object")
 	}
 	set := 0
-	for _, is := range []bool{m.Hello != nil, m.Ack != nil, m.Nak != nil, m.Park != nil, m.Skip != nil, m.Get != nil, m.Heartbeat != nil} {
+	for _, is := range []bool{
+		m.Hello != nil, m.Ack != nil, m.Nak != nil, m.Park != nil, m.Skip != nil, m.Get != nil, m.Heartbeat != nil,
+		m.Frame != nil, m.End != nil, m.Window != nil, m.Commit != nil,
+	} {
 		if is {
 			set++
 		}
 	}
 	if set != 1 {
-		return m, fmt.Errorf("it has %d members, want one of hello, ack, nak, park, skip, get, heartbeat", set)
+		return m, fmt.Errorf("it has %d members, want one of hello, ack, nak, park, skip, get, heartbeat, frame, end, window, commit", set)
+	}
+	if m.Window != nil {
+		return m, m.Window.check()
 	}
 	return m, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/schema"
 )
 
 func TestMessagesOfAWorkerAreRead(t *testing.T) {
@@ -78,7 +79,7 @@ func TestLinesToAWorker(t *testing.T) {
 	request.Deadline = d.Stamp.Add(time.Minute)
 	for want, m := range map[string]hostMessage{
 		`{"hello":{"protocol":1,"subscription":"billing","instance":2,"concurrency":4}}`: {
-			Hello: &hostHello{1, "billing", 2, 4}},
+			Hello: &hostHello{1, "billing", 2, 4, 0}},
 		`{"ping":{}}`: {Ping: &struct{}{}},
 		`{"stop":{}}`: {Stop: &struct{}{}},
 		`{"deliver":{"id":7,"attempt":2,"effectId":"billing/3/42","timeoutMs":1500,"event":{"specversion":"1.0","id":"o-1",` +
@@ -103,7 +104,12 @@ func TestConversationOfTheGuideIsTrue(t *testing.T) {
 	d := *anOrigin.delivery
 	d.Subscription, d.Attempt, d.Type = "billing", 1, "order.placed"
 	d.Data, d.DataContentType = []byte(`{"total":7}`), "application/json"
-	sent := []hostMessage{{Hello: &hostHello{1, "billing", 0, 1}}, newDeliver(1, &d, 30*time.Second), {Stop: &struct{}{}}}
+	sent := []hostMessage{{Hello: &hostHello{1, "billing", 0, 1, 0}}, newDeliver(1, &d, 30*time.Second), {Stop: &struct{}{}}}
+	d.Subscription = "chat"
+	tunnel := newDeliver(7, &d, 0)
+	tunnel.Deliver.Tunnel = &tunnelMessage{Kept: true, Next: 1}
+	sent = append(sent, hostMessage{Hello: &hostHello{1, "chat", 0, 1, 10}}, tunnel,
+		newFrame(7, schema.Message{Number: 1, Kind: schema.MessageText, Data: []byte("Why?")}), hostMessage{End: &hostEnd{ID: 7}})
 	for line := range strings.Lines(string(guide)) {
 		if text, ok := strings.CutPrefix(line, "< {"); ok {
 			m, err := decodeMessage([]byte("{" + text))
@@ -112,6 +118,10 @@ func TestConversationOfTheGuideIsTrue(t *testing.T) {
 				err = m.Hello.check()
 			case m.Ack != nil:
 				_, err = m.Ack.effects(anOrigin)
+			case m.Commit != nil:
+				_, err = m.Commit.effects(anOrigin)
+			case m.Frame != nil:
+				_, err = m.Frame.message()
 			}
 			if err != nil {
 				t.Errorf("%s: %v", line, err)

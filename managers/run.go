@@ -193,7 +193,7 @@ func (r *run) refused(d Delivery, err error) {
 
 // await waits until a process has room for the delivery, if one handles it.
 func (r *run) await(ctx context.Context, d Delivery) context.Context {
-	if p := r.poolOf(d.Type); p != nil {
+	if p := r.poolOf(d.Type); p != nil && !p.servesTunnel(&d) {
 		return p.await(ctx, &d)
 	}
 	return ctx
@@ -234,6 +234,9 @@ func (r *run) call(ctx context.Context, d *Delivery) (_ Effects, err error) {
 	h := r.handlers[d.Type]
 	if p := r.poolOf(d.Type); p != nil {
 		h = p.handle
+		if ctx.Value(placeKey{}) == nil { // await has found that it is a tunnel
+			return r.handleTunnel(ctx, p, d)
+		}
 	}
 	if h == nil {
 		h = r.tunnelHandlerOf(d)

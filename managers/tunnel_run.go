@@ -14,7 +14,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/schema"
 )
 
 // tunnelHandler serves a tunnel to which the manager has attached.
@@ -96,11 +95,6 @@ func (r *run) tunnelHandlerOf(d *Delivery) handler {
 		}
 		return Effects{}, r.attach(ctx, d, h)
 	}
-}
-
-// serveTunnel is attach for a handler of untyped messages.
-func (r *run) serveTunnel(ctx context.Context, d *Delivery, h func(context.Context, *Tunnel[schema.Message, schema.Message]) error) (Effects, error) {
-	return Effects{}, r.attach(ctx, d, typedTunnelHandler(h))
 }
 
 // attach takes a slot, attaches to the delivery's tunnel, and starts h. If it returns an error, h is not called.

@@ -24,6 +24,7 @@ func (a *app) workerCommand() *cobra.Command {
 type workerFlags struct {
 	subscription string
 	timeout      time.Duration
+	tunnels      int
 	process      managers.Process
 }
 
@@ -45,6 +46,7 @@ docs/worker-protocol.md.`,
 	flags.StringVar(&f.subscription, "subscription", "", "the subscription to consume (required)")
 	flags.IntVar(&f.process.Instances, "instances", 1, "number of processes")
 	flags.IntVar(&f.process.Concurrency, "concurrency", 0, "maximum concurrent events per process; 0 lets the program decide")
+	flags.IntVar(&f.tunnels, "tunnels", 1000, "maximum number of tunnels of all processes together, if the program serves tunnels")
 	durationVar(flags, &f.timeout, "event-timeout", managers.DefaultTimeout, "time limit for one event; a process that exceeds it is stopped")
 	flags.StringVar(&f.process.Dir, "dir", "", "working directory of the program; default the current one")
 	flags.StringArrayVar(&f.process.Env, "env", nil, "NAME=VALUE, added to the environment of the program")
@@ -74,6 +76,7 @@ func (a *app) runWorker(ctx context.Context, f workerFlags) error {
 	m, err := managers.NewProcessWorker(f.subscription, managers.Config{
 		Existing: true,
 		Timeout:  f.timeout,
+		Tunnels:  f.tunnels,
 		Member:   fmt.Sprintf("edri@%s:%d", host, os.Getpid()),
 		Logger:   a.workerLogger(),
 	}, f.process)

@@ -76,13 +76,13 @@ var layers = map[string][]string{
 	"server": {"event", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":     {"internal/freeport", "server"},
-	"cmd/...":               {"event", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
+	"cmd/...":               {"event", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":      {"internal/spelling"},
 	"cmd/internal/certs":    {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/importer": {"event", "client", "cmd/internal/cli"},
 	".":                     {"event", "schema", "managers", "workflows", "client"},
 	"examples/...":          {"event", "schema", "managers", "workflows", "client", "server"},
-	"integration/...":       {"event", "internal/freeport", "managers", "workflows", "client", "server", "bench", "integration/..."},
+	"integration/...":       {"event", "internal/freeport", "schema", "managers", "workflows", "client", "server", "bench", "integration/..."},
 	// A node as edri-server is one, with something about it that tests need.
 	"integration/trial": {"event", "managers", "server", "core", "consensus"},
 
