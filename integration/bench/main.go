@@ -34,6 +34,7 @@ type settings struct {
 	sleepers      int
 	backlog       int
 	spokeCount    int
+	uploadMiB     int64
 	sizes         string
 	large, hog    bool
 	nodes         int
@@ -53,6 +54,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
 	flags.IntVar(&s.backlog, "backlog", 5_000_000, "events that a link catches up with")
 	flags.IntVar(&s.spokeCount, "sites", 200, "idle sites that link to a switch; each is a node, with 40 MB on the disk")
+	flags.Int64Var(&s.uploadMiB, "upload", 5<<10, "MiB of the large upload of tunnels, which the disk must have room for")
 	flags.StringVar(&s.sizes, "sizes", "1000000,10000000", "numbers of events for growth")
 	flags.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 50 GB of the disk for each node")
 	flags.IntVar(&s.nodes, "nodes", 3, "nodes of the cluster; 1 lets growth fit on a smaller disk")
@@ -80,6 +82,13 @@ func (s *settings) parts() ([]string, error) {
 }
 
 func main() {
+	if to := os.Getenv(proxyEnv); to != "" {
+		if err := runProxy(to); err != nil {
+			fmt.Fprintln(os.Stderr, "bench: proxy:", err)
+			os.Exit(1)
+		}
+		return
+	}
 	var s settings
 	s.declare(flag.CommandLine)
 	flag.Parse()
@@ -148,6 +157,7 @@ var all = []struct {
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
 	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},
+	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
 	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
