@@ -53,6 +53,8 @@ var runBy = map[blocks]string{
 	{"security.md", "sh"}:              "TestCommandsOfTheSecurityPageRun",
 	{"security.md", "yaml"}:            "TestCommandsOfTheSecurityPageRun",
 	{"tour.md", "sh"}:                  "TestCommandsOfTheTourRun",
+	{"tunnels.md", "sh"}:               "TestCommandsOfTheTunnelsPageRun",
+	{"tunnels.md", "yaml"}:             "TestCommandsOfTheTunnelsPageRun",
 	{"types.md", "plain"}:              "TestCommandsOfTheUsersPagesRun",
 	{"types.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
 	{"types.md", "yaml"}:               "TestCommandsOfTheUsersPagesRun",

@@ -1,0 +1,159 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+func (a *app) tunnelListCommand() *cobra.Command {
+	var all bool
+	var typ string
+	var limit uint64
+	cmd := &cobra.Command{
+		Use:   "ls",
+		Short: "List open tunnels",
+		Long: `List tunnels, the oldest first. A tunnel's ID is the position of its opening event.
+
+  STATE    waiting for a handler, attached to one, or ended
+  ATTEMPT  the number of handlers that have had the tunnel`,
+		Example: `  edri tunnel ls --all --type chat.session`,
+		Args:    cobra.NoArgs,
+		RunE: a.does(func(ctx context.Context, _ []string) error {
+			return writeList(ctx, a, limit,
+				func(ctx context.Context, c *client.Client) iter.Seq2[client.TunnelInfo, error] {
+					return only(c.Tunnels(ctx, all), func(t client.TunnelInfo) bool { return typ == "" || t.Type == typ })
+				},
+				fmt.Sprintf("%10s  %-4s  %-8s  %7s  %-24s  %s", "ID", "KIND", "STATE", "ATTEMPT", "OPENED", "TYPE"),
+				func(b []byte, t client.TunnelInfo) []byte {
+					return fmt.Appendf(b, "%10d  %-4s  %-8s  %7d  %-24s  %s", t.ID, tunnelKind(t), t.State, t.Attempt, formatTime(t.Opened), printable(t.Type))
+				},
+				func(t client.TunnelInfo) any { return newTunnelJSON(t) },
+			)
+		}),
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "also list the tunnels that ended in the last hour")
+	selectVar(cmd.Flags(), &typ, "type", "only tunnels of this type")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
+	return cmd
+}
+
+func (a *app) tunnelShowCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "show ID",
+		Short: "Show a tunnel's handler, progress and outcome",
+		Long: `Show a tunnel, up to an hour after its end. The cluster counts only the messages of kept
+tunnels. "read" is the last message of the input that no handler gets again.`,
+		Example: `  edri tunnel show 42`,
+		Args:    cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			id, err := tunnelID(args[0])
+			if err != nil {
+				return err
+			}
+			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+				t, err := c.TunnelInfo(ctx, id)
+				if err != nil {
+					return err
+				}
+				if a.output != outputText {
+					return a.writeJSON(newTunnelJSON(t))
+				}
+				return a.writeTunnel(t)
+			})
+		}),
+	}
+}
+
+func (a *app) writeTunnel(t client.TunnelInfo) error {
+	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	row := func(name string, value any) {
+		if value != "" {
+			fmt.Fprintf(table, "%s\t%s\n", name, printable(fmt.Sprint(value)))
+		}
+	}
+	row("id", t.ID)
+	row("type", t.Type)
+	row("kind", tunnelKind(t))
+	row("stream", t.Stream)
+	row("state", t.State)
+	row("subscription", t.Subscription)
+	row("member", t.Member)
+	row("attempt", t.Attempt)
+	row("last failure", t.Reason)
+	row("opened", formatTime(t.Opened))
+	if !t.Ended.IsZero() {
+		row("ended", formatTime(t.Ended))
+	}
+	if t.Kept {
+		row("input", directionText(t.In))
+		row("read", t.Read)
+		row("output", directionText(t.Out))
+	}
+	if t.Err != nil {
+		row("error", t.Err)
+	}
+	return wrapWrite(table.Flush())
+}
+
+func tunnelKind(t client.TunnelInfo) string {
+	if t.Kept {
+		return "kept"
+	}
+	return "live"
+}
+
+func directionText(d client.TunnelDirection) string {
+	text := fmt.Sprintf("%d frames, %d bytes", d.Frames, d.Bytes)
+	if d.Closed {
+		text += ", closed"
+	}
+	return text
+}
+
+// tunnelJSON is a tunnel as JSON.
+type tunnelJSON struct {
+	ID           event.Position `json:"id,string"`
+	Type         string         `json:"type"`
+	Kept         bool           `json:"kept"`
+	Stream       string         `json:"stream"`
+	State        string         `json:"state"`
+	Subscription string         `json:"subscription,omitempty"`
+	Member       string         `json:"member,omitempty"`
+	Attempt      int            `json:"attempt"`
+	LastFailure  string         `json:"last_failure,omitempty"`
+	Opened       time.Time      `json:"opened"`
+	Ended        time.Time      `json:"ended,omitzero"`
+	Input        *directionJSON `json:"input,omitempty"`
+	Read         *uint64        `json:"read,omitempty"`
+	Output       *directionJSON `json:"output,omitempty"`
+	Error        string         `json:"error,omitempty"`
+}
+
+type directionJSON struct {
+	Frames uint64 `json:"frames"`
+	Bytes  uint64 `json:"bytes"`
+	Closed bool   `json:"closed"`
+}
+
+func newTunnelJSON(t client.TunnelInfo) tunnelJSON {
+	j := tunnelJSON{
+		ID: t.ID, Type: t.Type, Kept: t.Kept, Stream: t.Stream, State: t.State, Subscription: t.Subscription,
+		Member: t.Member, Attempt: t.Attempt, LastFailure: t.Reason, Opened: t.Opened.UTC(), Ended: t.Ended.UTC(),
+	}
+	if t.Kept {
+		j.Input, j.Output = &directionJSON{t.In.Frames, t.In.Bytes, t.In.Closed}, &directionJSON{t.Out.Frames, t.Out.Bytes, t.Out.Closed}
+		j.Read = &t.Read
+	}
+	if t.Err != nil {
+		j.Error = t.Err.Error()
+	}
+	return j
+}
