@@ -67,6 +67,7 @@ func (x *exchange) tunnelCall(rt *route, wrong invalid) (call tunnelCall, err er
 		}
 	}
 	delete(x.fields, lastField)
+	call.options.Kept = rt.tunnel.checks != nil && rt.tunnel.checks.Kept() // the cluster may not know the site's types
 	err = x.send(rt, rt.tunnel, wrong, func(_ *route, stream string, e event.Event) error {
 		call.event, call.options.Stream = e, stream
 		return nil
