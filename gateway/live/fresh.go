@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 )
 
 // FreshTime is the longest time for which a Cache serves a value after a write has changed its data.
@@ -50,8 +51,12 @@ func (h *Hub) lastEvent(ctx context.Context) (ID, error) {
 	if err != nil {
 		return ID{}, err
 	}
-	last := ID{Epoch: now.Epoch}
-	q := client.Query{Epoch: now.Epoch, Reverse: true, Limit: 1, Consistency: client.Linearizable}
+	return h.lastEventOf(ctx, now.Epoch)
+}
+
+func (h *Hub) lastEventOf(ctx context.Context, epoch event.Epoch) (ID, error) {
+	last := ID{Epoch: epoch}
+	q := client.Query{Epoch: epoch, Reverse: true, Limit: 1, Consistency: client.Linearizable}
 	for e, err := range h.cfg.Client.Read(ctx, q) {
 		if err != nil {
 			return ID{}, err

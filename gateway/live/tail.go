@@ -52,9 +52,15 @@ func (h *Hub) tail() error {
 	if status.Epoch.IsZero() {
 		return errors.New("the cluster has no state yet")
 	}
+	end := ID{status.Epoch, status.LastPosition}
+	if end.Position == 0 { // the status has no positions for a role that may not see it
+		if end, err = h.lastEventOf(h.ctx, status.Epoch); err != nil {
+			return err
+		}
+	}
 	ctx, stop := context.WithCancelCause(h.ctx)
 	defer stop(nil)
-	from := h.begin(ID{status.Epoch, status.LastPosition})
+	from := h.begin(end)
 	number, sources := h.startTail(stop)
 	r := h.cfg.Client.OpenTail(ctx, client.Query{
 		Epoch: from.Epoch, From: from.Position + 1, StreamPrefixes: client.PrefixesOf(sources...),
