@@ -29,18 +29,29 @@ const patience = time.Minute
 // talk is the site of testdata/talk.txtar, with sockets, uploads and tunnels, on a cluster of its own.
 type talk struct {
 	*shop
+	node      string   // its URL
 	loggedOut sync.Map // sessions that the guard refuses
 	gates     sync.Map // see gate
 }
 
 func openTalk(t *testing.T) *talk {
 	t.Helper()
-	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})
+	s := newTalk(t)
+	s.runHandlers(t)
+	s.shop = s.another(t, s.dir, gateway.Options{})
+	return s
+}
+
+// newTalk starts only the cluster, and applies the types.
+func newTalk(t *testing.T) *talk {
+	t.Helper()
+	node := servertest.Node(t, nil)
+	c, err := client.New(client.Config{Servers: []string{node}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	s := &talk{shop: &shop{dir: folderOf(t, "talk.txtar"), cluster: c, proceed: make(chan struct{})}}
+	s := &talk{node: node, shop: &shop{dir: folderOf(t, "talk.txtar"), cluster: c, proceed: make(chan struct{})}}
 	types, err := os.ReadFile(filepath.Join(s.dir, "types.yaml"))
 	if err == nil {
 		_, err = c.ApplyTypes(t.Context(), types, client.ApplyTypesOptions{})
@@ -48,14 +59,18 @@ func openTalk(t *testing.T) *talk {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
+
+// runHandlers runs the site's handlers until the test ends.
+func (s *talk) runHandlers(t *testing.T) {
+	t.Helper()
 	s.run(t, "talk", func(m *managers.Manager) {
 		managers.Handle(m, "session.check", s.checkSession)
 		s.handleOrders(m)
 		s.handleFiles(m)
 		s.handleTunnels(m)
 	})
-	s.shop = s.another(t, s.dir, gateway.Options{})
-	return s
 }
 
 // run runs a manager until the test ends.

@@ -1,0 +1,63 @@
+package gateway_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway"
+)
+
+func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
+	t.Parallel()
+	s, ctx := newTalk(t), t.Context()
+	must := func(errs ...error) {
+		t.Helper()
+		if err := errors.Join(errs...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	withRole := func(role string) *client.Client {
+		token, err := s.cluster.CreateToken(ctx, role, time.Time{})
+		must(err, s.cluster.BindRole(ctx, "token/"+role, role))
+		c, err := client.New(client.Config{Servers: []string{s.node}, Token: func(context.Context) (string, error) { return token, nil }})
+		must(err)
+		t.Cleanup(func() { _ = c.Close() })
+		return c
+	}
+	must(s.cluster.SetRole(ctx, client.Role{Name: "web", Grants: []client.Grant{
+		{May: []string{"append"}, Names: map[string][]string{"streams": {"/talk", "order/*"}}},
+		{May: []string{"read"}, Names: map[string][]string{"streams": {"order/*"}, "types": {"session.check"}}},
+	}}))
+	admin, web := withRole("admin"), &talk{shop: &shop{cluster: withRole("web")}}
+	handlers := &talk{shop: &shop{cluster: admin}}
+	_, err := admin.Append(ctx, "order/1", event.ExpectAny, event.Event{Source: "/talk", Type: "order.old"})
+	must(err, admin.UnbindRole(ctx, "anonymous", "admin"))
+	handlers.runHandlers(t)
+
+	g := web.another(t, s.dir, gateway.Options{})
+	socket, tunnel := g.dial(t, "/socket?id=1", as("ann")...), g.dial(t, "/echo")
+	if first := socket.next(`{"last":`); strings.HasSuffix(first, `-0"}`) {
+		t.Errorf("got %s, want a place after the old event", first)
+	}
+	socket.say(`{"id":1,"type":"order.seen"}`)
+	socket.await(`"event":`, "order.seen") // not the old event
+	tunnel.next("{}")
+	g.do(t, "POST", "/orders/1/photo", "abc", "Content-Type", "image/png").want(t, 200, toldOf("file", "image/png", "abc"))
+
+	list, err := admin.Access(ctx)
+	must(err)
+	for _, token := range list.Tokens {
+		if token.Name == "web" {
+			must(admin.DeleteToken(ctx, token))
+		}
+	}
+	tunnel.wantClose(websocket.StatusInternalError)
+	socket.wantClose(websocket.StatusTryAgainLater) // the guard cannot be asked
+}
