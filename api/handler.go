@@ -32,7 +32,8 @@ type service struct {
 	cfg      Config
 	failures failures
 	metrics  *metrics
-	leader   *http.Client  // for calls that only the leader can answer
+	leader   *http.Client // for calls that only the leader can answer
+	trunks   trunks
 	progress time.Duration // progressInterval, but in tests
 	files    fileRelay
 }

@@ -37,6 +37,9 @@ func originOf(r *http.Request) origin {
 	return from
 }
 
+// isFromMember reports whether another member has made the call, or passed it on.
+func isFromMember(ctx context.Context) bool { return ctx.Value(originKey{}) == fromMember }
+
 func hasCertificate(state *tls.ConnectionState) bool {
 	return state != nil && len(state.PeerCertificates) > 0
 }

@@ -2,29 +2,70 @@ package api
 
 import (
 	"context"
+	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 
+	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/router/tunnels"
 )
 
-type packetsFrame = wire.Frame[edriv1.TunnelPackets]
+type (
+	packetsFrame  = wire.Frame[edriv1.TunnelPackets]
+	packetsStream = connect.BidiStream[packetsFrame, packetsFrame]
+)
 
 func init() {
-	twoWayStreamAtLeader(edriv1connect.TunnelsConnectProcedure, (*service).connectTunnels, inHandler) // for each end that joins
+	twoWayStream(edriv1connect.TunnelsConnectProcedure, (*service).connectTunnels, inHandler) // for each end that joins
 }
 
-func (s *service) connectTunnels(ctx context.Context, stream *connect.BidiStream[packetsFrame, packetsFrame]) error {
-	c := callerOf(ctx)
-	session, err := s.cfg.Tunnels.Connect(func(r core.Right) error { return c.needs(r) })
-	if err != nil {
-		return err
+func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) error {
+	if isFromMember(ctx) { // no node passes a client's stream on
+		session := s.cfg.Tunnels.ConnectMember(s.cfg.Node, stream.RequestHeader().Get(proxiedHeader))
+		defer session.Close()
+		return s.serveSession(ctx, stream, session)
 	}
-	defer session.Close(false)
+	defer s.useTrunks()()
+	c := callerOf(ctx)
+	session := s.cfg.Tunnels.Connect(s.cfg.Node, func(r core.Right) error { return c.needs(r) }, func() bool { return s.isRevoked(c) })
+	defer func() {
+		session.Recheck()
+		session.Close()
+	}()
+	var checked uint64 // the edition of the rights
+	ctx, stop := while(ctx, func() error {
+		if _, edition := c.rights.GrantsOf(c.principal); edition != checked {
+			checked = edition
+			session.Recheck()
+		}
+		return nil
+	})
+	defer stop()
+	// A node that is cut off learns nothing of its tunnels, so the client must move.
+	return s.untilCutOff(ctx, func(ctx context.Context) error { return s.serveSession(ctx, stream, session) })
+}
+
+func (s *service) serveSession(ctx context.Context, stream *packetsStream, session *tunnels.Session) error {
 	return serveDuplex(ctx, s, stream, duplex{
 		inFlight: newInFlight(1), handle: session.Handle, borrows: true, flush: session.Flush, pushed: session.Ready(),
 	})
+}
+
+// isRevoked reports whether somebody has taken the caller's credential away. An expired token does not count.
+func (s *service) isRevoked(c caller) bool {
+	switch {
+	case c.rights == nil || !c.lost():
+		return false
+	case c.token == "":
+		return true
+	case s.cfg.Access == nil || !strings.HasPrefix(c.token, access.TokenPrefix):
+		return false
+	}
+	_, exists := s.cfg.Access.Token(c.token, time.Time{})
+	return !exists
 }

@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 
+	"connectrpc.com/connect"
+
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -14,7 +16,7 @@ import (
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.TunnelsWriteProcedure, (*service).writeTunnel, changesInHandler) // append on its stream
+	unary(edriv1connect.TunnelsWriteProcedure, (*service).writeTunnel, changesInHandler) // append on its stream
 }
 
 func (s *service) writeTunnel(ctx context.Context, f *wire.Frame[edriv1.WriteTunnelRequest]) (*edriv1.WriteTunnelResponse, error) {
@@ -52,5 +54,24 @@ func (s *service) writeTunnel(ctx context.Context, f *wire.Frame[edriv1.WriteTun
 	defer stop()
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	return &edriv1.WriteTunnelResponse{}, s.whyEnded(s.cfg.Tunnels.Write(ctx, t, frame))
+	elsewhere, err := s.cfg.Tunnels.Write(ctx, s.cfg.Node, t.ID, frame)
+	if elsewhere != "" {
+		err = s.writeTunnelAt(ctx, elsewhere, f)
+	}
+	return &edriv1.WriteTunnelResponse{}, s.whyEnded(err)
+}
+
+// writeTunnelAt passes a write on to the node where the tunnel's handler has joined.
+func (s *service) writeTunnelAt(ctx context.Context, serverID string, f *wire.Frame[edriv1.WriteTunnelRequest]) error {
+	if isFromMember(ctx) {
+		return event.Errorf(event.CodeUnavailable, "the tunnel's handler has moved to another node; try again")
+	}
+	request := connect.NewRequest(f)
+	s.passedOn(ctx, request.Header())
+	_, err := connect.NewClient[wire.Frame[edriv1.WriteTunnelRequest], edriv1.WriteTunnelResponse](
+		s.leader, "http://"+serverID+memberHost+edriv1connect.TunnelsWriteProcedure, leaderOptions).CallUnary(ctx, request)
+	if err != nil && wire.ErrorDetail(err) == nil && ctx.Err() == nil {
+		return event.Errorf(event.CodeOutcomeUnknown, "the node of the tunnel's handler did not answer; send the frame again")
+	}
+	return s.leaderError(ctx, err)
 }

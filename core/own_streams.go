@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/store"
 )
 
 // EndStreams purges and forgets streams of a state machine, which all begin with a prefix. No
@@ -27,19 +28,20 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 		}
 		if stream.position > unneeded && stream.position >= t.First() && c.purges.Len() < maxPurges/2 {
 			c.purges.Set(name, stream.position)
-			c.put(c.tables.purges, []byte(name), be8(uint64(stream.position)))
+			t.putIn(c.tables.purges, []byte(name), be8(uint64(stream.position)))
 		}
 		c.heads.drop(stream)
-		c.tx.Delete(c.tables.streams, []byte(name))
+		t.tx.Delete(c.tables.streams, []byte(name))
 	}
 	c.bounded = true
-	return c.endUpTo(prefix, min(unneeded, c.meta.Mark.Last))
+	return t.endUpTo(prefix, min(unneeded, c.meta.Mark.Last))
 }
 
 // endUpTo ends the events of the streams with a prefix up to a position.
-func (c *State) endUpTo(prefix string, through event.Position) error {
+func (t *Tx) endUpTo(prefix string, through event.Position) error {
+	c := t.core
 	rule := Rule{StreamPrefix: prefix}
-	row, err := c.tx.Get(c.tables.settings, rule.key())
+	row, err := t.tx.Get(c.tables.settings, rule.key())
 	if err == nil && row != nil {
 		rule, err = decodeRule(rule.key(), row)
 	}
@@ -50,10 +52,10 @@ func (c *State) endUpTo(prefix string, through event.Position) error {
 		return nil
 	}
 	rule.Through = through
-	c.put(c.tables.settings, rule.key(), rule.row())
+	t.putIn(c.tables.settings, rule.key(), rule.row())
 	c.purges.SetRule(rule.ended())
 	var replaced [][]byte
-	it := c.tx.Scan(c.tables.purges, []byte(prefix), prefixEnd(prefix), false)
+	it := t.tx.Scan(c.tables.purges, []byte(prefix), prefixEnd(prefix), false)
 	for it.Next() {
 		if c.purges.Through(string(it.Key())) <= rule.Through {
 			replaced = append(replaced, bytes.Clone(it.Key()))
@@ -63,7 +65,17 @@ func (c *State) endUpTo(prefix string, through event.Position) error {
 	it.Close()
 	for _, name := range replaced {
 		c.purges.Unset(string(name))
-		c.delete(c.tables.purges, name)
+		t.deleteIn(c.tables.purges, name)
 	}
 	return err
+}
+
+func (t *Tx) putIn(table store.Table, key, value []byte) {
+	t.core.hashRow(table, key, value, false)
+	t.tx.Put(table, key, value)
+}
+
+func (t *Tx) deleteIn(table store.Table, key []byte) {
+	t.core.hashRow(table, key, nil, true)
+	t.tx.Delete(table, key)
 }

@@ -31,7 +31,7 @@ type committer struct {
 	exclusive bool
 	// waiting counts the calls that wait for their turn to commit. They go before the next batch.
 	waiting int
-	// refused says that the tunnel has ended; the leader's report is still to come.
+	// refused says that the tunnel has ended; the node's report is still to come.
 	refused bool
 	// closed says that a caller has closed or detached.
 	closed bool

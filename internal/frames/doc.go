@@ -1,28 +1,28 @@
 // Package frames is one end of a tunnel: numbers, resends and windows. Callers and handlers use the
-// same End. The package also has the codecs that the ends share with the leader (router/tunnels).
+// same End. The package also has the codecs that the ends share with the nodes (router/tunnels).
 //
 // A frame is one message, or the half-close. Each direction numbers its frames from 1. A receiver
 // accepts only the next number, so a frame may be sent any number of times.
 //
-// A Line carries all ends of one client over one stream to the leader. When the stream breaks, each
+// A Line carries all ends of one client over one stream to a node. When the stream breaks, each
 // end joins again on the next stream.
 //
 // # Live tunnels
 //
-//	caller                     leader                    handler
+//	caller                      nodes                    handler
 //	  │ join ───────────────────▶ │ ◀─────────────────── join │
 //	  │ ◀──────── state: resume ─ │ ─ state: resume ────────▶ │
 //	  │ ◀──────────────── ack: resume, have 7 ─────────────── │   and the same in the other direction
 //	  │ ───────────────── frames 8, 9, 10 ──────────────────▶ │
 //	  │ ◀──────────────── ack: taken 9, window ────────────── │
 //
-// A sender keeps each frame until the other end has taken it. The leader acknowledges nothing. It
+// A sender keeps each frame until the other end has taken it. A node acknowledges nothing. It
 // may drop any frame or ack, and then asks both ends to resume. The round changes with each
 // attachment, so that no end acts on an ack that was meant for its predecessor.
 //
 // # Kept tunnels
 //
-// A sender commits its frames in batches, one commit at a time. A receiver asks the leader for the
+// A sender commits its frames in batches, one commit at a time. A receiver asks its node for the
 // frames after its last, and asks again when it has room. A handler's commits also carry its mark:
 // the last input that it has handled, and how much output there was then. The next attempt reads from
 // the mark on, and skips as much output as was written after the mark.

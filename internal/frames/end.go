@@ -51,7 +51,7 @@ type End struct {
 	changed sync.Cond
 	// stopped is the error of all further calls.
 	stopped error
-	// ended says that the leader has reported the end. Frames up to last are still received. Then
+	// ended says that the node has reported the end. Frames up to last are still received. Then
 	// result is the outcome; nil: the tunnel has ended well.
 	ended  bool
 	last   uint64

@@ -18,7 +18,7 @@ type Line struct {
 	ends     map[uint64]*End // by channel
 	channels uint64          // the last channel
 	ready    []*End          // have something to send; each is listed once
-	left     []uint64        // channels that the leader is to forget
+	left     []uint64        // channels that the node is to forget
 }
 
 // NewLine returns a line without ends.
@@ -69,7 +69,7 @@ func (l *Line) Take(dst []byte) []byte {
 	return dst
 }
 
-// Accept takes an edri.v1.TunnelPackets from the leader. It does not keep the message, and never waits.
+// Accept takes an edri.v1.TunnelPackets from the node. It does not keep the message, and never waits.
 func (l *Line) Accept(message []byte) error {
 	return EachPacket(message, func(p *Packet) error {
 		l.mu.Lock()

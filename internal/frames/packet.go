@@ -198,7 +198,7 @@ func (a *Ack) decode(b []byte) error {
 	return f.Err()
 }
 
-// decode passes over unknown fields, which a newer leader may send.
+// decode passes over unknown fields, which a newer node may send.
 func (s *State) decode(b []byte) error {
 	f := wire.Walk(b)
 	for f.Next() {

@@ -120,7 +120,7 @@ func (e *End) ackLocked() (Ack, bool) {
 		a.Window = uint64(max(r.window.bytes()-r.held, 1))
 	}
 	if r.resume {
-		a.Forgotten = e.out.forgotten()
+		a.Forgotten = e.out.forgottenMessages()
 	}
 	r.due, r.resume, r.unreported = false, false, 0
 	return a, true

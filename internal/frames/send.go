@@ -38,6 +38,14 @@ type sender struct {
 // forgotten returns the last frame that has left the queue.
 func (s *sender) forgotten() uint64 { return s.sent.Frames - uint64(len(s.queue)) }
 
+// forgottenMessages is forgotten without the half-close, which can always be sent again.
+func (s *sender) forgottenMessages() uint64 {
+	if s.sent.Closed && len(s.queue) == 0 {
+		return s.sent.Frames - 1
+	}
+	return s.forgotten()
+}
+
 // forget drops the frames up to a number.
 func (s *sender) forget(number uint64) {
 	for len(s.queue) > 0 && s.queue[0].Number <= number {
@@ -181,6 +189,9 @@ func (e *End) ackedLocked(a *Ack) {
 			return
 		}
 		s.placed, s.flowing, s.next, s.moved = true, true, a.Have+1, time.Now()
+		if s.sent.Closed && len(s.queue) == 0 && a.Have < s.sent.Frames { // an earlier caller has taken the half-close
+			s.queue = append(s.queue, Frame{Number: s.sent.Frames, Kind: KindClose})
+		}
 	}
 	if len(s.queue) > 0 && a.Taken >= s.queue[0].Number {
 		s.forget(a.Taken)

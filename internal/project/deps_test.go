@@ -100,6 +100,8 @@ var testLayers = map[string][]string{
 	"internal/project":    {"event", machineList},
 	"router":              {"api/edriv1/..."},
 	"registry":            {"api/edriv1/..."},
+	"router/tunnels":      {"api/edriv1/..."},
+	"internal/frames":     {"api/edriv1/..."},
 	"managers/kv":         {"api/edriv1/..."},
 	"cron":                {"core/coretest", "api/edriv1/..."},
 	"workflows/engine":    {"core/coretest", "api/edriv1/..."},

@@ -20,8 +20,10 @@ import (
 
 // Apply decides from the entry and the replicated state alone, or nodes come to different
 // states. So core and the packages of the state machines use no clock, randomness, goroutine or
-// network. Two kinds of files are exempt: lead*.go has a leader's loop, and propose*.go prepares
-// and sends operations. The other files use no name from an exempt file. Neither rule sees the
+// network. Three kinds of files are exempt: lead*.go has a leader's loop, propose*.go prepares
+// and sends operations, and relay*.go passes packets between clients.
+//
+// The other files use no name from an exempt file. Neither rule sees the
 // order of a map: the state's hashes do.
 
 // applying returns the folders of the packages whose code runs in apply.
@@ -108,7 +110,7 @@ func filesIn(t *testing.T, dir string) []string {
 func impurities(fset *token.FileSet, files []*ast.File) (found []string) {
 	exempt := func(at token.Pos) bool {
 		name := filepath.Base(fset.Position(at).Filename)
-		return strings.HasPrefix(name, "lead") || strings.HasPrefix(name, "propose")
+		return strings.HasPrefix(name, "lead") || strings.HasPrefix(name, "propose") || strings.HasPrefix(name, "relay")
 	}
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	// Imports stay empty, which costs errors, but no name of the package itself.

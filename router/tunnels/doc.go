@@ -1,4 +1,4 @@
-// Package tunnels is the state machine of tunnels, and the leader's relay between their ends. The ends
+// Package tunnels is the state machine of tunnels, and each node's relay between their ends. The ends
 // themselves are in internal/frames, whose doc describes the packets.
 //
 // # The machine
@@ -31,15 +31,25 @@
 //
 // # The relay
 //
-// Each client has one Session at the leader. The relay copies a live tunnel's packets from one session's
-// queue to the other's, and reads a kept tunnel's frames from the journal. It never waits for a session:
-// if a queue is full, it drops the packet and later asks both ends to resume.
+// Each client has one Session, at any node. That node reads a kept tunnel's frames from its own journal.
+// It copies a live tunnel's packets into the queue of the session that has the other end.
 //
-// The relay also knows which ends are there, and proposes the loss of an end that stays away. All of this
-// is memory. A new leader reads the rows, and gives every end its full time to return.
+// A node with clients has a Trunk to every other node, and announces its ends there. So every node knows
+// where each end is, and an end of another node is joined in a session like any other. Frames need
+// neither a commit nor the leader.
+//
+//	caller ──▶ node A ── announces the caller ──▶ node B ◀── handler
+//	           node A ◀── the handler's packets ── node B        and a second trunk from B to A
+//
+// The relay never waits for a session: if a queue is full, it drops the packet and later asks both ends
+// to resume. Whenever a node learns of an end or of a new round, it asks both ends to resume. So a packet
+// that a node has dropped because it was behind is sent again.
+//
+// The leader also proposes the loss of an end that stays away. All of this is memory. A new leader reads
+// the rows, and gives every end its full time to return.
 //
 //	crash                                   then
-//	the leader, or a connection             both ends join again and resend what the other lacks
+//	a node, a trunk or a connection         both ends join again and resend what the other lacks
 //	a handler of a kept tunnel              after 10 s the event is pending; the next attempt begins at the mark
 //	a handler of a live tunnel              after 10 s: broken, or the next attempt if the caller can repeat
 //	a caller of a live tunnel               after 60 s: broken

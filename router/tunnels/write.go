@@ -75,7 +75,7 @@ func appendFrames(tx *core.Tx, t *Tunnel, side int, list []frames.Frame) error {
 		case f.Number <= written.Frames:
 			continue
 		case written.Closed:
-			return event.Errorf(event.CodeInvalid, "frame %d of tunnel %d comes after the end of its direction", f.Number, t.ID)
+			return afterClose(t, f.Number)
 		case f.Number != written.Frames+1:
 			return gap(t, f.Number, written.Frames)
 		}
@@ -92,6 +92,10 @@ func appendFrames(tx *core.Tx, t *Tunnel, side int, list []frames.Frame) error {
 		written.Add(f)
 	}
 	return nil
+}
+
+func afterClose(t *Tunnel, number uint64) *event.Error {
+	return event.Errorf(event.CodeInvalid, "frame %d of tunnel %d comes after the end of its direction", number, t.ID)
 }
 
 func gap(t *Tunnel, number, last uint64) *event.Error {

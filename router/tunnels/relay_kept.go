@@ -46,7 +46,7 @@ func (s *Session) sendKept(send func([]byte) error) error {
 	m := spareMessages.Get().(*message)
 	defer m.release()
 	for e != nil {
-		v := s.relay.node.View() // at least as new as the row
+		v := s.node.View() // at least as new as the row
 		var err error
 		m.bytes, err = at.read(m.bytes, v, row.stream(1-e.side), e.channel)
 		v.Close()

@@ -2,6 +2,7 @@ package tunnels
 
 import (
 	"sync"
+	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/frames"
@@ -12,6 +13,8 @@ const (
 	// have maxAllQueued, each may have only one window.
 	maxQueued    = 32 << 20
 	maxAllQueued = 256 << 20
+	// resumeTime is how often a session with dropped packets looks for room.
+	resumeTime = 20 * time.Millisecond
 	// maxTold is how many bytes of states may wait. Beyond that the session ends.
 	maxTold = 16 << 20
 	// messageBytes is the size at which a message of packets is full.
@@ -77,26 +80,32 @@ func (s *Session) tellLocked(p *frames.Packet) {
 func (e *end) pushLocked(p *frames.Packet) {
 	s := e.session
 	if !e.stalled && s.roomLocked() <= 0 {
-		e.stalled, s.stalled = true, append(s.stalled, e)
-		signal(s.relay.wake)
+		if e.stalled, s.stalled = true, append(s.stalled, e); len(s.stalled) == 1 {
+			time.AfterFunc(resumeTime, s.resume)
+		}
 	}
 	if e.stalled || s.err != nil {
-		s.relay.dropped.Add(1)
+		s.relay.dropped++
 		return
 	}
 	p.Channel = e.channel
 	s.appendLocked(p)
-	s.relay.relayed.Add(uint64(len(p.Frame.Data)))
+	s.relay.relayed += uint64(len(p.Frame.Data))
 }
 
-// resumeLocked lets stalled ends go on, the oldest first, as far as the queue has room for their windows.
-func (s *Session) resumeLocked() {
+// resume lets stalled ends go on, the oldest first, as far as the queue has room for their windows.
+func (s *Session) resume() {
+	s.relay.mu.Lock()
+	defer s.relay.mu.Unlock()
 	for room := s.roomLocked(); room >= frames.MaxWindow && len(s.stalled) > 0; {
 		e := s.stalled[0]
 		if s.stalled[0], s.stalled = nil, s.stalled[1:]; e.session != nil {
 			e.stalled, room = false, room-frames.MaxWindow
 			e.tunnel.tellLocked()
 		}
+	}
+	if len(s.stalled) > 0 {
+		time.AfterFunc(resumeTime, s.resume)
 	}
 }
 
@@ -126,9 +135,6 @@ func (s *Session) Flush(send func(message []byte) error) error {
 func (s *Session) take() (*message, error) {
 	s.relay.mu.Lock()
 	defer s.relay.mu.Unlock()
-	if len(s.messages) == 0 {
-		s.resumeLocked()
-	}
 	if len(s.messages) == 0 {
 		return nil, s.err
 	}

@@ -1,0 +1,138 @@
+package api
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/abort"
+)
+
+const (
+	// trunksLook is how often a node with trunks looks for new members, and whether it still has clients.
+	trunksLook = time.Second
+	// trunkPause is the wait before a broken trunk is opened again.
+	trunkPause = 100 * time.Millisecond
+)
+
+// trunks says whether this node needs its trunks to the other members; see tunnels.Trunk. A node without
+// clients of tunnels has none.
+type trunks struct {
+	mu      sync.Mutex
+	clients int
+	running bool
+}
+
+// useTrunks keeps the trunks open until release is called.
+func (s *service) useTrunks() (release func()) {
+	t := &s.trunks
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.clients++; !t.running {
+		t.running = true
+		go s.keepTrunks() // until the node stops or has no clients
+	}
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.clients--
+	}
+}
+
+// stopIfUnused reports whether keepTrunks is to end. unused is the previous look's result: the trunks
+// get that long to announce the last ends that have left.
+func (t *trunks) stopIfUnused(unused *bool) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.running = !*unused || t.clients > 0
+	*unused = t.clients == 0
+	return !t.running
+}
+
+func (s *service) keepTrunks() {
+	var running sync.WaitGroup
+	defer running.Wait()
+	all, cancel := context.WithCancel(s.cfg.Lifetime)
+	defer cancel()
+	open := map[string]context.CancelFunc{}
+	for unused := false; all.Err() == nil && !s.trunks.stopIfUnused(&unused); {
+		if status, err := s.cfg.Node.Status(); err == nil {
+			former := open
+			open = map[string]context.CancelFunc{}
+			for _, m := range status.Members {
+				if stop := former[m.ServerID]; stop != nil {
+					open[m.ServerID] = stop
+					delete(former, m.ServerID)
+				} else if m.ServerID != s.cfg.Node.ServerID() {
+					ctx, stop := context.WithCancel(all)
+					open[m.ServerID] = stop
+					running.Go(func() { s.keepTrunk(ctx, m.ServerID) })
+				}
+			}
+			for _, stop := range former {
+				stop()
+			}
+		}
+		pause(all, trunksLook)
+	}
+}
+
+func (s *service) keepTrunk(ctx context.Context, serverID string) {
+	client := connect.NewClient[packetsFrame, packetsFrame](
+		abort.Client{Next: s.leader}, "http://"+serverID+memberHost+edriv1connect.TunnelsConnectProcedure, leaderOptions)
+	for ctx.Err() == nil {
+		err := s.runTrunk(ctx, client)
+		s.cfg.Logger.Debug("a trunk of tunnels has ended", "member", serverID, "error", err)
+		pause(ctx, trunkPause)
+	}
+}
+
+// runTrunk runs one stream, and returns why it has ended.
+func (s *service) runTrunk(ctx context.Context, client *connect.Client[packetsFrame, packetsFrame]) error {
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	stream, err := client.CallBidiStream(ctx).Conn()
+	if err != nil {
+		return err
+	}
+	stream.RequestHeader().Set(proxiedHeader, s.cfg.Node.ServerID())
+	stream.RequestHeader().Set(principalHeader, Local) // this node has checked the rights of its clients
+	trunk := s.cfg.Tunnels.Trunk()
+	defer trunk.Close()
+	var receiving sync.WaitGroup
+	receiving.Go(func() {
+		var err error
+		for next := borrowFrames[edriv1.TunnelPackets](stream.Receive); err == nil; {
+			var message []byte
+			if message, err = next(); err == nil {
+				err = trunk.Accept(message)
+			}
+		}
+		end(err)
+	})
+	for f := new(packetsFrame); stream.Send(f) == nil && ctx.Err() == nil; { // the first message is empty
+		for f.Bytes = trunk.Take(f.Bytes[:0]); len(f.Bytes) == 0 && ctx.Err() == nil; f.Bytes = trunk.Take(f.Bytes) {
+			select {
+			case <-trunk.Ready():
+			case <-ctx.Done():
+			}
+		}
+	}
+	end(nil)
+	_ = stream.CloseRequest() // the stream is over, and the reason is known
+	receiving.Wait()
+	_ = stream.CloseResponse()
+	return context.Cause(ctx)
+}
+
+// pause waits for a time, or until ctx ends.
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

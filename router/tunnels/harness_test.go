@@ -1,0 +1,460 @@
+package tunnels
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/timers"
+)
+
+// failer has the common methods of *testing.T and *rapid.T.
+type failer interface {
+	Helper()
+	Errorf(string, ...any)
+	Fatalf(string, ...any)
+}
+
+// latency is the time of each message and each commit.
+const latency = time.Millisecond
+
+var testEpoch = event.Epoch{1}
+
+// cluster is some nodes without Raft, in a synctest bubble. They apply one log, each at its own pace.
+type cluster struct {
+	failer
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	nodes   []*node
+	trunks  []*connection
+	clients []*client
+	depose  func()
+	ahead   atomic.Int64 // of the cluster's time
+	tickets atomic.Int64
+	queue   chan proposal
+
+	mu     sync.Mutex
+	log    [][]byte
+	leader *node
+	term   uint64
+	terms  []uint64 // of the entries
+	// loses makes every second commit of an end lose its answer.
+	loses, lost bool
+}
+
+type proposal struct {
+	commit []byte
+	done   func(*event.Error)
+}
+
+type node struct {
+	*cluster
+	state   *core.State
+	mux     *core.Mux
+	dir     string
+	timers  *timers.Table
+	router  *router.Router
+	tunnels *Tunnels
+	// Guarded by the cluster's mu.
+	index   int
+	lags    bool
+	applied chan struct{}
+}
+
+func newCluster(t failer, size int) *cluster {
+	c := &cluster{failer: t, queue: make(chan proposal, 10_000), depose: func() {}}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	logger := slog.New(slog.DiscardHandler)
+	for range size {
+		n := &node{cluster: c, timers: timers.New(), applied: make(chan struct{})}
+		n.router = router.New(n.timers, logger)
+		n.tunnels = New(n.timers, n.router, logger)
+		n.mux = must(core.NewMux(n.timers, n.router, n.tunnels))
+		n.dir = must(os.MkdirTemp("", "tunnels"))
+		n.state = must(core.Open(n.dir, core.Config{Machines: n.mux, InitialMmap: 1 << 24}))
+		c.nodes = append(c.nodes, n)
+	}
+	c.running.Go(func() {
+		for {
+			select {
+			case p := <-c.queue:
+				p.done(c.apply(p.commit))
+			case <-c.ctx.Done():
+				return
+			}
+		}
+	})
+	c.elect(0)
+	c.ok(c.commit(core.FeatureCommit(core.FeatureLevel, 0)))
+	c.ok(c.do(ops.CreateSubscription, &edriv1.CreateSubscription{
+		Name: "s", Config: &edriv1.SubscriptionConfig{MaxDeliver: 100, Backoff: []int64{int64(time.Second)}},
+		Start: &edriv1.Start{Start: &edriv1.Start_Now{Now: true}},
+	}))
+	synctest.Wait()
+	for i, from := range c.nodes {
+		for _, to := range c.nodes {
+			if from != to {
+				c.trunks = append(c.trunks, c.connect(func() (near, *Session, func()) {
+					k := from.tunnels.Trunk()
+					return near{k.Take, k.Ready(), k.Accept}, to.tunnels.ConnectMember(to, fmt.Sprint(i)), k.Close
+				}))
+			}
+		}
+	}
+	return c
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func (c *cluster) ok(err error) {
+	c.Helper()
+	if err != nil {
+		c.Fatalf("%v", err)
+	}
+}
+
+// close ends everything. The bubble then fails if a goroutine is left.
+func (c *cluster) close() {
+	c.cancel()
+	c.running.Wait()
+	time.Sleep(time.Minute) // the last commits of ends give up
+	for _, n := range c.nodes {
+		if r := n.tunnels.relay; len(r.tunnels)+len(r.local)+len(r.early)+len(r.trunks)+r.queued != 0 {
+			c.Errorf("a relay is not empty: %+v", r)
+		}
+		_ = n.state.Close()
+		_ = os.RemoveAll(n.dir)
+	}
+}
+
+// elect makes a node the leader of a new term.
+func (c *cluster) elect(i int) {
+	c.depose()
+	n := c.nodes[i]
+	c.mu.Lock()
+	c.leader, c.term, n.lags = n, c.term+1, false
+	c.mu.Unlock()
+	c.ok(c.commit(core.LeadCommit(fmt.Sprint(i), testEpoch, 0)))
+	ctx, cancel := context.WithCancel(c.ctx)
+	var loops sync.WaitGroup
+	for _, loop := range []func() error{
+		func() error { return n.timers.Run(ctx, n, slog.New(slog.DiscardHandler)) },
+		func() error { return n.router.Lead(ctx, n) },
+		func() error { return n.tunnels.Lead(ctx, n) },
+	} {
+		loops.Add(1)
+		c.running.Go(func() {
+			defer loops.Done()
+			if err := loop(); err != nil {
+				c.Errorf("a loop of the leader: %v", err)
+			}
+		})
+	}
+	c.depose = func() { cancel(); loops.Wait() }
+	synctest.Wait()
+}
+
+func (c *cluster) leading() *node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.leader
+}
+
+// apply appends an entry, and returns the leader's result.
+func (c *cluster) apply(commit []byte) (result *event.Error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	header := core.EntryHeader{Feature: core.FeatureLevel, Epoch: testEpoch, Now: c.Now(), Stamp: c.Now()}
+	c.log, c.terms = append(c.log, core.EncodeEntry(header, [][]byte{commit})), append(c.terms, c.term)
+	for _, n := range c.nodes {
+		if err := n.catchUpLocked(); n == c.leader {
+			result = err
+		}
+	}
+	return result
+}
+
+func (n *node) catchUpLocked() (last *event.Error) {
+	for ; !n.lags && n.index < len(n.log); n.index++ {
+		outcomes := must(n.state.Apply(uint64(n.index+1), n.terms[n.index], n.log[n.index]))
+		last = must(core.DecodeResultError(outcomes[0].Result))
+		n.state.Publish()
+		n.state.Notify()
+		close(n.applied)
+		n.applied = make(chan struct{})
+	}
+	return last
+}
+
+// lag makes a follower stop applying entries, or catch up.
+func (n *node) lag(lags bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lags = lags && n != n.leader
+	_ = n.catchUpLocked()
+}
+
+func (c *cluster) Now() int64                    { return time.Now().UnixNano() + c.ahead.Load() }
+func (n *node) View() *core.View                 { return n.state.View() }
+func (n *node) Alarm(string, string)             {}
+func (n *node) ClearAlarms(string, []string)     {}
+func (c *cluster) ticket() []byte                { return fmt.Appendf(nil, "%016d", c.tickets.Add(1)) }
+func (c *cluster) row(id event.Position) *Tunnel { return must(c.leading().row(id)) }
+
+func (n *node) row(id event.Position) (*Tunnel, error) {
+	v := n.View()
+	defer v.Close()
+	return Get(v, id)
+}
+
+func (n *node) Applied() <-chan struct{} {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.applied
+}
+
+func (n *node) Await(context.Context, bool, event.Position) error {
+	n.lag(false)
+	return nil
+}
+
+func (c *cluster) Enqueue(op uint32, body []byte, done func(*event.Error)) {
+	c.queue <- proposal{core.InternalCommit(op, body, 0), done}
+}
+
+func (c *cluster) Propose(_ context.Context, op uint32, body []byte) error {
+	return c.commit(core.InternalCommit(op, body, 0))
+}
+
+func (c *cluster) commit(commit []byte) error {
+	result := make(chan *event.Error, 1)
+	c.queue <- proposal{commit, func(err *event.Error) { result <- err }}
+	select {
+	case err := <-result:
+		if err != nil {
+			return err
+		}
+		return nil
+	case <-c.ctx.Done():
+		return event.Errorf(event.CodeUnavailable, "the test is over")
+	}
+}
+
+// do commits a client's operation, with the checks of a node.
+func (c *cluster) do(op uint32, message proto.Message) error {
+	return c.submit(op, must(proto.Marshal(message)))
+}
+
+func (c *cluster) submit(op uint32, body []byte) error {
+	n, commit := c.leading(), core.InternalCommit(op, body, 0)
+	if machine := n.tunnels.StateMachine(); op >= ops.OpenTunnel {
+		if err := machine.Check(op, body); err != nil {
+			return err
+		}
+	}
+	if err := n.mux.Admit(commit, nil); err != nil {
+		return err
+	}
+	return c.commit(commit)
+}
+
+// write implements frames.Config.Commit.
+func (c *cluster) write(_ context.Context, write []byte, _ any) error {
+	time.Sleep(latency)
+	err := c.submit(ops.WriteTunnel, write)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.lost = c.loses && !c.lost; c.lost && c.ctx.Err() == nil {
+		return event.Errorf(event.CodeOutcomeUnknown, "the answer is lost")
+	}
+	return err
+}
+
+// near is the side of a connection that has opened it.
+type near struct {
+	take   func([]byte) []byte
+	wake   <-chan struct{}
+	accept func([]byte) error
+}
+
+// connection is a stream that is opened again after each cut. A cut loses the messages on their way.
+type connection struct {
+	cuts chan struct{}
+	// down keeps it from being opened, and deaf keeps the near side from reading.
+	down, deaf atomic.Bool
+}
+
+func (k *connection) cut() { signal(k.cuts) }
+
+func (c *cluster) connect(open func() (n near, far *Session, closeNear func())) *connection {
+	k := &connection{cuts: make(chan struct{}, 1)}
+	c.running.Go(func() {
+		for sleep(c.ctx, 5*latency) {
+			if k.down.Load() {
+				sleep(c.ctx, 100*time.Millisecond)
+				continue
+			}
+			n, far, closeNear := open()
+			k.run(c, n, far)
+			closeNear()
+			// The node notices the cut only after the next stream has begun.
+			c.running.Go(func() { sleep(c.ctx, 12*latency); far.Close() })
+		}
+	})
+	return k
+}
+
+func (k *connection) run(c *cluster, n near, far *Session) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	var both sync.WaitGroup
+	pump := func(wake <-chan struct{}, step func() (bool, error)) {
+		for ctx.Err() == nil {
+			if moved, err := step(); err != nil && ctx.Err() == nil {
+				c.Errorf("a stream failed: %v", err)
+				cancel()
+			} else if !moved {
+				select {
+				case <-wake:
+				case <-ctx.Done():
+				}
+			}
+		}
+	}
+	both.Go(func() {
+		pump(n.wake, func() (bool, error) {
+			if message := n.take(nil); len(message) > 0 && sleep(ctx, latency) {
+				return true, far.Handle(ctx, message)
+			}
+			return false, nil
+		})
+	})
+	both.Go(func() {
+		pump(far.Ready(), func() (moved bool, _ error) {
+			err := far.Flush(func(message []byte) error {
+				for moved = true; k.deaf.Load() && sleep(ctx, 100*time.Millisecond); {
+				}
+				if !sleep(ctx, latency) {
+					return ctx.Err()
+				}
+				return n.accept(message)
+			})
+			return moved, err
+		})
+	})
+	select {
+	case <-k.cuts:
+	case <-ctx.Done():
+	}
+	cancel()
+	both.Wait()
+}
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// client is a process with a line to one of the nodes.
+type client struct {
+	*connection
+	c       *cluster
+	line    *frames.Line
+	at      atomic.Int64
+	revoked atomic.Bool
+}
+
+func (c *cluster) newClient(at int) *client {
+	p := &client{c: c, line: frames.NewLine()}
+	p.at.Store(int64(at))
+	p.connection = c.connect(func() (near, *Session, func()) {
+		n := c.nodes[p.at.Load()]
+		p.line.Reset()
+		return near{p.line.Take, p.line.Wake(), p.line.Accept}, n.tunnels.Connect(n, func(core.Right) error { return nil }, p.revoked.Load), func() {}
+	})
+	c.clients = append(c.clients, p)
+	return p
+}
+
+// moveTo cuts the client's stream. The next one goes to a node.
+func (p *client) moveTo(at int) { p.at.Store(int64(at)); p.cut() }
+
+// vanish cuts the client's stream until down is reset.
+func (p *client) vanish() { p.down.Store(true); p.cut() }
+
+func hashOf(key string) []byte {
+	hash := sha256.Sum256([]byte(key))
+	return hash[:]
+}
+
+// open opens the tunnel with a key, or attaches to it.
+func (p *client) open(key string, cfg frames.Config) (*frames.End, event.Position) {
+	p.c.Helper()
+	opening := &edriv1.CloudEvent{Id: key, Source: "/s", SpecVersion: "1.0", Type: "t", Attributes: map[string]*edriv1.CloudEvent_CloudEventAttributeValue{
+		event.AttrKind: {Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: event.KindTunnel}},
+	}}
+	cfg.Ticket = p.c.ticket()
+	p.c.ok(p.c.do(ops.OpenTunnel, &edriv1.OpenTunnel{
+		KeyHash: hashOf(key), Ticket: cfg.Ticket, Event: opening, Kept: cfg.Kept, Repeatable: cfg.Input != nil, Timeout: int64(time.Hour),
+	}))
+	v := p.c.leading().View()
+	defer v.Close()
+	t := must(WithKey(v, hashOf(key)))
+	cfg.Tunnel, cfg.Again, cfg.Lost, cfg.Written, cfg.Commit = t.ID, t.Callers() > 1, t.Lost, t.sides[caller].written, p.c.write
+	cfg.Problem = func(problem string) error { return fmt.Errorf("problem %s", problem) }
+	return p.line.Attach(p.c.ctx, cfg), t.ID
+}
+
+// accept waits for the next delivery, and attaches to its tunnel. It returns nil if none comes in time.
+func (p *client) accept(within time.Duration) *frames.End {
+	ctx, cancel := context.WithTimeout(p.c.ctx, within)
+	defer cancel()
+	for sleep(ctx, latency) {
+		op := &edriv1.AttachTunnel{Subscription: "s", Ticket: p.c.ticket()}
+		m, err := p.c.leading().router.Join(router.Join{Subscription: "s", Encode: func(dst []byte, d *router.Delivery) []byte {
+			op.Position, op.Token = uint64(d.Record.Position), bytes.Clone(d.Token)
+			return append(dst, 1)
+		}})
+		if err != nil {
+			continue
+		}
+		_ = m.AddCredits(1)
+		select {
+		case <-m.Ready():
+		case <-ctx.Done():
+		}
+		got, _, _ := m.Take(nil)
+		attached := len(got) > 0 && p.c.do(ops.AttachTunnel, op) == nil
+		if m.Leave(true); attached {
+			t := p.c.row(event.Position(op.Position))
+			return p.line.Attach(p.c.ctx, frames.Config{
+				Tunnel: t.ID, Handler: true, Ticket: op.Ticket, Kept: t.Kept, Written: t.sides[handler].written, Mark: t.Mark, Lost: t.Lost, Commit: p.c.write,
+			})
+		}
+	}
+	return nil
+}

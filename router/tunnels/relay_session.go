@@ -1,0 +1,240 @@
+package tunnels
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+)
+
+// Session is a stream from a client, or the far side of another node's Trunk. One goroutine calls Handle,
+// and one calls Flush.
+type Session struct {
+	relay *relay
+	node  Node
+	// A client's session has needs and revoked, and another node's has that node's id.
+	needs   func(core.Right) error
+	revoked func() bool
+	member  string
+	ready   chan struct{}
+
+	// The relay's mu guards the rest.
+	ends map[uint64]*end // by channel
+	queue
+	// stalled has the ends for which a packet was dropped, and readable the ends of kept tunnels for
+	// which there are frames.
+	stalled, readable []*end
+	err               error
+}
+
+// end is an end of a tunnel that has joined, on this node or another.
+type end struct {
+	session *Session // nil: it has left
+	channel uint64
+	id      event.Position
+	tunnel  *tunnel // nil while it is early
+	side    int
+	// attachment and serial say which of two ends of a side is newer.
+	attachment, serial uint64
+	number             uint64 // in relay.local; 0: it is on another node
+	stalled            bool
+	reading
+}
+
+func (e *end) isLocal() bool { return e != nil && e.number != 0 }
+
+// Connect begins a client's session. needs returns why the client lacks a right. revoked reports whether its
+// credential was taken away: an end that leaves then has only a moment to return with another.
+func (ts *Tunnels) Connect(node Node, needs func(core.Right) error, revoked func() bool) *Session {
+	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), ends: map[uint64]*end{}}
+}
+
+// ConnectMember begins the session of another node's Trunk.
+func (ts *Tunnels) ConnectMember(node Node, serverID string) *Session {
+	s := ts.Connect(node, nil, func() bool { return false })
+	s.member = serverID
+	return s
+}
+
+// Ready has a token when Flush has something to do.
+func (s *Session) Ready() <-chan struct{} { return s.ready }
+
+// Handle takes an edri.v1.TunnelPackets, and does not keep it. An error ends the session.
+func (s *Session) Handle(ctx context.Context, message []byte) error {
+	r, caughtUp := s.relay, false
+	return frames.EachPacket(message, func(p *frames.Packet) error {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		err := s.handleLocked(p, caughtUp)
+		if err != errBehind {
+			return err
+		}
+		r.mu.Unlock()
+		err, caughtUp = s.node.Await(ctx, true, 0), true
+		r.mu.Lock()
+		if err != nil {
+			return err
+		}
+		return s.handleLocked(p, caughtUp)
+	})
+}
+
+// errBehind says that an attach may be applied on another node, and not yet here.
+var errBehind = errors.New("the node must catch up")
+
+func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
+	e := s.ends[p.Channel]
+	switch {
+	case s.err != nil:
+	case p.What == frames.IsJoin && e != nil:
+		return event.Errorf(event.CodeInvalid, "channel %d has joined a tunnel already", p.Channel)
+	case p.What == frames.IsJoin && s.member != "":
+		return s.announcedLocked(p)
+	case p.What == frames.IsJoin:
+		return s.joinLocked(p, caughtUp)
+	case p.What == frames.IsState:
+		return event.Errorf(event.CodeInvalid, "only a node sends the state of a tunnel")
+	case e == nil: // it was evicted, and its client does not know yet
+	case p.What == frames.IsLeave:
+		e.leaveLocked(p.Revoked && s.member != "" || s.revoked())
+	case s.member != "":
+		return event.Errorf(event.CodeInvalid, "a trunk only announces ends")
+	case !e.tunnel.Kept:
+		e.forwardLocked(p)
+	case p.What == frames.IsAck:
+		e.askLocked(&p.Ack)
+	default:
+		return event.Errorf(event.CodeInvalid, "tunnel %d is kept: commit its frames", e.tunnel.ID)
+	}
+	return s.err
+}
+
+// joinLocked takes the join of a client's end, or tells the end why not.
+func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
+	r, side, ticket := s.relay, sideOf(p.Join.Handler), string(p.Join.Ticket)
+	t, err := r.loadLocked(s.node, p.Join.Tunnel)
+	if err == nil {
+		defer r.watchLocked(t)
+		if err = s.needs(t.right(side)); ticket == "" || ticket != t.sides[side].ticket {
+			err, caughtUp = stale(t.Tunnel, side), caughtUp || ticket == t.sides[side].former
+		}
+	}
+	switch code := event.CodeOf(err); {
+	case err == nil:
+		e := &end{session: s, channel: p.Channel, id: t.ID, side: side, attachment: t.sides[side].attachment, serial: p.Join.Serial}
+		s.ends[p.Channel] = e
+		r.seatLocked(t, e)
+	case code != event.CodeNotFound && code != event.CodeStaleToken && code != event.CodeDenied:
+		return err
+	case !caughtUp:
+		return errBehind
+	default:
+		s.refuseLocked(p.Channel, event.AsError(err))
+	}
+	return s.err
+}
+
+// seatLocked gives an end its side of the tunnel, unless a newer end has that side. The caller calls
+// watchLocked.
+func (r *relay) seatLocked(t *tunnel, e *end) {
+	old := t.ends[e.side]
+	if e.attachment < t.sides[e.side].attachment || old != nil && old.serial > e.serial {
+		e.detachLocked(false)
+		return
+	}
+	if old != nil {
+		old.detachLocked(false) // its client has given that stream up
+	}
+	e.tunnel, t.ends[e.side], t.revoked[e.side] = t, e, false
+	if e.session.member == "" {
+		r.numbers++
+		e.number, r.local[r.numbers] = r.numbers, e
+		r.announceLocked(e.number, false)
+	}
+	if !t.Kept || t.State == stateEnded {
+		t.tellLocked()
+	}
+	if e.side == handler {
+		t.taken = nil
+		t.signalLocked()
+	}
+}
+
+// forwardLocked passes a live tunnel's frame or ack on to the other end.
+func (e *end) forwardLocked(p *frames.Packet) {
+	t := e.tunnel
+	if p.Round != t.round() || t.State == stateEnded {
+		return
+	}
+	if p.What == frames.IsAck && e.side == handler {
+		if t.taken == nil {
+			t.taken = new(frames.Ack)
+		}
+		*t.taken = p.Ack
+		t.signalLocked()
+	}
+	if peer := t.ends[1-e.side]; peer != nil {
+		peer.pushLocked(p)
+	}
+}
+
+func (e *end) detachLocked(revoked bool) {
+	r := e.session.relay
+	delete(e.session.ends, e.channel)
+	if e.session = nil; e.tunnel != nil {
+		e.tunnel.ends[e.side] = nil
+	} else if r.early[e.id] = slices.DeleteFunc(r.early[e.id], func(other *end) bool { return other == e }); len(r.early[e.id]) == 0 {
+		delete(r.early, e.id)
+	}
+	if e.isLocal() {
+		delete(r.local, e.number)
+		r.announceLocked(e.number, revoked)
+	}
+}
+
+// leaveLocked begins the time in which the end may return.
+func (e *end) leaveLocked(revoked bool) {
+	r := e.session.relay
+	if e.detachLocked(revoked); e.tunnel != nil {
+		e.tunnel.revoked[e.side] = revoked
+		r.watchLocked(e.tunnel)
+	}
+}
+
+// evictLocked tells a local end why it is out. The caller calls watchLocked.
+func (e *end) evictLocked(why *event.Error) {
+	if e.isLocal() {
+		e.session.refuseLocked(e.channel, why)
+	}
+	e.detachLocked(false)
+}
+
+func (s *Session) refuseLocked(channel uint64, why *event.Error) {
+	s.tellLocked(&frames.Packet{Channel: channel, What: frames.IsState, State: frames.State{Ended: true, Error: why}})
+}
+
+// Recheck evicts the ends for which the client has lost the right.
+func (s *Session) Recheck() {
+	s.relay.mu.Lock()
+	defer s.relay.mu.Unlock()
+	for _, e := range s.ends {
+		if err := s.needs(e.tunnel.right(e.side)); err != nil {
+			s.refuseLocked(e.channel, event.AsError(err))
+			e.leaveLocked(true)
+		}
+	}
+}
+
+// Close ends the session. Its ends may return on another session.
+func (s *Session) Close() {
+	r, revoked := s.relay, s.revoked()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s.failLocked(event.Errorf(event.CodeUnavailable, "the session is closed"))
+	for _, e := range s.ends {
+		e.leaveLocked(revoked)
+	}
+}

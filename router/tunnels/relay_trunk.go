@@ -1,0 +1,121 @@
+package tunnels
+
+import (
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+)
+
+// Trunk is this node's stream to another node. It announces the ends of this node's clients, and brings
+// the other node's packets for them. The far side is a Session, in which the announced ends are joined.
+// An announcement is a join without a ticket, whose round is the number of the attachment.
+type Trunk struct {
+	relay *relay
+	ready chan struct{}
+	// changed has the local ends that have joined or left since the last Take; true: it was revoked. The
+	// relay's mu guards it.
+	changed map[uint64]bool
+}
+
+// Trunk begins a trunk, which first announces all local ends.
+func (ts *Tunnels) Trunk() *Trunk {
+	r := ts.relay
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	k := &Trunk{relay: r, ready: make(chan struct{}, 1), changed: map[uint64]bool{}}
+	for number := range r.local {
+		k.changed[number] = false
+	}
+	r.trunks[k] = struct{}{}
+	return k
+}
+
+// Close ends the trunk.
+func (k *Trunk) Close() {
+	k.relay.mu.Lock()
+	defer k.relay.mu.Unlock()
+	delete(k.relay.trunks, k)
+}
+
+// Ready has a token when Take may have something.
+func (k *Trunk) Ready() <-chan struct{} { return k.ready }
+
+// Take appends an edri.v1.TunnelPackets with announcements to dst, or nothing.
+func (k *Trunk) Take(dst []byte) []byte {
+	k.relay.mu.Lock()
+	defer k.relay.mu.Unlock()
+	for number, revoked := range k.changed {
+		if len(dst) >= messageBytes {
+			break
+		}
+		delete(k.changed, number)
+		p := frames.Packet{Channel: number, What: frames.IsLeave, Revoked: revoked}
+		if e := k.relay.local[number]; e != nil {
+			p.What, p.Round, p.Join = frames.IsJoin, e.attachment, frames.Join{Tunnel: e.id, Handler: e.side == handler, Serial: e.serial}
+		}
+		dst = p.Append(dst)
+	}
+	return dst
+}
+
+// Accept takes an edri.v1.TunnelPackets from the other node. It does not keep the message, and never waits.
+func (k *Trunk) Accept(message []byte) error {
+	return frames.EachPacket(message, func(p *frames.Packet) error {
+		k.relay.mu.Lock()
+		defer k.relay.mu.Unlock()
+		switch e := k.relay.local[p.Channel]; {
+		case e == nil || e.tunnel.Kept || e.tunnel.State == stateEnded:
+		case p.What == frames.IsState:
+			e.tellLocked() // the other end resumes, so this end must too
+		case p.Round == e.tunnel.round():
+			e.pushLocked(p)
+		}
+		return nil
+	})
+}
+
+func (r *relay) announceLocked(number uint64, revoked bool) {
+	for k := range r.trunks {
+		k.changed[number] = revoked
+		signal(k.ready)
+	}
+}
+
+// announcedLocked takes another node's announcement. The end waits if this node is behind, so that a
+// trunk never needs the leader.
+func (s *Session) announcedLocked(p *frames.Packet) error {
+	r := s.relay
+	t, err := r.loadLocked(s.node, p.Join.Tunnel)
+	if err != nil && event.CodeOf(err) != event.CodeNotFound {
+		return err
+	}
+	e := &end{session: s, channel: p.Channel, id: p.Join.Tunnel, side: sideOf(p.Join.Handler), attachment: p.Round, serial: p.Join.Serial}
+	s.ends[p.Channel], r.early[e.id] = e, append(r.early[e.id], e)
+	if err == nil {
+		r.seatEarlyLocked(t)
+		r.watchLocked(t)
+	}
+	return nil
+}
+
+// seatEarlyLocked seats the announced ends whose attach this node has applied.
+func (r *relay) seatEarlyLocked(t *tunnel) {
+	if len(r.early[t.ID]) == 0 {
+		return
+	}
+	var applied []*end
+	r.early[t.ID] = slices.DeleteFunc(r.early[t.ID], func(e *end) bool {
+		if e.attachment > t.sides[e.side].attachment {
+			return false
+		}
+		applied = append(applied, e)
+		return true
+	})
+	if len(r.early[t.ID]) == 0 {
+		delete(r.early, t.ID)
+	}
+	for _, e := range applied {
+		r.seatLocked(t, e)
+	}
+}

@@ -1,0 +1,133 @@
+package tunnels
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
+)
+
+// tunnel is a tunnel in a node's memory.
+type tunnel struct {
+	*Tunnel
+	ends [2]*end // nil: not joined
+	// due is when the absence of an end has an effect; zero: the end is not missed.
+	due     [2]time.Time
+	revoked [2]bool
+
+	// taken is the last ack of a live tunnel's handler, for Write; nil: none has come in this round.
+	taken *frames.Ack
+	// moved is closed when taken or the row changes; nil: nobody waits.
+	moved chan struct{}
+}
+
+// updateLocked takes a row over, unless it is older than the row in memory.
+func (r *relay) updateLocked(row *Tunnel) {
+	t := r.tunnels[row.ID]
+	switch {
+	case t == nil && r.watched == nil && len(r.early[row.ID]) == 0:
+		return
+	case t == nil:
+		t = &tunnel{Tunnel: row}
+		r.tunnels[row.ID] = t
+	case row.changes <= t.changes:
+		return
+	}
+	old := t.Tunnel
+	t.Tunnel = row
+	for side, e := range t.ends {
+		if row.sides[side].attachment != old.sides[side].attachment {
+			t.due[side], t.revoked[side], t.taken = time.Time{}, false, nil
+			if e != nil {
+				e.evictLocked(stale(row, side))
+			}
+		}
+	}
+	if row.State != old.State && row.State == stateEnded || !row.Kept && row.round() != old.round() {
+		t.tellLocked()
+	}
+	for _, e := range t.ends {
+		if e != nil && row.Kept {
+			e.offerLocked()
+		}
+	}
+	r.seatEarlyLocked(t)
+	t.signalLocked()
+	r.watchLocked(t)
+}
+
+func (r *relay) forgetLocked(id event.Position) {
+	if t := r.tunnels[id]; t != nil {
+		for _, e := range t.ends {
+			if e != nil {
+				e.evictLocked(event.Errorf(event.CodeNotFound, "tunnel %d ended an hour ago, and is forgotten", id))
+			}
+		}
+		r.watchLocked(t)
+	}
+}
+
+func (t *tunnel) signalLocked() {
+	if t.moved != nil {
+		close(t.moved)
+		t.moved = nil
+	}
+}
+
+// tellLocked sends the state to the ends that have joined, unless both are on other nodes.
+func (t *tunnel) tellLocked() {
+	if !t.ends[caller].isLocal() && !t.ends[handler].isLocal() {
+		return
+	}
+	for _, e := range t.ends {
+		if e != nil {
+			e.tellLocked()
+		}
+	}
+}
+
+func (e *end) tellLocked() {
+	t := e.tunnel
+	s := frames.State{Resume: t.ends[1-e.side] != nil, Lost: t.Lost, Ended: t.State == stateEnded, Error: t.Err(), Problem: t.Problem}
+	if e.side == caller {
+		s.Last = t.sides[handler].written.Frames
+	}
+	e.session.tellLocked(&frames.Packet{Channel: e.channel, Round: t.round(), What: frames.IsState, State: s})
+}
+
+// loadLocked returns a tunnel that is at least as new as the state. The caller calls watchLocked.
+func (r *relay) loadLocked(node Node, id event.Position) (*tunnel, error) {
+	v := node.View() // under the lock, so that no note falls between the read and the map
+	defer v.Close()
+	row, err := Get(v, id)
+	if err != nil {
+		return nil, err
+	}
+	r.updateLocked(row)
+	t := r.tunnels[id]
+	if t == nil {
+		t = &tunnel{Tunnel: row}
+		r.tunnels[id] = t
+	}
+	return t, nil
+}
+
+// watchLocked notes on the leader which ends of a tunnel are missed. It drops a tunnel that nobody needs.
+func (r *relay) watchLocked(t *tunnel) {
+	for side := range t.due {
+		if wait := t.patience(side); wait == 0 || r.watched == nil {
+			t.due[side] = time.Time{}
+		} else if t.due[side].IsZero() {
+			t.due[side] = time.Now().Add(wait)
+		}
+	}
+	if t.due[caller].IsZero() && t.due[handler].IsZero() {
+		delete(r.watched, t)
+	} else {
+		r.watched[t] = struct{}{}
+		signal(r.wake)
+	}
+	if (t.State == stateEnded || r.watched == nil && t.moved == nil) && t.ends == [2]*end{} {
+		delete(r.tunnels, t.ID)
+	}
+}
