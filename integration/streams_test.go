@@ -43,6 +43,7 @@ var streamCases = map[string]streamCase{
 	"Events/CommitStream":   {"", "commits", `{"session":1000000,"sequence":1}`, "session_expired"},
 	"Requests/CallStream":   {"", "calls", `{"id":1,"request":{}}`, "invalid"},
 	"Links/Push":            {"", "batches", `{}`, "not_found"},
+	"Tunnels/Connect":       {"", "packets", `{"channel":1,"join":{"tunnel":1000000}}`, "not_found"},
 	"Keys/GetStream":        {"", "keys", `{"bucket":"none","key":"k"}`, "not_found"},
 	"Workflows/WaitMany":    {"", "runs", `{"id":"ended"}`, "it was enough"},
 	"Workflows/Work":        {`{"workflows":[{"type":"idle","version":1}],"credits":1}`, "advances", `{"advance":{"number":1000000,"advance":1}}`, "invalid"},

@@ -160,6 +160,11 @@ func (e *End) send(ctx context.Context, write []byte, effects any) error {
 		case event.CodeNoSpace:
 		case event.CodeCheckFailed, event.CodeAlreadyAnswered:
 			return err // apply has seen that the batch is new
+		case event.CodeStaleToken:
+			if effects == nil {
+				return err // a successor finds out which frames were written
+			}
+			return cmp.Or(unknown, err)
 		default:
 			return cmp.Or(unknown, err)
 		}

@@ -1,6 +1,7 @@
 package tunnels
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -15,8 +16,9 @@ const (
 	maxAllQueued = 256 << 20
 	// resumeTime is how often a session with dropped packets looks for room.
 	resumeTime = 20 * time.Millisecond
-	// maxTold is how many bytes of states may wait. Beyond that the session ends.
-	maxTold = 16 << 20
+	// While heldBackTold bytes of states wait, the session's own packets are not read. Beyond maxTold it ends.
+	heldBackTold = 1 << 20
+	maxTold      = 64 << 20
 	// messageBytes is the size at which a message of packets is full.
 	messageBytes = 256 << 10
 )
@@ -73,6 +75,23 @@ func (s *Session) tellLocked(p *frames.Packet) {
 	}
 	if s.err == nil {
 		s.appendLocked(p)
+	}
+}
+
+// awaitReader holds back a client that joins faster than it reads the answers.
+func (s *Session) awaitReader(ctx context.Context) error {
+	for {
+		s.relay.mu.Lock()
+		told := s.told
+		s.relay.mu.Unlock()
+		if told < heldBackTold {
+			return nil
+		}
+		select {
+		case <-s.taken:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 }
 
@@ -141,7 +160,9 @@ func (s *Session) take() (*message, error) {
 	m := s.messages[0]
 	s.messages[0], s.messages = nil, s.messages[1:]
 	s.bytes -= len(m.bytes)
-	s.told -= m.told
+	if s.told -= m.told; m.told > 0 {
+		signal(s.taken)
+	}
 	s.relay.queued -= len(m.bytes)
 	return m, nil
 }

@@ -19,7 +19,8 @@ type Session struct {
 	needs   func(core.Right) error
 	revoked func() bool
 	member  string
-	ready   chan struct{}
+	// ready has a token when something was queued, and taken when states have left the queue.
+	ready, taken chan struct{}
 
 	// The relay's mu guards the rest.
 	ends map[uint64]*end // by channel
@@ -49,7 +50,7 @@ func (e *end) isLocal() bool { return e != nil && e.number != 0 }
 // Connect begins a client's session. needs returns why the client lacks a right. revoked reports whether its
 // credential was taken away: an end that leaves then has only a moment to return with another.
 func (ts *Tunnels) Connect(node Node, needs func(core.Right) error, revoked func() bool) *Session {
-	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), ends: map[uint64]*end{}}
+	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), taken: make(chan struct{}, 1), ends: map[uint64]*end{}}
 }
 
 // ConnectMember begins the session of another node's Trunk.
@@ -64,6 +65,9 @@ func (s *Session) Ready() <-chan struct{} { return s.ready }
 
 // Handle takes an edri.v1.TunnelPackets, and does not keep it. An error ends the session.
 func (s *Session) Handle(ctx context.Context, message []byte) error {
+	if err := s.awaitReader(ctx); err != nil {
+		return err
+	}
 	r, caughtUp := s.relay, false
 	return frames.EachPacket(message, func(p *frames.Packet) error {
 		r.mu.Lock()
