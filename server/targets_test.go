@@ -257,6 +257,30 @@ func TestGonePausesAPushAndSoDoesARestore(t *testing.T) {
 	restored.awaitBills(2)
 }
 
+func TestAnEventThatAlwaysGets503HoldsOnlyItsKey(t *testing.T) {
+	t.Parallel()
+	g, r := newGateOf(t, pushing(t)), newReceiver(t)
+	picky := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if body, _ := io.ReadAll(request.Body); strings.Contains(string(body), "refused") {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		} else {
+			r.Config.Handler.ServeHTTP(w, request)
+		}
+	}))
+	t.Cleanup(picky.Close)
+	s := ofType("bills", "order.placed", event.Target{Push: picky.URL})
+	s.OrderingKey, s.MaxDeliver = "/key", 1
+	g.subscribe(access.Admin, s)
+	g.emit("order.placed", `{"key":"a","refused":true}`)
+	await(g.ctx, t, "the outage", func() bool { return g.info("bills").TargetError != "" })
+	g.emit("order.placed", `{"key":"a"}`)
+	g.emit("order.placed", `{"key":"b"}`)
+	bill := g.awaitBills(1)[0]
+	if want := g.read(access.Admin, client.Query{Stream: "orders"})[2].Position; bill.Cause != want || g.info("bills").Dead > 0 {
+		t.Errorf("the bill is for position %d, want %d; %+v", bill.Cause, want, g.info("bills"))
+	}
+}
+
 func TestAReceiverAnswersRecordedAndUnrecordedRequests(t *testing.T) {
 	t.Parallel()
 	g, r := newGateOf(t, pushing(t)), newReceiver(t)

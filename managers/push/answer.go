@@ -1,7 +1,9 @@
 package push
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -10,6 +12,9 @@ import (
 	"github.com/edri-io/edri/internal/cehttp"
 	"github.com/edri-io/edri/managers"
 )
+
+// mediaPrefix begins the content type of each structured format of CloudEvents.
+const mediaPrefix = "application/cloudevents"
 
 // effectsOf returns the events in a receiver's answer as effects. For a request, the first one is the response.
 func effectsOf(d *managers.Delivery, header http.Header, body []byte) (effects managers.Effects, _ error) {
@@ -33,16 +38,16 @@ func effectsOf(d *managers.Delivery, header http.Header, body []byte) (effects m
 // eventsOf reads an answer in any mode of CloudEvents, with the streams that its events name in edristream.
 // An answer of another content type has no events.
 func eventsOf(header http.Header, body []byte) ([]event.Recorded, error) {
-	media, _, _ := strings.Cut(header.Get("Content-Type"), ";")
 	var texts []json.RawMessage
-	switch media = strings.ToLower(strings.TrimSpace(media)); {
+	switch media := mediaOf(header); {
 	case media == cehttp.MediaEvent && len(body) > 0:
 		texts = []json.RawMessage{body}
 	case media == cehttp.MediaBatch && len(body) > 0:
-		if err := json.Unmarshal(body, &texts); err != nil {
-			return nil, fmt.Errorf("a batch must be a JSON array: %w", err)
+		var err error
+		if texts, err = splitBatch(body); err != nil {
+			return nil, err
 		}
-	case strings.HasPrefix(media, "application/cloudevents") && len(body) > 0:
+	case strings.HasPrefix(media, mediaPrefix) && len(body) > 0:
 		return nil, fmt.Errorf("content type %q: only %s and %s are supported", media, cehttp.MediaEvent, cehttp.MediaBatch)
 	case len(header["Ce-Specversion"]) > 0:
 		e, err := cehttp.DecodeBinary(header, body)
@@ -55,9 +60,6 @@ func eventsOf(header http.Header, body []byte) ([]event.Recorded, error) {
 		stream, err := cehttp.DecodeHeader(event.AttrStream, header.Get("Ce-"+event.AttrStream))
 		return []event.Recorded{{Event: e, Stream: stream}}, err
 	}
-	if most := event.DefaultLimits().Ops - 1; len(texts) > most { // the acknowledgement is an operation too
-		return nil, event.TooLarge("events of a batch", int64(len(texts)), int64(most))
-	}
 	events := make([]event.Recorded, len(texts))
 	for i, text := range texts {
 		var err error
@@ -66,6 +68,35 @@ func eventsOf(header http.Header, body []byte) ([]event.Recorded, error) {
 		}
 	}
 	return events, nil
+}
+
+// splitBatch returns the elements of a batch. It stops at the limit: 4 MiB have room for millions of elements.
+func splitBatch(body []byte) (texts []json.RawMessage, _ error) {
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	if first, _ := decoder.Token(); first != json.Delim('[') || !json.Valid(body) {
+		return nil, errors.New("a batch must be a JSON array")
+	}
+	for most := event.DefaultLimits().Ops - 1; decoder.More(); { // the acknowledgement is an operation too
+		if len(texts) == most {
+			return nil, fmt.Errorf("a batch may have at most %d events", most)
+		}
+		var text json.RawMessage
+		if err := decoder.Decode(&text); err != nil {
+			return nil, err
+		}
+		texts = append(texts, text)
+	}
+	return texts, nil
+}
+
+// mayHaveEvents reports whether eventsOf looks at the body of an answer.
+func mayHaveEvents(header http.Header) bool {
+	return strings.HasPrefix(mediaOf(header), mediaPrefix) || len(header["Ce-Specversion"]) > 0
+}
+
+func mediaOf(header http.Header) string {
+	media, _, _ := strings.Cut(header.Get("Content-Type"), ";")
+	return strings.ToLower(strings.TrimSpace(media))
 }
 
 // setCause gives an event the ids and the trace of the delivered event, as a manager does, unless it has its own.

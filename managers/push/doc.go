@@ -6,7 +6,7 @@
 // member hands its deliveries back and leaves, so that a node which reaches the receiver gets them.
 //
 //	        no connection, 429, 503            backoff, Retry-After
-//	up ───────────────────────────▶ waiting ───────────────────────▶ probing: one delivery
+//	up ───────────────────────────▶ waiting ───────────────────────▶ probing: one request
 //	▲                                  ▲                               │  │
 //	│                                  └──────── still down ───────────┘  │
 //	└──────────────────────────────── any other outcome ──────────────────┘
@@ -15,6 +15,7 @@
 //
 //   - An event that the receiver could not get is never charged with an attempt. That also holds
 //     while the secret is missing or the maker lacks a right.
+//   - An event that always gets 429 or 503 does not stop events of other keys: probes take turns (probe.go).
 //   - No request leaves unsigned if the target has a secret.
 //   - The guard checks the address that is dialled, for each connection. Nothing resolves a name again
 //     after the check. There is no proxy, and no redirect is followed.

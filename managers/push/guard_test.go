@@ -21,7 +21,8 @@ func TestWhichAddressesAreAllowed(t *testing.T) {
 		{true, true}:  "10.1.2.3 172.16.0.1 192.168.1.1 100.64.0.1 203.0.113.9 2001:db8::1 fd12::1 ::ffff:10.0.0.1 64:ff9b::cb00:7109",
 		{false, true}: "127.0.0.1 127.9.9.9 ::ffff:127.0.0.1 fe80::7%eth0",
 		{false, false}: "::1 0.0.0.0 0.1.2.3 :: 169.254.169.254 ::ffff:169.254.169.254 64:ff9b::a9fe:a9fe ::7f00:1 fe80::1 fe80::1%eth0 " +
-			"224.0.0.1 ff02::1 255.255.255.255 fd00:ec2::254 fd00:ec2::254%eth0 100.100.100.200",
+			"224.0.0.1 ff02::1 255.255.255.255 fd00:ec2::254 fd00:ec2::254%eth0 100.100.100.200 " +
+			"::%lo ::1%lo ::ffff:0.0.0.0 ::ffff:169.254.169.254%eth0 ::ffff:100.100.100.200 64:ff9b::",
 	} {
 		for _, text := range strings.Fields(addresses) {
 			a := netip.MustParseAddr(text)

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -22,7 +23,7 @@ type harness struct {
 	*testing.T
 	managers.Cluster // Subscribe is not called
 	member           *Member
-	queue            chan managers.Delivery
+	ready            chan struct{} // has a token for each waiting delivery
 	conns            chan net.Conn
 	closed           chan struct{}
 	ended            chan error
@@ -32,6 +33,7 @@ type harness struct {
 	addresses []string // of the receiver's name
 	unplugged bool
 	dialled   []string
+	waiting   []managers.Delivery // by position
 	settled   []managers.Settlement
 	last      event.Position
 }
@@ -40,7 +42,7 @@ type harness struct {
 func inBubble(t *testing.T, cfg Config, receiver http.HandlerFunc, test func(*harness)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		h := &harness{T: t, queue: make(chan managers.Delivery, 1000), conns: make(chan net.Conn), closed: make(chan struct{}),
+		h := &harness{T: t, ready: make(chan struct{}, 1000), conns: make(chan net.Conn), closed: make(chan struct{}),
 			ended: make(chan error, 1), addresses: []string{"10.0.0.7"}}
 		target := event.Target{}
 		if cfg.Subscription.Target != nil {
@@ -122,14 +124,8 @@ func (h *harness) Consume(ctx context.Context, _ string, k managers.Consumer) er
 			for ctx.Err() == nil {
 				select {
 				case <-ctx.Done():
-				case d := <-h.queue:
-					limited, cancel := context.WithTimeout(context.Background(), k.Timeout)
-					if s := k.Handle(limited, d); s.Verb == hosted.GiveBack {
-						h.queue <- d
-					} else {
-						h.change(func() { h.settled = append(h.settled, s) })
-					}
-					cancel()
+				case <-h.ready:
+					h.deliver(k, h.takeOldest())
 				}
 			}
 		})
@@ -138,11 +134,39 @@ func (h *harness) Consume(ctx context.Context, _ string, k managers.Consumer) er
 	return nil
 }
 
+func (h *harness) deliver(k managers.Consumer, d managers.Delivery) {
+	ctx := context.Background()
+	if k.Await != nil {
+		ctx = k.Await(ctx, d)
+	}
+	ctx, cancel := context.WithTimeout(ctx, k.Timeout)
+	defer cancel()
+	if s := k.Handle(ctx, d); s.Verb == hosted.GiveBack {
+		h.put(d)
+	} else {
+		h.change(func() { h.settled = append(h.settled, s) })
+	}
+}
+
+func (h *harness) put(d managers.Delivery) {
+	h.change(func() {
+		at, _ := slices.BinarySearchFunc(h.waiting, d, func(a, b managers.Delivery) int { return cmp.Compare(a.Position, b.Position) })
+		h.waiting = slices.Insert(h.waiting, at, d)
+	})
+	h.ready <- struct{}{}
+}
+
+// takeOldest chooses as the leader does. The caller has taken a token of ready.
+func (h *harness) takeOldest() (d managers.Delivery) {
+	h.change(func() { d, h.waiting = h.waiting[0], h.waiting[1:] })
+	return d
+}
+
 // send delivers events, and waits until nothing moves.
 func (h *harness) send(events ...event.Event) {
 	for _, e := range events {
 		h.last++
-		h.queue <- managers.Delivery{Recorded: event.Recorded{Event: e, Position: h.last, Revision: 1, Stream: "orders"}, Subscription: "bills", Generation: 7}
+		h.put(managers.Delivery{Recorded: event.Recorded{Event: e, Position: h.last, Revision: 1, Stream: "orders"}, Subscription: "bills", Generation: 7})
 	}
 	synctest.Wait()
 }

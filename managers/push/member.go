@@ -104,10 +104,11 @@ func (m *Member) Run(ctx context.Context, c managers.Cluster) error {
 	cut, cutNow := context.WithCancel(context.WithoutCancel(ctx))
 	defer cutNow()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(cutAfter, cutNow) })()
-	var backoff time.Duration // 0: the receiver is up
+	var down *outage // nil: the receiver is up
+	var backoff time.Duration
 	for ctx.Err() == nil {
-		down, err := m.join(ctx, cut, c, backoff > 0)
-		switch {
+		var err error
+		switch down, err = m.join(ctx, cut, c, down); {
 		case err != nil || ctx.Err() != nil:
 			return err
 		case down == nil:
@@ -136,11 +137,13 @@ type outage struct {
 	why   error
 	until time.Time // by Retry-After; zero: not said
 	local bool      // nothing was sent, because of a secret or a right
+	// refused is the event that got 429 or 503, and so may be the cause; 0: no event reached the receiver.
+	refused event.Position
 }
 
-// join is a member until ctx ends or there is an outage, which it returns. A probe is a member for one
-// delivery. Requests end with cut.
-func (m *Member) join(ctx, cut context.Context, c managers.Cluster, probe bool) (down *outage, _ error) {
+// join is a member until ctx ends or there is an outage, which it returns. After the outage last, it is a
+// member for one request, the probe. Requests end with cut.
+func (m *Member) join(ctx, cut context.Context, c managers.Cluster, last *outage) (down *outage, _ error) {
 	if _, err := m.prepare(); err != nil {
 		return &outage{why: err, local: true}, nil
 	}
@@ -151,18 +154,8 @@ func (m *Member) join(ctx, cut context.Context, c managers.Cluster, probe bool) 
 		Member: m.cfg.Name, Answers: exactTypes(&s.Filter), Concurrency: min(s.MaxInFlight, maxConcurrency),
 		Timeout: s.AckWait, Grace: s.AckWait + cutAfter,
 	}
-	var idle *time.Timer
-	if probe {
-		k.Concurrency = 1
-		idle = time.AfterFunc(forgetAfter, func() { m.setTrouble(nil, 0) })
-		defer idle.Stop()
-	}
 	var mu sync.Mutex // guards down
 	k.Handle = func(ctx context.Context, d managers.Delivery) managers.Settlement {
-		if probe {
-			idle.Stop()
-			defer leave()
-		}
 		settlement, out := m.handle(ctx, cut, &d)
 		if out != nil {
 			leave()
@@ -173,6 +166,11 @@ func (m *Member) join(ctx, cut context.Context, c managers.Cluster, probe bool) 
 			}
 		}
 		return settlement
+	}
+	if last != nil {
+		idle := time.AfterFunc(forgetAfter, func() { m.setTrouble(nil, 0) })
+		defer idle.Stop()
+		k = probing(ctx, k, last.refused, func() { idle.Stop(); leave() })
 	}
 	err := c.Consume(ctx, s.Name, k)
 	return down, err

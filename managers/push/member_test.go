@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -62,7 +63,7 @@ func TestBadAnswersAreFailedAttempts(t *testing.T) {
 		"answered 101":                          raw("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n"),
 		"the answer of billing.test: event 1":   answers(200, "garbage", "Content-Type", cehttp.MediaEvent),
 		"must be a JSON array":                  answers(200, "{}", "Content-Type", cehttp.MediaBatch),
-		"events of a batch: 1000 is more than":  answers(200, "[0"+strings.Repeat(",0", 999)+"]", "Content-Type", cehttp.MediaBatch),
+		"a batch may have at most 999 events":   answers(200, "[0"+strings.Repeat(",0", 999)+"]", "Content-Type", cehttp.MediaBatch),
 		`"application/cloudevents+avro": only`:  answers(200, "x", "Content-Type", "application/cloudevents+avro"),
 		"the answer of billing.test: invalid: ": answers(200, "", "Ce-Specversion", "1.0"),
 	} {
@@ -158,9 +159,63 @@ func TestAnOutageOfAnHourCostsNoAttemptAndHasOneProbeAtATime(t *testing.T) {
 			}
 			down.Store(false)
 			h.change(func() { h.unplugged = false })
-			time.Sleep(longestWait + time.Second)
+			time.Sleep(longestWait + 2*time.Second)
 			if h.want(200, 0); h.member.Status().Trouble != "" || most.Load() < 2 {
 				h.Errorf("%d: afterwards: %d at a time, status %+v", status, most.Load(), h.member.Status())
+			}
+		})
+	}
+}
+
+func TestEventsThatAlwaysGet503DoNotStopTheOthers(t *testing.T) {
+	t.Parallel()
+	bad := order
+	bad.Type = "bad"
+	for _, count := range []int{1, 5} {
+		inBubble(t, Config{}, func(w http.ResponseWriter, r *http.Request) {
+			if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"bad"`) {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		}, func(h *harness) {
+			h.send(slices.Repeat([]event.Event{bad}, count)...)
+			time.Sleep(5 * time.Minute)
+			h.send(order)
+			if count == 1 {
+				time.Sleep(longestWait + time.Second) // the next probe takes it
+			} else {
+				time.Sleep(time.Hour) // each of 120 probes takes it with a chance of 1 in 5
+			}
+			h.want(1, 0)
+		})
+	}
+}
+
+func TestARequestThatCannotBeWrittenIsNoOutage(t *testing.T) {
+	t.Parallel()
+	inBubble(t, Config{Subscription: event.Subscription{Target: &event.Target{Binary: true}}}, answers(200, ""), func(h *harness) {
+		bad := order
+		bad.DataContentType = "text/plain; a=\"\x7f\""
+		h.send(bad, order)
+		time.Sleep(time.Second)
+		h.want(1, 1)
+	})
+}
+
+// Not parallel: it counts the allocations of the whole process.
+func TestAnswersThatAreOfNoUseTakeLittleMemory(t *testing.T) {
+	body := []byte("[0" + strings.Repeat(",0", 2<<20-2) + "]")
+	for media, most := range map[string]uint64{"text/html": maxAnswerBytes / 2, cehttp.MediaBatch: 12 * maxAnswerBytes} {
+		inBubble(t, Config{}, func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			w.Header().Set("Content-Type", media)
+			_, _ = w.Write(body)
+		}, func(h *harness) {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			h.send(order)
+			runtime.ReadMemStats(&after)
+			if got, s := after.TotalAlloc-before.TotalAlloc, h.member.Status(); got > most || s.Succeeded+s.Failed != 1 {
+				h.Errorf("%s: allocated %d bytes, want at most %d; status %+v", media, got, most, s)
 			}
 		})
 	}
@@ -185,8 +240,8 @@ func TestRetryAfterIsKept(t *testing.T) {
 			h.send(order)
 			time.Sleep(48 * time.Hour)
 			h.want(1, 0)
-			if got := times[1].Sub(times[0]); got != want {
-				h.Errorf("Retry-After %s: waited %v, want %v", text, got, want)
+			if got := times[1].Sub(times[0]); got != want+othersFirst {
+				h.Errorf("Retry-After %s: waited %v, want %v", text, got, want+othersFirst)
 			}
 		})
 	}
@@ -199,7 +254,7 @@ func TestTheTroubleEndsWhenOtherNodesHaveTakenTheEvents(t *testing.T) {
 		if s := h.member.Status(); !s.Alarm {
 			h.Errorf("status %+v, want an alarm", s)
 		}
-		<-h.queue
+		<-h.ready
 		time.Sleep(3 * time.Minute)
 		if s := h.member.Status(); s.Alarm || s.Trouble != "" {
 			h.Errorf("status %+v, want no trouble", s)
@@ -211,8 +266,8 @@ func TestGoneEndsTheMemberAndCostsNoAttempt(t *testing.T) {
 	t.Parallel()
 	inBubble(t, Config{}, answers(410, ""), func(h *harness) {
 		h.send(orders(3)...)
-		if err := <-h.ended; !errors.Is(err, ErrGone) || len(h.queue) != 3 {
-			h.Errorf("got %v with %d events left", err, len(h.queue))
+		if err := <-h.ended; !errors.Is(err, ErrGone) || len(h.ready) != 3 {
+			h.Errorf("got %v with %d events left", err, len(h.ready))
 		}
 	})
 }
@@ -223,8 +278,8 @@ func TestAnEndingMemberHandsSlowRequestsBack(t *testing.T) {
 		h.send(order)
 		began := time.Now()
 		h.stop()
-		if err := <-h.ended; err != nil || time.Since(began) != cutAfter || len(h.queue) != 1 {
-			h.Errorf("got %v after %v with %d events left", err, time.Since(began), len(h.queue))
+		if err := <-h.ended; err != nil || time.Since(began) != cutAfter || len(h.ready) != 1 {
+			h.Errorf("got %v after %v with %d events left", err, time.Since(began), len(h.ready))
 		}
 	})
 }

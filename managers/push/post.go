@@ -48,17 +48,18 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 		return none, &outage{why: err, local: true}, nil
 	}
 	// The transport tries another connection if the receiver has closed an idle one. The last try counts.
-	var connected atomic.Bool
+	// A request that the transport refuses to write is no outage: it asks for no connection.
+	var connecting atomic.Bool
 	request, err := m.newRequest(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn: func(string) { connected.Store(false) },
-		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+		GetConn: func(string) { connecting.Store(true) },
+		GotConn: func(httptrace.GotConnInfo) { connecting.Store(false) },
 	}), d, keys)
 	if err != nil {
 		return none, nil, err
 	}
 	answer, err := m.transport.RoundTrip(request)
 	switch {
-	case err != nil && !connected.Load():
+	case err != nil && connecting.Load():
 		if ctx.Err() != nil {
 			err = errors.New("timeout")
 		}
@@ -72,18 +73,22 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 		return none, &outage{why: ErrGone}, nil
 	case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable:
 		why := fmt.Errorf("%s answered %d %s to the event at position %d", m.host, status, http.StatusText(status), d.Position)
-		return none, &outage{why: why, until: time.Now().Add(retryAfter(answer.Header))}, nil
+		return none, &outage{why: why, until: time.Now().Add(retryAfter(answer.Header)), refused: d.Position}, nil
 	case status/100 != 2:
 		return none, nil, m.failure(answer)
 	}
-	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes+1))
-	switch {
+	var body bytes.Buffer
+	into := io.Discard
+	if mayHaveEvents(answer.Header) {
+		into = &body
+	}
+	switch size, err := io.Copy(into, io.LimitReader(answer.Body, maxAnswerBytes+1)); {
 	case err != nil:
 		return none, nil, m.unanswered(ctx, err)
-	case len(body) > maxAnswerBytes:
+	case size > maxAnswerBytes:
 		return none, nil, fmt.Errorf("the answer of %s is larger than %s", m.host, event.FormatSize(maxAnswerBytes))
 	}
-	effects, err := effectsOf(d, answer.Header, body)
+	effects, err := effectsOf(d, answer.Header, body.Bytes())
 	if err != nil {
 		return none, nil, fmt.Errorf("the answer of %s: %w", m.host, err)
 	}
