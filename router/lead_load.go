@@ -41,11 +41,15 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	if err := q.loadBarriers(v); err != nil {
 		return err
 	}
+	pending := stateSuspect
+	if t := s.Config.Target; t != nil && t.Push != "" {
+		pending = stateReady // they may wait for their receiver through many leaders, and an outage must make no dead letters
+	}
 	for p, err := range PendingOf(v, s.Generation) {
 		if err != nil {
 			return err
 		}
-		it := &item{position: p.Position, key: p.Key, attempts: p.Attempts, state: stateSuspect}
+		it := &item{position: p.Position, key: p.Key, attempts: p.Attempts, state: pending}
 		if p.Due != 0 {
 			it.state = stateWaiting
 		}

@@ -16,6 +16,7 @@ import (
 
 // A subscription with a target is delivered like any other: each node joins it as a member (package
 // server). The router only keeps the target, lists such subscriptions, and says when one has changed.
+// One rule differs: a new leader counts no attempt for the pending events of a push (lead_load.go).
 //
 // A config without the field target keeps the stored target, so that older clients do not drop it.
 // An empty target removes it. Whoever sends a target becomes its maker, unless it is the stored target

@@ -90,3 +90,29 @@ func TestAnUpdateNeedsTheRightsToTheTargetThatApplyFinds(t *testing.T) {
 		}
 	}
 }
+
+// While a receiver is down, the nodes hand its events back under each leader.
+func TestNewLeadersCountNoAttemptsForAPush(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	config := leasing()
+	config.MaxDeliver, config.Target = 2, pushingTo("https://a.example").Target
+	s.subscribe("s", config)
+	s.append("a", "a", "a")
+	for range 5 {
+		m := s.join("s", "m", 3)
+		s.wait(adoptionTime + checkpointTick)
+		m.gets("1 2 3")
+		m.m.Leave(true)
+		s.elect()
+	}
+	keeps := s.join("s", "keeps", 1)
+	s.wait(adoptionTime)
+	keeps.gets("1")
+	s.elect()
+	s.rejoin(keeps, "s", 0)
+	other := s.join("s", "other", 3)
+	s.wait(adoptionTime)
+	other.gets("2 3")
+	keeps.acks(1)
+}
