@@ -98,6 +98,9 @@ func (g Grant) check() error {
 			if strings.HasSuffix(name, "**") {
 				return event.Errorf(event.CodeInvalid, "%q ends in more than one *", name)
 			}
+			if object == core.URLs && !namesWholeHosts(name) {
+				return event.Errorf(event.CodeInvalid, "%q must have a scheme and a whole host, as https://billing.example.org/* has; * alone stands for all URLs", name)
+			}
 		}
 	}
 	if len(g.May) == 0 {
@@ -109,6 +112,21 @@ func (g Grant) check() error {
 		}
 	}
 	return nil
+}
+
+// namesWholeHosts reports whether a pattern of URLs allows all hosts, or one. The pattern https://a.example*
+// would also allow https://a.example.net, which is somebody else's host.
+func namesWholeHosts(pattern string) bool {
+	prefix, open := strings.CutSuffix(pattern, "*")
+	scheme, rest, found := strings.Cut(prefix, "://")
+	if !found || scheme != "http" && scheme != "https" {
+		return pattern == "*"
+	}
+	if end := strings.IndexAny(rest, "/?"); end >= 0 {
+		rest, open = rest[:end], false
+	}
+	port := strings.LastIndex(rest, ":") > strings.LastIndex(rest, "]") && strings.Contains(rest, "[") == strings.Contains(rest, "]")
+	return !strings.ContainsAny(rest, "*@") && (!open || rest == "" || port)
 }
 
 func join[T ~string](list []T) string {

@@ -71,6 +71,8 @@ func checkReceiver(receiver string) error {
 	switch {
 	case err != nil || u.Hostname() == "" || !strings.HasPrefix(receiver, "http://") && !strings.HasPrefix(receiver, "https://"):
 		return Errorf(CodeInvalid, "push: must be a URL that begins with https:// or http://, such as https://billing.example.org/events")
+	case strings.HasSuffix(u.Host, ":"): // as from a variable that is not set; the default port would be a guess
+		return Errorf(CodeInvalid, "push: the URL has no port after the colon")
 	case u.User != nil:
 		return Errorf(CodeInvalid, "push: the URL has a user or a password, which every reader of the subscription would see; use a secret")
 	case strings.ContainsFunc(receiver, func(r rune) bool { return r <= ' ' || r > '~' || r == '#' }):

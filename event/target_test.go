@@ -20,7 +20,7 @@ func TestWrongTargetsAreRefused(t *testing.T) {
 		"use a secret":       {{Push: "https://ann:hunter2@example.org"}, {Push: "https://example.org@other.example/"}},
 		"percent-encode":     {{Push: url + "#a"}, {Push: url + "/a b"}, {Push: url + "/ä"}},
 		"has ..":             {{Push: url + "/../admin"}, {Push: url + "/%2e%2E/admin"}, {Push: url + "/..%2fadmin"}, {Push: url + "/..;/admin"}, {Push: url + `/..\admin`}},
-		"port":               {{Push: "http://example.org:0"}, {Push: "http://example.org:65536"}},
+		"port":               {{Push: "http://example.org:0"}, {Push: "http://example.org:65536"}, {Push: "http://example.org:/events"}},
 		"too_large":          {{Push: url + strings.Repeat("a", 2048)}},
 		"start_workflow":     {{StartWorkflow: "a\x00"}},
 	} {
