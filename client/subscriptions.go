@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -220,10 +221,18 @@ func (c *Client) changeSubscription(ctx context.Context,
 		return err
 	})
 	if err != nil {
-		return info, unsure, err
+		return info, unsure, explainUnknownTarget(err)
 	}
 	info, err = newSubscriptionInfo(m)
 	return info, unsure, tookEffect(err)
+}
+
+// explainUnknownTarget replaces the error with which a node of an earlier release refuses a config's target.
+func explainUnknownTarget(err error) error {
+	if event.CodeOf(err) == event.CodeInvalid && strings.HasSuffix(err.Error(), "config: not a valid protobuf message: unknown field 17") {
+		return event.Errorf(event.CodeInvalid, "target: a node runs a release that cannot push, start runs or signal; upgrade all nodes first")
+	}
+	return err
 }
 
 // Subscription returns one subscription, or not_found.

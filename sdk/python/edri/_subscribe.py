@@ -86,8 +86,6 @@ def subscribe(
         with suppress(Error):  # the write has taken effect
             found = get()
         break
-    if found and named.get("target") and "target" not in found["config"]:
-        raise Error("invalid", f"subscription {name} was made without its target: upgrade the nodes, and call again")
     for warning in found.get("warnings", []):
         logger.warning("subscription %s may select nothing: %s", name, warning)
 

@@ -74,8 +74,6 @@ export async function subscribe(
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));
     }
   }
-  if (found.config && !found.config.target && targetText(target) !== targetText())
-    throw new EdriError("invalid", `subscription ${name} was made without its target: upgrade the nodes, and call again`);
   for (const warning of found.warnings ?? []) warn(`may select nothing: ${warning}`);
 }
 
