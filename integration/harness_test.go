@@ -53,7 +53,7 @@ func otherRole() func() error {
 		env string
 		run func(string) error
 	}{{sleeperEnv, runSleeper}, {workerEnv, runWorker}, {mortalEnv, runMortal}, {memberEnv, runMember}, {flowEnv, runFlows},
-		{bridgeEnv, runBridge}} {
+		{bridgeEnv, runBridge}, {tunnelsEnv, runTunnelHandlers}} {
 		if value := os.Getenv(role.env); value != "" {
 			return func() error { return role.run(value) }
 		}
