@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -46,7 +47,7 @@ func (c *claim) giveUp(config *event.Subscription, id uint64) error {
 	}
 	c.tx.Delete(eventKey(kindPending, c.generation, c.position))
 	c.tx.Note(noteDone{c.generation, c.position, c.verb, true, c.bar(config)})
-	if err := givenUp(c.tx, id, c.position); err != nil {
+	if err := givenUp(c.tx, id, c.position, c.verb != verbPark && forward.IsSubscription(config.Name)); err != nil {
 		return fmt.Errorf("keep that a request was given up: %w", unforeseen{err})
 	}
 	return nil

@@ -34,7 +34,7 @@ func (s *stage) link(subscriptions ...string) {
 	s.Helper()
 	s.raw(core.FeatureCommit(feature.ForwardedRequests, 0))
 	for _, name := range subscriptions {
-		s.subscribe(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second)})
+		s.subscribe(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second), Backoff: []int64{int64(time.Second)}})
 	}
 }
 
@@ -166,6 +166,26 @@ func TestAClaimedRequestWaitsForItsClusterWhileOthersGoOn(t *testing.T) {
 	a.gets("1#3") // one attempt for the broken connection, one for the leader; waiting costs none
 	s.wait(time.Minute)
 	s.expectResponse(p, "expired")
+}
+
+func TestALineThatKeepsBreakingNeitherSlowsNorFailsClaimedRequests(t *testing.T) {
+	t.Parallel()
+	s := newLinkedStage(t, shared)
+	first, second := s.ask("first", time.Hour), s.ask("second", time.Hour)
+	for attempt := range 100 {
+		a := s.carrierTo(shared, siteA, 2)
+		if len(a.held) != 2 {
+			t.Fatalf("attempt %d has %d requests, want both", attempt+1, len(a.held))
+		}
+		a.claims(first, "")
+		a.m.Leave(false)
+		for _, wait := range []time.Duration{adoptionTime, time.Second} {
+			s.pass(wait)
+			s.run()
+		}
+	}
+	s.expectResponse(first, "open")
+	s.expectResponse(second, answerType) // no cluster has begun it
 }
 
 func TestARequestNeverGoesToAClusterOnItsRoute(t *testing.T) {

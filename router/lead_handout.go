@@ -153,7 +153,12 @@ const loneAttempts = 2
 // loneFrom is loneAttempts, or less if max_deliver is so low that the last two attempts
 // would not be alone. An event that failed beside the one that kills nodes is counted once
 // more when its own turn comes, and has one attempt left then.
-func (q *queue) loneFrom() int { return max(0, min(loneAttempts, q.Config.MaxDeliver-2)) }
+func (q *queue) loneFrom() int {
+	if q.forwards {
+		return q.Config.MaxDeliver // its members are lost with their lines, whatever they carry
+	}
+	return max(0, min(loneAttempts, q.Config.MaxDeliver-2))
+}
 
 // fail commits a failed attempt of events whose leases are over.
 func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason string) {

@@ -31,10 +31,11 @@ func parseUnanswered(row []byte) (unanswered, error) {
 func unansweredKey(p event.Position) []byte { return numberKey(kindUnanswered, uint64(p)) }
 
 // givenUp keeps that a subscription gave an event up, if that is a request whose caller
-// waits.
-func givenUp(tx *core.Tx, id uint64, p event.Position) error {
+// waits. exhausted: a link has used up its attempts. If a cluster has claimed the request, it may have had
+// its effect there, so the caller hears of no failure.
+func givenUp(tx *core.Tx, id uint64, p event.Position, exhausted bool) error {
 	r, ok, err := getRequest(tx, p)
-	if !ok || err != nil || r.state != requestOpen {
+	if !ok || err != nil || r.state != requestOpen || exhausted && !r.holder.IsZero() {
 		return err
 	}
 	tx.Put(unansweredKey(p), unanswered{id}.append(nil))

@@ -40,7 +40,7 @@ func subscription(name string, patterns []string, description string) event.Subs
 		Name: name, Filter: forward.Requests(patterns...), Description: description, MaxInFlight: 100_000,
 		// A request that a silent site has not claimed goes to another site after this time.
 		AckWait: 10 * time.Second,
-		// Broken connections count as attempts. They should not give up a request that may have had its effect.
+		// Broken connections count as attempts. After the last, a claimed request waits for its deadline.
 		MaxDeliver: 100, Backoff: []time.Duration{200 * time.Millisecond, time.Second},
 	}
 }
