@@ -14,22 +14,24 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/schema"
 )
+
+// peerConfigs returns the settings of a cluster's nodes.
+func peerConfigs(t *testing.T, nodes int) (configs []Config) {
+	peers := make([]Peer, nodes)
+	for i := range peers {
+		cfg := single(t)
+		cfg.NodeID, cfg.Peers = fmt.Sprint("n", i+1), peers
+		configs, peers[i] = append(configs, cfg), Peer{cfg.NodeID, cfg.RaftListen}
+	}
+	return configs
+}
 
 // Three of five nodes stop. The caller and the handler are at the other two.
 func TestALiveTunnelFlowsWithoutALeader(t *testing.T) {
 	t.Parallel()
-	var configs []Config
-	var peers []Peer
-	for i := range 5 {
-		cfg := single(t)
-		cfg.NodeID = fmt.Sprint("n", i+1)
-		configs, peers = append(configs, cfg), append(peers, Peer{cfg.NodeID, cfg.RaftListen})
-	}
 	var nodes []running
-	for _, cfg := range configs {
-		cfg.Peers = peers
+	for _, cfg := range peerConfigs(t, 5) {
 		nodes = append(nodes, start(t, cfg))
 	}
 	for _, n := range nodes {
@@ -48,7 +50,6 @@ func TestALiveTunnelFlowsWithoutALeader(t *testing.T) {
 	}
 	u := tunneler{t, ctx, at(nodes[0]), at(nodes[1])}
 	typ := u.serve(echoText)
-	testWriteTunnel(u, client.TunnelOptions{})
 	kept := u.open(typ, client.TunnelOptions{Kept: true})
 	u.echoes(kept, "between two nodes")
 	u.ok(kept.Close())
@@ -66,6 +67,18 @@ func TestALiveTunnelFlowsWithoutALeader(t *testing.T) {
 	u.ok(u.handler.Close()) // nobody could commit its end
 }
 
+func TestTunnelsPassBetweenTheNodesOfAClosedCluster(t *testing.T) {
+	t.Parallel()
+	configs := peerConfigs(t, 3)
+	second, third := start(t, configs[1]), start(t, configs[2])
+	g := newGateOf(t, configs[0])
+	g.bind("caller", access.Writer)
+	g.bind("handler", access.Worker)
+	u := tunneler{t, g.ctx, g.with(g.tokens["caller"], second), g.with(g.tokens["handler"], third)}
+	testWriteTunnel(u, client.TunnelOptions{})
+	u.echoes(u.open(u.serve(echoText), client.TunnelOptions{Kept: true}), "a")
+}
+
 // TestRevokedEnd in package tunnels measures how soon the other end learns it.
 func TestARevokedTokenEndsItsTunnels(t *testing.T) {
 	t.Parallel()
@@ -76,13 +89,15 @@ func TestARevokedTokenEndsItsTunnels(t *testing.T) {
 			g.bind("caller", access.Writer)
 			g.bind("handler", access.Worker)
 			tokens := map[string]string{"caller": g.tokens["caller"], "handler": g.tokens["handler"]}
-			u := tunneler{t, g.ctx, g.with(tokens["caller"]), g.with(tokens["handler"])}
+			u := tunneler{t, g.ctx, g.with(tokens["caller"], g.running), g.with(tokens["handler"], g.running)}
 			causes := make(chan error, 1)
-			c := u.open(u.serve(func(ctx context.Context, h *textHandler) error {
+			typ := newTunnelType[string, string]()
+			serveTunnels(u, typ, managers.Config{}, func(ctx context.Context, h *textHandler) error {
 				err := echoText(ctx, h)
 				causes <- err
 				return err
-			}), client.TunnelOptions{Kept: kept})
+			})
+			c := u.open(typ, client.TunnelOptions{Kept: kept})
 			u.echoes(c, "a")
 			stream := fmt.Sprintf("edri/tunnel/%d/in", c.ID())
 			if len(g.read("reader", client.Query{StreamPrefix: "edri"})) > 0 || kept && len(g.read(access.Admin, client.Query{Stream: stream})) != 1 {
@@ -99,8 +114,7 @@ func TestARevokedTokenEndsItsTunnels(t *testing.T) {
 			}
 			if kept && side == "handler" { // the next attempt gets the tunnel
 				u.handler = g.admin
-				serveTunnels(u, schema.Tunnel[string, string](must[client.TunnelInfo](t)(g.admin.TunnelInfo(g.ctx, c.ID())).Type),
-					managers.Config{}, echoText)
+				serveTunnels(u, typ, managers.Config{}, echoText)
 				u.echoes(c, "b")
 			} else if err := c.Wait(); event.CodeOf(err) != want["caller"] {
 				t.Errorf("%s caller, after the %s was revoked: %v", kind, side, err)
@@ -112,9 +126,9 @@ func TestARevokedTokenEndsItsTunnels(t *testing.T) {
 	}
 }
 
-// with returns a client that always has this token.
-func (g *gate) with(token string) *client.Client {
-	c := must[*client.Client](g.T)(client.New(client.Config{Servers: []string{g.URL()}, Token: func(context.Context) (string, error) { return token, nil }}))
+// with returns a client of a node that always has this token.
+func (g *gate) with(token string, at running) *client.Client {
+	c := must[*client.Client](g.T)(client.New(client.Config{Servers: []string{at.URL()}, Token: func(context.Context) (string, error) { return token, nil }}))
 	g.Cleanup(func() { _ = c.Close() })
 	return c
 }

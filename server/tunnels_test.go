@@ -129,26 +129,31 @@ func echoText(_ context.Context, t *textHandler) error {
 
 func TestTunnels(t *testing.T) {
 	t.Parallel()
-	c, ctx := withKeys(t)
+	c, _ := withKeys(t)
+	ctx := t.Context()
 	for name, test := range map[string]func(tunneler, client.TunnelOptions){
-		"messages and half-close":     testHalfClose,
-		"bytes in both directions":    testBytesBothWays,
-		"two callers with one key":    testTwoCallers,
-		"input without attaching":     testWriteTunnel,
-		"a problem":                   testTunnelProblem,
-		"a failed handler":            testFailedHandler,
-		"a rejected tunnel":           testRejectedTunnel,
-		"effects":                     testTunnelEffects,
-		"closing":                     testClosing,
-		"limits of the subscription":  testTunnelsOutsideLimits,
-		"a manager that stops":        testManagerStops,
-		"no handler":                  testNoTunnelHandler,
-		"a second subscription":       testSecondSubscription,
-		"a file is sent for each try": testRepeatedInput,
+		"messages and half-close":      testHalfClose,
+		"bytes in both directions":     testBytesBothWays,
+		"two callers with one key":     testTwoCallers,
+		"input without attaching":      testWriteTunnel,
+		"a problem":                    testTunnelProblem,
+		"a failed handler":             testFailedHandler,
+		"a rejected tunnel":            testRejectedTunnel,
+		"effects":                      testTunnelEffects,
+		"closing":                      testClosing,
+		"limits of the subscription":   testTunnelsOutsideLimits,
+		"a manager that stops":         testManagerStops,
+		"no handler":                   testNoTunnelHandler,
+		"a second subscription":        testSecondSubscription,
+		"a handler that stops reading": testHandlerStopsReading,
+		"many at once":                 testManyTunnels,
+		"a file is sent for each try":  testRepeatedInput,
 	} {
 		for kind, kept := range map[string]bool{"live": false, "kept": true} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				t.Parallel()
+				ctx, cancel := context.WithTimeout(ctx, time.Minute)
+				defer cancel()
 				test(tunneler{t, ctx, c, c}, client.TunnelOptions{Kept: kept})
 			})
 		}
@@ -438,6 +443,43 @@ func testRepeatedInput(t tunneler, o client.TunnelOptions) {
 		}
 		return h.Send("stored")
 	}), o), "stored")
+}
+
+// The caller's window is full when the handler returns. All of the handler's output still arrives.
+func testHandlerStopsReading(t tunneler, o client.TunnelOptions) {
+	c := t.open(t.serve(func(_ context.Context, h *textHandler) error {
+		_, err := h.Next()
+		return errors.Join(err, h.Send("that is enough"))
+	}), o)
+	failed := make(chan error)
+	go func() {
+		var err error
+		for err == nil {
+			err = c.Send(strings.Repeat("x", 10_000))
+			time.Sleep(time.Millisecond) // a kept tunnel has a limit
+		}
+		failed <- err
+	}()
+	t.receives(c, "that is enough")
+	if err := <-failed; err != io.ErrClosedPipe {
+		t.Errorf("Send ends with %v", err)
+	}
+}
+
+// The callers have sent everything and closed their direction before a handler attaches.
+func testManyTunnels(t tunneler, o client.TunnelOptions) {
+	typ, message := newTunnelType[string, string](), strings.Repeat("x", 50_000)
+	serveTunnels(t, typ, managers.Config{}, echoText)()
+	var callers []*textCaller
+	for range 40 {
+		c := t.open(typ, o)
+		t.ok(errors.Join(c.Send(message), c.CloseSend()))
+		callers = append(callers, c)
+	}
+	serveTunnels(t, typ, managers.Config{Concurrency: 8}, echoText)
+	for _, c := range callers {
+		t.receives(c, message)
+	}
 }
 
 func testTunnelTypes(t tunneler) {
