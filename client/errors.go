@@ -34,6 +34,9 @@ func fromRPC(err error) *event.Error {
 		if refused := refusalOfTLS(err); refused != nil {
 			return event.Errorf(event.CodeUnavailable, "%v", refused)
 		}
+		if rpc.Code() == connect.CodeUnimplemented { // another node may know the call
+			return event.Errorf(event.CodeUnavailable, "%s; check the address, and upgrade the node if it runs an older version", rpc.Message())
+		}
 		return event.Errorf(event.CodeUnavailable, "%s", rpc.Message()) // without connect's own code
 	}
 	if rpc.Code() == connect.CodeUnimplemented {
