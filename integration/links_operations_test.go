@@ -1,6 +1,8 @@
 package integration
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,6 +34,28 @@ func TestALinkWorksBehindNginx(t *testing.T) {
 	other := newLinked(t, "other", 1)
 	other.do("links create hq --send order.* --to " + nginx.Proxy(t, hq.address()))
 	other.awaitLink("hq", client.LinkDown, "grpc_pass")
+}
+
+// Only a follower has the file, and its cluster lets nobody in without a credential.
+func TestAnyNodeDefinesTheLinksOfItsFileOrRaisesAnAlarm(t *testing.T) {
+	t.Parallel()
+	hq, site := newLinked(t, "hq", 1), newLinked(t, "site", 3)
+	site.order(10)
+	site.do("roles bind anonymous reader")
+	site.do("roles unbind anonymous admin")
+	file := linksFile(t, "{name: hq, to: '%s', send: order.*, from: first}, {name: wrong, to: '%[1]s', send: a*b}", hq.address())
+	follower := notLeader(t, site.Cluster)
+	must(t, follower.Kill())
+	follower.SetArgs(func(args []string) []string { return append(args, "--config", file) })
+	site.restart()
+	hq.hasOrders(site)
+	site.await(func() error {
+		status, err := follower.Status(site.ctx)
+		if alarms := strings.Join(status.Alarms, "; "); err == nil && !strings.Contains(alarms, `link wrong of the node's file: invalid: pattern "a*b"`) {
+			err = fmt.Errorf("the alarms are %q", alarms)
+		}
+		return err
+	})
 }
 
 func TestALeaderWithoutTheSecretSaysSoAndGoesOnWhenItComes(t *testing.T) {
@@ -116,16 +140,23 @@ func TestALinkIsResumedAfterARestore(t *testing.T) {
 
 func TestARestoredCopyBesideItsOriginalDisturbsNoLink(t *testing.T) {
 	t.Parallel()
-	hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
-	edge.link("hq", hq.address(), bothWays)
+	hq := newLinked(t, "hq", 1)
+	file := linksFile(t, "{name: hq, to: '%s', send: order.*, receive: order.*}", hq.address())
+	edge := newLinked(t, "edge", 1, "--config", file)
+	edge.awaitLink("hq", client.LinkConnected, "")
 	edge.order(10)
 	backup := filepath.Join(t.TempDir(), "backup.edri")
 	edge.do("backup --quiet " + backup)
-	c := prepare(t, 1)
+	c := prepare(t, 1, "--config", linksFile(t, "{name: hq, to: '%s', send: order.*, rate: 1MiB}", hq.address()))
 	restoreInto(t, c, backup)
 	trial := linkedOf(t, "trial", c)
 	trial.order(10)
-	trial.awaitLink("hq", client.LinkPaused, "restored")
+	trial.await(func() error { // the node's file does not resume the link
+		if l := trial.awaitLink("hq", client.LinkPaused, "restored"); l.Config.Rate == 0 {
+			return errors.New("the link of the file is not defined")
+		}
+		return nil
+	})
 	trial.do("links rm hq") // a test's clean-up must not reach the original's link
 
 	edge.order(10)
@@ -134,6 +165,14 @@ func TestARestoredCopyBesideItsOriginalDisturbsNoLink(t *testing.T) {
 	edge.hasOrders(hq)
 	hq.hasExactly(trial, nil)
 	trial.hasExactly(hq, nil)
+}
+
+// linksFile writes a node's file with the given entries of links.
+func linksFile(t *testing.T, format string, args ...any) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "edri.yaml")
+	must(t, os.WriteFile(file, fmt.Appendf(nil, "links: ["+format+"]\n", args...), 0o600))
+	return file
 }
 
 // restoreInto restores a backup as the only node of a cluster, and starts it.
@@ -161,7 +200,7 @@ func TestALinkWaitsUntilTheOtherSideIsUpgraded(t *testing.T) {
 	}
 	hq, edge := linkedOf(t, "hq", c), newLinked(t, "edge", 1)
 	hq.restart()
-	if out := hq.try("links ls"); out.code == 0 || !strings.Contains(out.stderr, "upgrade") {
+	if out := edri(t, hq.address(), nil, "links", "ls", "--timeout", "5s"); out.code == 0 || !strings.Contains(out.stderr, "upgrade") {
 		t.Errorf("links ls at the release: got %+v, want the advice to upgrade", out)
 	}
 	edge.do("links create hq --send order.* --to " + hq.address())

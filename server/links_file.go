@@ -130,8 +130,9 @@ func (s *Server) defineLink(ctx context.Context, l fileLink) error {
 	}
 	_, err = c.EnsureLink(ctx, l.name, l.config, from)
 	_ = c.Close() // it has no open commits
-	if err == nil {
-		<-ctx.Done()
+	if err != nil {
+		return fmt.Errorf("define link %s of the node's file: %w", l.name, err)
 	}
-	return err
+	<-ctx.Done()
+	return nil
 }

@@ -64,7 +64,8 @@ func (s *Server) startManagers() (*runningManagers, error) {
 	r := &runningManagers{stop: cancel, list: list}
 	r.running.Go(func() { s.targets.run(ctx) })
 	for _, l := range s.cfg.links {
-		r.running.Go(func() { s.runAgain(ctx, "link "+l.name+" of the file", func() error { return s.defineLink(ctx, l) }) })
+		// The connector clears the alarms whose subjects begin with "link ".
+		r.running.Go(func() { s.runAgain(ctx, "the file's link "+l.name, func() error { return s.defineLink(ctx, l) }) })
 	}
 	r.running.Go(func() { s.runAgain(ctx, "requests of links", func() error { return s.connector.Run(ctx) }) })
 	if len(list) == 0 && len(s.services) == 0 {
