@@ -53,6 +53,10 @@ func TestCommandsOfTheLinksPageRun(t *testing.T) {
 		"! edri --server $paris events query --stream order/b1 | grep order.placed",
 		"edri --server $hub retention show | grep 7d",
 		"edri --server $hq events query --stream sale/1 -o jsonl | grep edriorigin | grep edriroute",
+		"edri --server $shop streams purge --stream-prefix sale/",
+		"edri --server $shop events append --source /shop --type sale.made --stream sale/2",
+		"edri --server $hq events tail --stream sale/2 --from 1 --limit 1",
+		"edri --server $hq events query --stream sale/1 | grep sale.made",
 	)
 	free := freeAddressesFor(t, slices.Concat(commands, texts)...)
 	s := newShell(t)
