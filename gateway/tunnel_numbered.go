@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
@@ -177,23 +178,35 @@ func (s *tunnelSocket) forward(input <-chan numbered) {
 // confirm waits until all input is safe, and tells the client its last number.
 func (s *tunnelSocket) confirm() (uint64, error) {
 	n, err := s.tunnel.Flush()
-	if err == nil && s.conn.Write(encoded(numbered{Have: &n}), false) != nil {
-		err = errClientLeft
+	if err == nil {
+		err = s.write(encoded(numbered{Have: &n}))
 	}
 	return n, err
+}
+
+// write sends a message. If that fails, the client may have said goodbye, which the reader gets a moment to report.
+func (s *tunnelSocket) write(message []byte) error {
+	if s.conn.Write(message, false) == nil {
+		return nil
+	}
+	select {
+	case <-s.ctx.Done():
+	case <-time.After(time.Second):
+	}
+	return errClientLeft
 }
 
 // writeNumbered sends the handler's messages to the client, and returns why the tunnel has ended.
 func (s *tunnelSocket) writeNumbered() error {
 	for {
 		m, err := s.next()
-		if errors.Is(err, io.EOF) && s.conn.Write(encoded(numbered{End: true}), false) != nil {
+		if errors.Is(err, io.EOF) && s.write(encoded(numbered{End: true})) != nil {
 			return errClientLeft
 		}
 		if err != nil {
 			return s.outcome(err)
 		}
-		if s.conn.Write(encodeNumbered(m), false) != nil {
+		if s.write(encodeNumbered(m)) != nil {
 			return errClientLeft
 		}
 	}
