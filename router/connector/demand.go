@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/edri-io/edri/consensus"
@@ -51,15 +50,13 @@ func demandIn(v *core.View, share []string, kindOf func(string) string) (demand,
 }
 
 // follow calls take with a link's demand, and again after each change of a subscription, until ctx ends.
-// since is the stamp of the first change after the call before; 0: not known. follow returns the first
-// change that it has not taken, for a later follow to go on from.
-func (c *Connector) follow(ctx context.Context, l *links.Link, untaken *forward.Change, take func(d demand, since int64)) *forward.Change {
+// next is the first change that the demand may lack.
+func (c *Connector) follow(ctx context.Context, l *links.Link, take func(d demand, next *forward.Change)) {
 	for ctx.Err() == nil {
 		next := c.cfg.Router.NextChange()
 		d, err := c.currentDemand(ctx, l)
 		if err == nil {
-			take(d, untaken.Applied())
-			untaken = next
+			take(d, next)
 		}
 		if sleep(ctx, demandPause) == nil && err == nil {
 			select {
@@ -68,7 +65,6 @@ func (c *Connector) follow(ctx context.Context, l *links.Link, untaken *forward.
 			}
 		}
 	}
-	return untaken
 }
 
 func (c *Connector) currentDemand(ctx context.Context, l *links.Link) (demand, error) {
@@ -83,17 +79,37 @@ func (c *Connector) currentDemand(ctx context.Context, l *links.Link) (demand, e
 
 // receiveByDemand makes the copies of all links follow the demand until ctx ends. It runs on the leader.
 func (c *Connector) receiveByDemand(ctx context.Context) error {
-	var untaken sync.Map // by link; it outlasts the link's revisions
 	shares := func(l *links.Link) bool { return !l.Accepted && len(l.Config.Share) > 0 }
 	return c.each(ctx, shares, func(ctx context.Context, l *links.Link) {
-		stored, _ := untaken.Load(l.Name)
-		from, _ := stored.(*forward.Change)
-		untaken.Store(l.Name, c.follow(ctx, l, from, func(d demand, since int64) {
+		c.follow(ctx, l, func(d demand, next *forward.Change) {
 			if len(l.Config.Receive)+len(d.receive) > maxWants {
 				d.receive = l.Config.Share
 			}
-			c.setDemand(l.Name, renew(c.demandOf(l.Name).wants, d.receive, since))
-		}))
+			old := c.demandOf(l.Name)
+			c.setDemand(l.Name, renew(old.wants, d.receive, old.untaken.Load().Applied()))
+			c.demandOf(l.Name).untaken.Store(next)
+		})
+	})
+}
+
+// demandedSource holds batches back while a change of a subscription may have outdated the demand.
+// Otherwise the cursor could pass the first events of a new demand.
+type demandedSource struct {
+	source
+	demand *wanted
+}
+
+func (s demandedSource) read(ctx context.Context, after event.Position, yield func(*batch) error) error {
+	return s.source.read(ctx, after, func(b *batch) error {
+		// The second look began after the batch came. Later changes must not hold the batch for ever.
+		for range 2 {
+			for change := s.demand.untaken.Load(); change.Applied() != 0 && change == s.demand.untaken.Load(); {
+				if err := sleep(ctx, settleLook); err != nil {
+					return err
+				}
+			}
+		}
+		return yield(b)
 	})
 }
 

@@ -93,6 +93,28 @@ func TestAForwarderFailsARequestOnlyAfterItsWithdrawal(t *testing.T) {
 	}
 }
 
+// oneBatch is a source with one empty batch.
+type oneBatch struct{}
+
+func (oneBatch) read(_ context.Context, _ event.Position, yield func(*batch) error) error {
+	return yield(&batch{})
+}
+
+func TestABatchWaitsUntilTheDemandHasSeenTheLastChange(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		d, change := new(wanted), &forward.Change{Done: make(chan struct{}), Stamp: 1}
+		close(change.Done)
+		d.untaken.Store(change)
+		time.AfterFunc(time.Second, func() { d.untaken.Store(&forward.Change{}) })
+		began := time.Now()
+		err := demandedSource{oneBatch{}, d}.read(t.Context(), 0, func(*batch) error { return nil })
+		if waited := time.Since(began); err != nil || waited < time.Second {
+			t.Errorf("the batch passed after %v: %v", waited, err)
+		}
+	})
+}
+
 func TestADemandKeepsItsTimeAndFollowsTheOtherClock(t *testing.T) {
 	t.Parallel()
 	hour := int64(time.Hour)

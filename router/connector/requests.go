@@ -159,7 +159,7 @@ func (r *requests) answer(ctx context.Context) (patterns []string) {
 	defer running.Wait()
 	stops := map[string]context.CancelFunc{}
 	started := sync.OnceFunc(r.started)
-	take := func(d demand, _ int64) {
+	take := func(d demand, _ *forward.Change) {
 		defer started()
 		patterns = slices.Concat(r.link.Config.Answer, d.answer)
 		for pattern, stop := range stops {
@@ -182,9 +182,9 @@ func (r *requests) answer(ctx context.Context) (patterns []string) {
 		}
 	}
 	if len(r.link.Config.Share) > 0 {
-		r.follow(ctx, r.link, nil, take)
+		r.follow(ctx, r.link, take)
 	} else {
-		take(demand{}, 0)
+		take(demand{}, nil)
 		<-ctx.Done()
 	}
 	return patterns

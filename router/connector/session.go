@@ -315,9 +315,9 @@ func (s *session) receive(ctx context.Context) error {
 	to := &receiver{node: s.cfg.Node, gate: s.gate, link: l.Name, prefix: l.Config.Prefix, caller: s.maker(l), peer: l.Peer.Current()}
 	for {
 		wants, until := wantsOf(l.Config.Receive), ctx
-		end := func() {}
+		end, d := func() {}, new(wanted)
 		if len(l.Config.Share) > 0 {
-			d := s.demandOf(l.Name)
+			d = s.demandOf(l.Name)
 			var cancel context.CancelFunc
 			until, cancel = context.WithCancel(ctx)
 			stop := context.AfterFunc(d.changed, cancel)
@@ -329,7 +329,7 @@ func (s *session) receive(ctx context.Context) error {
 		err := until.Err()
 		if err == nil {
 			from := &remoteSource{s.line, l.Epoch, selection{wants: wants, streamPrefix: l.Config.StreamPrefix}}
-			err = newCopier(from, to, s.state.received).run(until)
+			err = newCopier(demandedSource{from, d}, to, s.state.received).run(until)
 		}
 		changed := until.Err() != nil && ctx.Err() == nil
 		if end(); !changed {

@@ -3,14 +3,19 @@ package connector
 import (
 	"context"
 	"slices"
+	"sync/atomic"
+
+	"github.com/edri-io/edri/internal/forward"
 )
 
-// wanted is the demand for the types that one link shares. It never changes; another takes its place.
+// wanted is the demand for the types that one link shares. Its wants never change; another takes its place.
 type wanted struct {
 	known   bool
 	wants   []want
 	changed context.Context // ends when it is replaced
 	replace context.CancelFunc
+	// untaken is the first change of a subscription that the wants may lack. It stays when they are replaced.
+	untaken atomic.Pointer[forward.Change]
 }
 
 // demandOf returns the present demand of a link.
