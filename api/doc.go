@@ -7,6 +7,8 @@
 //	Events         commits, reads and tails; lists of streams and producers
 //	Subscriptions  subscriptions, their deliveries and their dead letters
 //	Requests       requests and their responses
+//	Tunnels        tunnels, and the stream of their packets
+//	Files          files that a gateway holds for the handlers of requests
 //	Keys           buckets, keys, transactions and watches
 //	Schedules      schedules and delayed events
 //	Workflows      definitions, versions, runs, and the workers' stream

@@ -97,6 +97,12 @@
 // A node's errors contain an edri.v1.Error. Any other error comes from the network or a proxy, such
 // as a proxy's timeout. It does not say whether the call was executed.
 //
+// # How tunnels travel
+//
+// [OpenTunnel] opens a conversation with one handler. All tunnels of a client, its managers' too, share one
+// Connect stream to any node. If that stream breaks, each tunnel joins again on the next stream, and its
+// ends resend what the other lacks. A kept tunnel's messages are commits, and travel in lanes.
+//
 // # Concurrency
 //
 // Client and Producer may be used from many goroutines, a Reader from one at a

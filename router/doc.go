@@ -74,6 +74,9 @@
 // The subscriptions of links take requests to other clusters. Claims and withdrawals give such a
 // request one effect in all clusters (forward.go, lead_forward.go).
 //
+// Another machine may take a delivery over, as a tunnel does. The event is then done. If that machine hands
+// it back, it is pending again with its failed attempts, outside the order of keys (takeover.go).
+//
 // A fetch is a member that stays for one answer (lead_fetch.go). Its leases outlast it, and whoever
 // shows their tokens renews them.
 //
