@@ -111,7 +111,8 @@ func typeSDKPage(t *testing.T, s *shell, language, example string) {
 	s.run(t, slices.DeleteFunc(commands, isBuild)) // TestMain did
 }
 
-// runSDKTests runs a command beside three nodes with TLS, a worker of the workflow divide, and an sdkProxy.
+// runSDKTests runs a command beside three nodes with TLS, a worker of the workflow divide, a copied
+// event, and an sdkProxy.
 func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	t.Helper()
 	ctx := within(t, 3*time.Minute)
@@ -124,6 +125,12 @@ func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	must(t, os.WriteFile(tokenFile, []byte(edri(t, servers, nil, "--tls", admin, "tokens", "create", "sdk").stdout), 0o600))
 	command(t, c.Nodes()[0], admin, "roles", "bind", "token/sdk", "worker")
 	serveDivide(t, ctx, c)
+	far := newLinked(t, "far", 1)
+	far.do("events append --source /far --type copied --stream copied")
+	command(t, c.Nodes()[0], admin, "links", "create", "far", "--to", far.address(), "--receive", "copied", "--from", "first")
+	for _, n := range c.Nodes() {
+		command(t, n, admin, "events", "tail", "--stream", "copied", "--from", "1", "--limit", "1")
+	}
 
 	config, err := c.Nodes()[0].TLS()
 	must(t, err)

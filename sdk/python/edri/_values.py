@@ -112,9 +112,10 @@ def decode_recorded(message: Message) -> Recorded:
     """Decodes an edri.v1.RecordedEvent."""
     event = message["event"]
     attributes = {name: value for name, typed in event.get("attributes", {}).items() for value in typed.values()}
-    attributes.update({"edri" + name: message[name] for name in ("actor", "cause", "origin") if name in message})
-    if "route" in message:
-        attributes["edriroute"] = ",".join(message["route"])
+    for name in ("actor", "cause", "origin", "route"):
+        attributes.pop("edri" + name, None)  # only the server's word counts
+        if name in message:
+            attributes["edri" + name] = ",".join(message[name]) if name == "route" else message[name]
     data = event.get("textData", "").encode() or base64.b64decode(event.get("binaryData", ""))
     has_data = "textData" in event or "binaryData" in event
     return Recorded(

@@ -26,6 +26,14 @@ class Targets(Case):
 
 
 class Events(Case):
+    def test_only_a_copy_has_an_origin(self):
+        (copy,) = self.client.read("copied")
+        self.assertRegex(copy.attributes["edriroute"], "^[0-9a-f]{32}$")
+        self.assertRegex(copy.attributes["edriorigin"], "^" + copy.attributes["edriroute"] + r":\d+$")
+        self.client.append(self.name, self.event(copy.data, attributes={**copy.attributes, "edricause": "1"}))
+        (again,) = self.client.read(self.name)
+        self.assertEqual([name for name in again.attributes if name.startswith("edri")], ["edriactor"])
+
     def test_data_and_attributes_come_back(self):
         values = [{"ü": [1, None]}, "text", 0, b"\xff\x00", None]
         attributes = {"subject": "s", "time": "2026-01-02T03:04:05Z", "count": 0, "urgent": False}

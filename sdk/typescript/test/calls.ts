@@ -1,8 +1,16 @@
-import { deepEqual, rejects, throws } from "node:assert/strict";
+import { deepEqual, match, rejects, throws } from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { env } from "node:process";
 import { Client, type Op } from "edri";
 import { range, take, test } from "./harness.js";
+
+test("only a copy has an origin", async ({ client, name }) => {
+  const [copy] = await take(client.read({ stream: "copied" }));
+  match(`${copy.attributes.edriorigin} ${copy.attributes.edriroute}`, /^([0-9a-f]{32}):\d+ \1$/);
+  await client.append(name, { type: name, attributes: { ...copy.attributes, edricause: "1" } });
+  const [again] = await take(client.read({ stream: name }));
+  deepEqual(again.attributes, { edriactor: "token/sdk" });
+});
 
 test("data and attributes come back", async ({ client, name }) => {
   const values = [{ ü: [1, null] }, "text", 0, Uint8Array.of(255, 0), undefined];
