@@ -60,7 +60,7 @@ type copies struct {
 }
 
 // Copies gives origins to the appends that follow in the commit, in their order. If such an append has
-// an id_conflict, conflict is called in its place.
+// an id_conflict, conflict is called in its place. An append with the empty origin is a duplicate.
 func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error) {
 	t.core.copies = copies{origins, t.machine, conflict}
 }
@@ -69,6 +69,9 @@ func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encod
 func (c *State) appendCopy(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
 	from := c.copies.origins[0]
 	c.origin, c.copies.origins = from, c.copies.origins[1:]
+	if from == "" {
+		return opResult{kind: resultAppended, duplicate: true}, nil
+	}
 	r, err := c.append(nil, a, f)
 	if err == nil {
 		return r, nil

@@ -357,6 +357,10 @@ func TestALinkNeedsItsSecretsAndRights(t *testing.T) {
 	must[client.Link](t)(ann.UpdateLink(site.ctx, "hub", config))
 	hub.put("prices:t:b2")
 	site.is("hub", client.LinkStopped, "belongs to another principal")
+	must[client.Link](t)(hub.PauseLink(hub.ctx, "berlin", ""))
+	if l := must[client.Link](t)(hub.ResumeLink(hub.ctx, "berlin")); l.Actor != "token/berlin" {
+		t.Errorf("after a pause the link belongs to %q", l.Actor)
+	}
 	must[client.Link](t)(hub.ResumeLink(hub.ctx, "berlin"))
 	site.is("hub", client.LinkStopped, `client/berlin lacks the right {may: [read], streams: ["*"]}`)
 	config.StreamPrefix = "prices"

@@ -1353,8 +1353,9 @@ type Receive struct {
 	Epoch []byte `protobuf:"bytes,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	From  uint64 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
 	To    uint64 `protobuf:"varint,4,opt,name=to,proto3" json:"to,omitempty"`
-	// For each append: its position in its first cluster as a uvarint, then the 16 bytes of each
-	// cluster that it has passed.
+	// For each append: its position in its first cluster as a uvarint, 8 bytes that name its way, then
+	// the 16 bytes of each cluster that it has passed. An append is a duplicate if the same or a higher
+	// position has arrived with the same way and clusters.
 	Origins [][]byte `protobuf:"bytes,5,rep,name=origins,proto3" json:"origins,omitempty"`
 	// The source has lost events after from and up to here; 0: none.
 	Gap uint64 `protobuf:"varint,6,opt,name=gap,proto3" json:"gap,omitempty"`
@@ -1363,8 +1364,10 @@ type Receive struct {
 	SkippedSource   string `protobuf:"bytes,8,opt,name=skipped_source,json=skippedSource,proto3" json:"skipped_source,omitempty"`
 	SkippedId       string `protobuf:"bytes,9,opt,name=skipped_id,json=skippedId,proto3" json:"skipped_id,omitempty"`
 	SkippedReason   string `protobuf:"bytes,10,opt,name=skipped_reason,json=skippedReason,proto3" json:"skipped_reason,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// At least the stamp of the source's event at to; 0: not known.
+	Stamp         int64 `protobuf:"varint,11,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Receive) Reset() {
@@ -1465,6 +1468,13 @@ func (x *Receive) GetSkippedReason() string {
 		return x.SkippedReason
 	}
 	return ""
+}
+
+func (x *Receive) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
 }
 
 // OpenSession issues a new session.
@@ -8940,7 +8950,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\brevision\x18\x03 \x01(\x04H\x00R\brevision\x12)\n" +
 	"\x05event\x18\x04 \x01(\v2\x13.edri.v1.CloudEventR\x05eventB\n" +
 	"\n" +
-	"\bexpected\"\x9b\x02\n" +
+	"\bexpected\"\xb1\x02\n" +
 	"\aReceive\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\fR\x05epoch\x12\x12\n" +
@@ -8953,7 +8963,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\n" +
 	"skipped_id\x18\t \x01(\tR\tskippedId\x12%\n" +
 	"\x0eskipped_reason\x18\n" +
-	" \x01(\tR\rskippedReason\"\r\n" +
+	" \x01(\tR\rskippedReason\x12\x14\n" +
+	"\x05stamp\x18\v \x01(\x03R\x05stamp\"\r\n" +
 	"\vOpenSession\"\"\n" +
 	"\fOpenProducer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x0e\n" +

@@ -53,6 +53,7 @@ type LinkConfig struct {
 	// Up to which age, in nanoseconds, a side keeps events that the other side lacks; default 7 days.
 	MaxHoldAge int64 `protobuf:"varint,15,opt,name=max_hold_age,json=maxHoldAge,proto3" json:"max_hold_age,omitempty"`
 	// The same in bytes of the journal; default 10 GiB.
+	// The accepting side goes beyond the two defaults only for a caller who may define the link there.
 	MaxHoldBytes  int64 `protobuf:"varint,16,opt,name=max_hold_bytes,json=maxHoldBytes,proto3" json:"max_hold_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -952,7 +953,9 @@ type LinkGreeting struct {
 	// The link may be made here, or go on in other epochs.
 	Join bool `protobuf:"varint,8,opt,name=join,proto3" json:"join,omitempty"`
 	// The link is removed.
-	Leave         bool `protobuf:"varint,9,opt,name=leave,proto3" json:"leave,omitempty"`
+	Leave bool `protobuf:"varint,9,opt,name=leave,proto3" json:"leave,omitempty"`
+	// The stamp of the last batch that the caller has received; see LinkBatch.
+	Stamp         int64 `protobuf:"varint,10,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1050,6 +1053,13 @@ func (x *LinkGreeting) GetLeave() bool {
 	return false
 }
 
+func (x *LinkGreeting) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
 type LinkWelcome struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Lineage []byte                 `protobuf:"bytes,1,opt,name=lineage,proto3" json:"lineage,omitempty"`
@@ -1063,6 +1073,10 @@ type LinkWelcome struct {
 	End uint64 `protobuf:"varint,5,opt,name=end,proto3" json:"end,omitempty"`
 	// Somebody has resumed the link here.
 	Resumed bool `protobuf:"varint,6,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	// The stamp of the last batch that this side has received; see LinkBatch.
+	Stamp int64 `protobuf:"varint,7,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	// This journal lacks events that the caller's cursor has passed.
+	PutBack bool `protobuf:"varint,8,opt,name=put_back,json=putBack,proto3" json:"put_back,omitempty"`
 	// The link is paused here, or waits to be resumed after a restore.
 	Paused bool `protobuf:"varint,14,opt,name=paused,proto3" json:"paused,omitempty"`
 	// This cluster's time, in nanoseconds since 1970.
@@ -1139,6 +1153,20 @@ func (x *LinkWelcome) GetEnd() uint64 {
 func (x *LinkWelcome) GetResumed() bool {
 	if x != nil {
 		return x.Resumed
+	}
+	return false
+}
+
+func (x *LinkWelcome) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *LinkWelcome) GetPutBack() bool {
+	if x != nil {
+		return x.PutBack
 	}
 	return false
 }
@@ -1291,8 +1319,10 @@ type LinkBatch struct {
 	// Retention has ended events after from and up to here; 0: none.
 	Gap uint64 `protobuf:"varint,4,opt,name=gap,proto3" json:"gap,omitempty"`
 	// An S2 block; see router/connector/batch.go.
-	Events        []byte       `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`
-	Skipped       *LinkRefusal `protobuf:"bytes,6,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	Events  []byte       `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`
+	Skipped *LinkRefusal `protobuf:"bytes,6,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// Of the event at end. If the source later has a newer event at to, its data was put back.
+	Stamp         int64 `protobuf:"varint,7,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1367,6 +1397,13 @@ func (x *LinkBatch) GetSkipped() *LinkRefusal {
 		return x.Skipped
 	}
 	return nil
+}
+
+func (x *LinkBatch) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
 }
 
 type LinkPush struct {
@@ -1552,7 +1589,7 @@ const file_edriv1_links_proto_rawDesc = "" +
 	"\x06source\x18\x02 \x01(\tR\x06source\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x04 \x01(\tR\x04type\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"\xfd\x01\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\"\x93\x02\n" +
 	"\fLinkGreeting\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x14\n" +
@@ -1562,15 +1599,19 @@ const file_edriv1_links_proto_rawDesc = "" +
 	"\x04from\x18\x06 \x01(\v2\x0e.edri.v1.StartR\x04from\x12\x1b\n" +
 	"\x06cursor\x18\a \x01(\x04H\x00R\x06cursor\x88\x01\x01\x12\x12\n" +
 	"\x04join\x18\b \x01(\bR\x04join\x12\x14\n" +
-	"\x05leave\x18\t \x01(\bR\x05leaveB\t\n" +
-	"\a_cursor\"\xbd\x01\n" +
+	"\x05leave\x18\t \x01(\bR\x05leave\x12\x14\n" +
+	"\x05stamp\x18\n" +
+	" \x01(\x03R\x05stampB\t\n" +
+	"\a_cursor\"\xee\x01\n" +
 	"\vLinkWelcome\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\x04R\x06cursor\x12\x12\n" +
 	"\x04held\x18\x04 \x01(\x04R\x04held\x12\x10\n" +
 	"\x03end\x18\x05 \x01(\x04R\x03end\x12\x18\n" +
-	"\aresumed\x18\x06 \x01(\bR\aresumed\x12\x16\n" +
+	"\aresumed\x18\x06 \x01(\bR\aresumed\x12\x14\n" +
+	"\x05stamp\x18\a \x01(\x03R\x05stamp\x12\x19\n" +
+	"\bput_back\x18\b \x01(\bR\aputBack\x12\x16\n" +
 	"\x06paused\x18\x0e \x01(\bR\x06paused\x12\x10\n" +
 	"\x03now\x18\x0f \x01(\x03R\x03now\"s\n" +
 	"\bLinkPull\x12\x12\n" +
@@ -1580,14 +1621,15 @@ const file_edriv1_links_proto_rawDesc = "" +
 	"\x05wants\x18\x04 \x03(\v2\x11.edri.v1.LinkWantR\x05wants\":\n" +
 	"\bLinkWant\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05since\"\x9b\x01\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\"\xb1\x01\n" +
 	"\tLinkBatch\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\x04R\x03end\x12\x10\n" +
 	"\x03gap\x18\x04 \x01(\x04R\x03gap\x12\x16\n" +
 	"\x06events\x18\x05 \x01(\fR\x06events\x12.\n" +
-	"\askipped\x18\x06 \x01(\v2\x14.edri.v1.LinkRefusalR\askipped\"b\n" +
+	"\askipped\x18\x06 \x01(\v2\x14.edri.v1.LinkRefusalR\askipped\x12\x14\n" +
+	"\x05stamp\x18\a \x01(\x03R\x05stamp\"b\n" +
 	"\bLinkPush\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\fR\x05epoch\x12,\n" +

@@ -33,6 +33,14 @@ func (l Lineage) Current() event.Epoch {
 	return l[len(l)-1].Epoch
 }
 
+// At returns the epoch in which the event at a position was appended.
+func (l Lineage) At(position event.Position) event.Epoch {
+	for len(l) > 1 && position <= l[len(l)-1].After {
+		l = l[:len(l)-1]
+	}
+	return l.Current()
+}
+
 // Shared returns the last position that has the same event in two lineages of one cluster.
 func (l Lineage) Shared(other Lineage) event.Position {
 	n := 0

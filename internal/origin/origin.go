@@ -3,6 +3,7 @@ package origin
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"hash/fnv"
 	"strconv"
 	"strings"
 
@@ -12,9 +13,12 @@ import (
 // MaxLinks is how many links an event may cross.
 const MaxLinks = 8
 
-const idBytes = len(event.Epoch{})
+const (
+	idBytes  = len(event.Epoch{})
+	wayBytes = 8
+)
 
-// Extend appends to dst the origin that an event gets when it leaves a cluster. The event has
+// Extend appends to dst the origin that a request gets when it leaves a cluster. The request has
 // the origin o and a position there.
 func Extend(dst []byte, o string, cluster event.Epoch, position event.Position) []byte {
 	if o == "" {
@@ -23,14 +27,48 @@ func Extend(dst []byte, o string, cluster event.Epoch, position event.Position) 
 	return append(append(dst, o...), cluster[:]...)
 }
 
-// split returns the position and the ids. Both are zero if o is malformed.
-func split(o string) (position uint64, ids string) {
+// Copy is Extend for an event that is copied over a link. The number link is the same for all events of a
+// link, and differs from the numbers of earlier links between the two clusters.
+func Copy(dst []byte, o string, from Lineage, link uint64, position event.Position) []byte {
+	first, way, ids := parts(o)
+	var input [idBytes + 8]byte
+	if copy(input[:], way); o == "" {
+		epoch := from.At(position)
+		first = uint64(position)
+		copy(input[:], epoch[:])
+	}
+	binary.BigEndian.PutUint64(input[idBytes:], link)
+	hash, cluster := fnv.New64a(), from.Cluster()
+	_, _ = hash.Write(input[:]) // it never fails
+	dst = binary.BigEndian.AppendUint64(binary.AppendUvarint(dst, first), hash.Sum64())
+	return append(append(dst, ids...), cluster[:]...)
+}
+
+// Way returns the way together with the ids, and the position in the first cluster. Both are zero if
+// the origin has no way.
+func Way(o string) (string, event.Position) {
+	position, way, ids := parts(o)
+	if way == "" {
+		return "", 0
+	}
+	return o[len(o)-len(ids)-wayBytes:], event.Position(position)
+}
+
+// parts returns the parts of an origin. All are zero if o is malformed.
+func parts(o string) (position uint64, way, ids string) {
 	var head [binary.MaxVarintLen64]byte
 	position, n := binary.Uvarint(head[:copy(head[:], o)])
-	if n <= 0 || (len(o)-n)%idBytes != 0 {
-		return 0, ""
+	size := (len(o) - n) % idBytes
+	if n <= 0 || size != 0 && size != wayBytes {
+		return 0, "", ""
 	}
-	return position, o[n:]
+	return position, o[n : n+size], o[n+size:]
+}
+
+// split is parts without the way.
+func split(o string) (position uint64, ids string) {
+	position, _, ids = parts(o)
+	return position, ids
 }
 
 // Links returns how many links the event has crossed.
@@ -82,7 +120,7 @@ func Route(o string) (route []string) {
 	return route
 }
 
-// Parse is the inverse of Text and Route.
+// Parse is the inverse of Text and Route, for a request.
 func Parse(text string, route []string) (string, error) {
 	if text == "" {
 		return "", nil

@@ -28,6 +28,27 @@ func TestAnOriginKeepsTheFirstPositionAndAllClusters(t *testing.T) {
 	}
 }
 
+func TestAWayChangesWithTheEpochAndWithEachLink(t *testing.T) {
+	t.Parallel()
+	site, hub := Lineage{{event.Epoch{1}, 0}}, Lineage{{event.Epoch{2}, 0}}
+	restored := append(site[:1:1], Branch{event.Epoch{3}, 50})
+	way := func(from Lineage, first, second uint64, position event.Position) string {
+		o := string(Copy(nil, string(Copy(nil, "", from, first, position)), hub, second, 7))
+		way, got := Way(o)
+		if got != position || Text(o) != site.Cluster().String()+":"+position.String() || Links(o) != 2 || Last(o) != hub.Cluster() {
+			t.Errorf("origin %x is misread", o)
+		}
+		return way
+	}
+	want := way(site, 1, 2, 1)
+	if way(site, 1, 2, 300) != want || way(restored, 1, 2, 50) != want {
+		t.Error("events of one epoch and the same links have different ways")
+	}
+	if way(restored, 1, 2, 51) == want || way(site, 3, 2, 1) == want || way(site, 1, 3, 1) == want {
+		t.Error("another epoch or link has the same way")
+	}
+}
+
 func TestLineagesShareThePositionsBeforeTheFirstRestoreThatPartsThem(t *testing.T) {
 	t.Parallel()
 	first := Lineage{{event.Epoch{1}, 0}}

@@ -25,6 +25,7 @@ const (
 type batch struct {
 	from, to event.Position
 	end      event.Position // the source's last position
+	stamp    int64          // of the event at end
 	gap      event.Position // up to here retention has ended events; 0: none
 	skipped  *edriv1.LinkRefusal
 	count    int
@@ -81,13 +82,13 @@ func (b *batch) split(n int) (head, rest *batch) {
 	size := len(b.rows) - r.Len()
 	at := readEntry(&r).position - 1
 	sent := b.sent * size / len(b.rows)
-	return &batch{from: b.from, to: at, end: b.end, gap: b.gap, count: n, rows: b.rows[:size], sent: sent},
-		&batch{from: at, to: b.to, end: b.end, count: b.count - n, rows: b.rows[size:], sent: b.sent - sent}
+	return &batch{from: b.from, to: at, end: b.end, stamp: b.stamp, gap: b.gap, count: n, rows: b.rows[:size], sent: sent},
+		&batch{from: at, to: b.to, end: b.end, stamp: b.stamp, count: b.count - n, rows: b.rows[size:], sent: b.sent - sent}
 }
 
 // message compresses the batch. If the line is narrow, it takes more time for a smaller result.
 func (b *batch) message(narrow bool) *edriv1.LinkBatch {
-	m := &edriv1.LinkBatch{From: uint64(b.from), To: uint64(b.to), End: uint64(b.end), Gap: uint64(b.gap), Skipped: b.skipped}
+	m := &edriv1.LinkBatch{From: uint64(b.from), To: uint64(b.to), End: uint64(b.end), Stamp: b.stamp, Gap: uint64(b.gap), Skipped: b.skipped}
 	switch {
 	case b.count == 0:
 	case narrow:
@@ -105,7 +106,7 @@ var errBatch = event.Errorf(event.CodeInvalid, "a batch of the link is malformed
 func parseBatch(m *edriv1.LinkBatch) (*batch, error) {
 	b := &batch{
 		from: event.Position(m.GetFrom()), to: event.Position(m.GetTo()), end: event.Position(m.GetEnd()),
-		gap: event.Position(m.GetGap()), skipped: m.GetSkipped(), sent: len(m.GetEvents()),
+		stamp: m.GetStamp(), gap: event.Position(m.GetGap()), skipped: m.GetSkipped(), sent: len(m.GetEvents()),
 	}
 	if b.sent == 0 {
 		return b, nil
@@ -120,7 +121,7 @@ func parseBatch(m *edriv1.LinkBatch) (*batch, error) {
 	r := wire.ReadRow(b.rows)
 	for last := b.from; r.More(); b.count++ {
 		e := readEntry(&r)
-		if e.position <= last || e.position > b.to || b.count == maxBatchEvents {
+		if e.position <= last || e.position > b.to || len(e.stream) == 0 || b.count == maxBatchEvents {
 			return nil, errBatch
 		}
 		last = e.position
@@ -137,7 +138,7 @@ const (
 
 // commit returns the edri.v1.Commit that receives the batch over a link, from an epoch of the source.
 func (b *batch) commit(link string, source event.Epoch, prefix string) []byte {
-	receive := links.Receive{Link: link, Epoch: source, From: b.from, To: b.to, Gap: b.gap, Origins: make([]string, 0, b.count)}
+	receive := links.Receive{Link: link, Epoch: source, From: b.from, To: b.to, Stamp: b.stamp, Gap: b.gap, Origins: make([]string, 0, b.count)}
 	if s := b.skipped; s != nil {
 		receive.Skipped = links.Skipped{Position: event.Position(s.Position), Source: s.Source, ID: s.Id, Reason: s.Reason}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,6 +34,7 @@ type cluster struct {
 	machine *links.Machine
 	mux     *core.Mux
 	state   *core.State
+	cutOff  atomic.Bool // from the other nodes
 
 	mu         sync.Mutex
 	history    []func(*core.State) // all changes; a backup is a part of it
@@ -220,11 +222,17 @@ func (c *cluster) Applied() <-chan struct{} {
 	return c.applied
 }
 
-func (c *cluster) Await(context.Context, bool, event.Position) error { return nil }
-func (c *cluster) Epoch() event.Epoch                                { return c.state.Epoch() }
-func (c *cluster) Now() int64                                        { return time.Now().UnixNano() }
-func (c *cluster) Paused() error                                     { return nil }
-func (c *cluster) Waiting() int                                      { return 0 }
+func (c *cluster) Await(ctx context.Context, _ bool, _ event.Position) error {
+	if c.cutOff.Load() {
+		<-ctx.Done()
+	}
+	return ctx.Err()
+}
+
+func (c *cluster) Epoch() event.Epoch { return c.state.Epoch() }
+func (c *cluster) Now() int64         { return time.Now().UnixNano() }
+func (c *cluster) Paused() error      { return nil }
+func (c *cluster) Waiting() int       { return 0 }
 
 func (c *cluster) Alarm(subject, what string) {
 	c.mu.Lock()

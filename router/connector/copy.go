@@ -187,7 +187,7 @@ func (c *copier) stand(ctx context.Context, b *batch, why error) error {
 				s.done <- errNotRefused(s.position)
 				continue
 			}
-			err := c.commit(ctx, &batch{from: b.from, to: b.to, end: b.end, skipped: refusal})
+			err := c.commit(ctx, &batch{from: b.from, to: b.to, end: b.end, stamp: b.stamp, skipped: refusal})
 			c.flow.refuse(nil)
 			s.done <- err
 			return err

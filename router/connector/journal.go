@@ -83,7 +83,7 @@ func (j *journal) scan(after, looked event.Position, size int) (*batch, error) {
 		return nil, err
 	}
 	records := v.Journal()
-	b := &batch{from: after, to: max(looked, records.Last()), end: records.Last()}
+	b := &batch{from: after, to: max(looked, records.Last()), end: records.Last(), stamp: records.Stamp()}
 	if len(j.wants) == 0 || looked >= b.end {
 		return b, nil
 	}
@@ -114,7 +114,7 @@ func (j *journal) scan(after, looked event.Position, size int) (*batch, error) {
 		if b.rows == nil {
 			b.rows = make([]byte, 0, size+size/8)
 		}
-		route = origin.Extend(route[:0], record.Origin, own.Cluster(), record.Position)
+		route = origin.Copy(route[:0], record.Origin, own, l.Number(), record.Position)
 		b.add(record.Position, record.Stamp, record.Stream, route, record.Event)
 		if b.count == maxBatchEvents || len(b.rows) >= full {
 			b.to = record.Position
@@ -139,6 +139,16 @@ func (j *journal) allowed(v *core.View) (*links.Link, error) {
 		rights = append(rights, core.Selects("", j.streamPrefix, false))
 	}
 	return l, needs(j.caller, rights...)
+}
+
+// wasPutBack reports whether the journal lacks events that the other side's cursor has passed, although the
+// epoch is the same. stamp came with the cursor; see links.Link.
+func wasPutBack(v *core.View, cursor event.Position, stamp int64) (bool, error) {
+	if beyond := cursor > v.Journal().Last(); beyond || stamp == 0 {
+		return beyond, nil
+	}
+	newer, err := v.Journal().Since(stamp + 1)
+	return newer <= cursor && err == nil, err
 }
 
 // lostAfter returns up to where retention has ended events that the link may send, if that is after a

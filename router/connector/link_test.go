@@ -286,20 +286,6 @@ func TestAFaultAfterEachJoinKeepsItsAlarm(t *testing.T) {
 	})
 }
 
-func TestASourceThatWasPutBackWithoutARestoreStopsTheLink(t *testing.T) {
-	eachWay(t, holdFor(0), func(t *testing.T, w *world, from, _ *cluster, _ func() *edriv1.LinkFlow) {
-		snapshot := from.backup()
-		from.put("order", 3)
-		time.Sleep(time.Second)
-		from.leads().stop()
-		w.start(w.load(from.name, snapshot))
-		time.Sleep(greetEvery)
-		if got, _, _, _ := w.cluster("site").counts(); !strings.Contains(got, "has fewer events than the link has copied") {
-			t.Errorf("the alarm is %q", got)
-		}
-	})
-}
-
 func TestBothSidesNameARefusedEvent(t *testing.T) {
 	eachWay(t, holdFor(0), func(t *testing.T, w *world, from, to *cluster, flow func() *edriv1.LinkFlow) {
 		time.Sleep(time.Minute)
@@ -463,7 +449,7 @@ func TestTheOtherSideCannotSendWhatWasNotAskedFor(t *testing.T) {
 func FuzzBatch(f *testing.F) {
 	b := &batch{to: 9}
 	for p := range event.Position(3) {
-		b.add(p+1, 1, "s", origin.Extend(nil, "", event.Epoch{1}, p+1), event.AppendEvent(nil, &event.Event{ID: p.String(), Source: "/s", Type: "t"}))
+		b.add(p+1, 1, "s", origin.Copy(nil, "", origin.Lineage{{Epoch: event.Epoch{1}}}, 1, p+1), event.AppendEvent(nil, &event.Event{ID: p.String(), Source: "/s", Type: "t"}))
 	}
 	f.Add(b.rows)
 	f.Add(b.rows[:len(b.rows)-1])

@@ -20,7 +20,7 @@ func TestReceiveTakesOnlyTheOtherSidesNextBatch(t *testing.T) {
 		w.cutLines(hub)
 		via := func(clusters ...event.Epoch) (o []byte) {
 			for _, id := range clusters {
-				o = origin.Extend(nil, string(o), id, 1)
+				o = origin.Copy(nil, string(o), origin.Lineage{{Epoch: id}}, 1, 1)
 			}
 			return o
 		}
@@ -43,6 +43,7 @@ func TestReceiveTakesOnlyTheOtherSidesNextBatch(t *testing.T) {
 			{"a route that ends elsewhere", one("site", id, 0, via(id, stranger)), event.CodeInvalid},
 			{"a route through the destination", one("site", id, 0, via(hub.Epoch(), id)), event.CodeInvalid},
 			{"a route that is too long", one("site", id, 0, via(slices.Repeat([]event.Epoch{id}, 9)...)), event.CodeCheckFailed},
+			{"no way", one("site", id, 0, origin.Extend(nil, "", id, 1)), event.CodeCheckFailed},
 			{"a second receive", wire.AppendOp(slices.Clone(good), int32(number), body, nil), event.CodeCheckFailed},
 			{"operations for themselves", wire.AppendCommit(nil, &wire.CommitHead{Each: true}, good), event.CodeCheckFailed},
 			{"the next batch", good, ""},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"strings"
+	"sync"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
@@ -52,8 +53,9 @@ func (c *Connector) Greet(ctx context.Context, caller consensus.Caller, g *edriv
 		c.stateOf(l).hear(g.Link)
 	}
 	welcome.Name, welcome.Cursor, welcome.Held, welcome.Resumed = l.Name, uint64(l.Cursor), uint64(l.Held), l.Resumed && l.Epoch == v.Epoch
-	welcome.Paused = !l.Open(v.Epoch)
-	return welcome, nil
+	welcome.Paused, welcome.Stamp = !l.Open(v.Epoch), l.Stamp
+	welcome.PutBack, err = wasPutBack(v, event.Position(g.GetCursor()), g.Stamp)
+	return welcome, err
 }
 
 // answer returns the operation that a greeting asks for, nil if it changes nothing.
@@ -97,11 +99,19 @@ func (c *Connector) answer(caller consensus.Caller, g *edriv1.LinkGreeting, peer
 		}
 	}
 	join, err := newJoin(v, name, g, peer)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	// The other side names its cursor and the hold. Without a limit it could fill this side's disk.
+	if needs(caller, links.Right(core.Define, name)) != nil {
+		join.Config.MaxHoldAge = min(join.Config.MaxHoldAge, event.DefaultMaxHoldAge)
+		join.Config.MaxHoldBytes = min(join.Config.MaxHoldBytes, event.DefaultMaxHoldBytes)
+	}
+	switch {
 	case g.Join || l.Resumed || l.ID != g.Id || l.Actor != caller.Principal || l.PeerPaused != join.PeerPaused || !bytes.Equal(l.Config.Encode(), join.Config.Encode()):
-		return join, nil
+		age, bytes := join.Config.Hold()
+		join.Keep, err = v.Bound(c.cfg.Node.Now(), age, bytes)
+		return join, err
 	case l.Pin != 0 && l.Held != join.Held:
 		return &links.Hold{Name: name, Revision: l.Revision, Held: join.Held}, nil
 	}
@@ -192,14 +202,32 @@ func (c *Connector) Pull(ctx context.Context, caller consensus.Caller, r *edriv1
 		}
 		j.wants = append(j.wants, want{w.Pattern, w.Since})
 	}
+	var checking sync.WaitGroup
+	defer checking.Wait()
+	ctx, end := context.WithCancelCause(ctx)
+	checking.Go(func() { end(c.whileFresh(ctx)) })
 	rate := pace.New(ctx, l.Config.Rate, nil)
-	return j.read(ctx, min(event.Position(r.After), event.FirstUnrecorded), func(b *batch) error {
+	end(j.read(ctx, min(event.Position(r.After), event.FirstUnrecorded), func(b *batch) error {
 		m := b.message(l.Config.Rate > 0)
 		if err := rate.Wait(b.sent); err != nil {
 			return err
 		}
 		return send(m)
-	})
+	}))
+	return context.Cause(ctx)
+}
+
+// whileFresh returns when this node is cut off from its cluster, or ctx ends. Such a node gets no new events.
+// Behind a load balancer the other side would not notice, since other nodes answer its greetings.
+func (c *Connector) whileFresh(ctx context.Context) error {
+	for sleep(ctx, contactWithin) == nil {
+		within, cancel := context.WithTimeout(ctx, contactWithin)
+		err := c.fresh(within)
+		if cancel(); err != nil && ctx.Err() == nil {
+			return event.Errorf(event.CodeUnavailable, "this node is cut off from its cluster")
+		}
+	}
+	return ctx.Err()
 }
 
 // Push commits a batch of the caller's cluster, after the batches of earlier calls. It calls done once with

@@ -152,7 +152,7 @@ func (s *session) join(ctx context.Context) error {
 		return err
 	}
 	if !g.Join {
-		return s.checkEnds(l, welcome)
+		return s.checkJournals(welcome)
 	}
 	if err := links.CheckName(welcome.Name); err != nil {
 		return err
@@ -235,7 +235,7 @@ func (s *session) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGreet
 	c.To, c.Token, c.Ca, c.Cert, c.Key, status.Actor = nil, "", "", "", "", ""
 	g := &edriv1.LinkGreeting{Lineage: own.Append(nil), Id: l.ID, Epoch: epoch[:], Link: status}
 	if len(l.Peer) > 0 {
-		g.Cursor = proto.Uint64(uint64(l.Cursor))
+		g.Cursor, g.Stamp = proto.Uint64(uint64(l.Cursor)), l.Stamp
 	}
 	return g, nil
 }
@@ -255,24 +255,26 @@ func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 		return nil, err
 	}
 	s.state.received.reaches(event.Position(welcome.End))
-	if err := s.checkEnds(l, welcome); err != nil {
+	if err := s.checkJournals(welcome); err != nil {
 		return nil, err
 	}
 	return welcome, s.hold(ctx, l, event.Position(welcome.Cursor))
 }
 
-// checkEnds stops a link whose cursor is beyond its source's journal. That side has lost events without a new
-// epoch, and the link would pass its next events in silence.
-func (s *session) checkEnds(l *links.Link, welcome *edriv1.LinkWelcome) error {
+// checkJournals stops a link if a side has lost events without a new epoch. The link would pass that side's
+// next events in silence.
+func (s *session) checkJournals(welcome *edriv1.LinkWelcome) error {
 	v := s.cfg.Node.View()
 	defer v.Close()
-	side := "the other side"
-	if welcome.Cursor > uint64(v.Journal().Last()) {
-		side = "this cluster"
-	} else if uint64(l.Cursor) <= welcome.End {
-		return nil
+	here, err := wasPutBack(v, event.Position(welcome.Cursor), welcome.Stamp)
+	if err != nil || !here && !welcome.PutBack {
+		return err
 	}
-	return invalid("%s has fewer events than the link has copied, as after its data directory was put back; remove the link at both sides, and create it again", side)
+	side := "the other side"
+	if here {
+		side = "this cluster"
+	}
+	return invalid("%s lacks events that the link has copied, as after its data directory was put back; remove the link at both sides, and create it again", side)
 }
 
 // hold notes the other side's cursor, if the link keeps events for it.

@@ -121,7 +121,17 @@ func (s *state) hear(report *edriv1.Link) {
 	if time.Since(s.heard) > silentAfter {
 		s.since = time.Now()
 	}
-	s.heard, s.report = time.Now(), report
+	s.heard = time.Now()
+	s.report = &edriv1.Link{Since: report.GetSince(), Sent: heardFlow(report.GetSent()), Received: heardFlow(report.GetReceived())}
+}
+
+// heardFlow returns a flow of the other side with short, printable texts.
+func heardFlow(reported *edriv1.LinkFlow) *edriv1.LinkFlow {
+	f := copyOf(reported)
+	if r := f.Refused; r != nil {
+		r.Source, r.Id, r.Type, r.Reason = printable(r.Source), printable(r.Id), printable(r.Type), printable(r.Reason)
+	}
+	return f
 }
 
 // condition is a link's state for people.
@@ -184,7 +194,7 @@ func (k *condition) refused(sent, received *edriv1.LinkRefusal, how string) {
 	if r != nil {
 		k.state, k.alarms = stateStopped, true
 		k.reason = fmt.Sprintf("%s refuses the event with source %q and id %q, position %d at its sender: %s; remove the cause, or skip the event %s",
-			who, printable(r.Source), printable(r.Id), r.Position, printable(r.Reason), how)
+			who, r.Source, r.Id, r.Position, r.Reason, how)
 	}
 }
 

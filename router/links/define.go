@@ -101,8 +101,7 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 	case o.ID != 0 && o.ID != l.ID:
 		return nil, errMissing(o.Name)
 	case o.Delete:
-		remove(tx, l)
-		return nil, nil
+		return nil, remove(tx, l)
 	case o.Pause:
 		l.Paused, l.Note, l.Resumed = true, o.Note, false
 	case o.Resume:
@@ -110,15 +109,16 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		l.Paused, l.Note, l.Resumed, l.Epoch = false, "", true, own.Current()
-		if l.Accepted {
+		// The end of a pause must not let any site take another site's link.
+		if l.Accepted && l.Open(own.Current()) {
 			l.Actor = ""
 		}
+		l.Paused, l.Note, l.Resumed, l.Epoch = false, "", true, own.Current()
 	}
 	return nil, revise(tx, l, l.Pin)
 }
 
-func remove(tx *core.Tx, l *Link) {
+func remove(tx *core.Tx, l *Link) error {
 	if l.Pin != 0 {
 		tx.Unpin(l.Pin, []byte(l.Name))
 	}
@@ -127,4 +127,5 @@ func remove(tx *core.Tx, l *Link) {
 	}
 	tx.Delete(linkKey(l.Name))
 	tx.Note(struct{}{})
+	return forgetMarks(tx, l)
 }

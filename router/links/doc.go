@@ -13,11 +13,15 @@
 //  3. The cursor belongs to one epoch of the other side. A join with another epoch moves it back to the
 //     last position that both epochs share.
 //  4. A link belongs to one epoch of this side. After a restore it takes no copies until it is resumed.
-//  5. The pin stands just after the other side's cursor as this side knows it, or further if the hold
-//     has passed. It only keeps events: no copy depends on it for its order or its count.
+//  5. A mark is the highest first position that has arrived by one way (package origin). A copy at or below
+//     its mark is dropped. Only a restore at the other side, or further up the way, brings such a copy.
+//  6. The pin stands just after the other side's cursor as this side knows it, or further if the hold
+//     has passed. Only a join moves it back.
+//     It only keeps events: no copy depends on it for its order or its count.
 //
 // # Rows
 //
 //	'l' name         -> see link.go
+//	'm' name 0 way   -> mark, 8 bytes
 //	'p' cluster id   -> name of the link with that cluster
 package links

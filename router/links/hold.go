@@ -28,11 +28,11 @@ func hold(tx *core.Tx, o *Hold) ([]byte, error) {
 	if err != nil || l == nil || l.Revision != o.Revision {
 		return nil, err
 	}
-	keep := max(l.Pin, o.Release)
+	keep := o.Release
 	if o.Release == 0 {
 		l.Held, keep = o.Held, o.Held+1
 	}
-	if err := movePin(tx, l, keep); err != nil {
+	if err := movePin(tx, l, max(l.Pin, keep)); err != nil {
 		return nil, err
 	}
 	put(tx, l)

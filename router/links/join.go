@@ -27,6 +27,8 @@ type Join struct {
 	Config                    Config
 	Fresh, Resume, PeerPaused bool
 	Ruled                     event.Position
+	// Keep is the first position whose hold has not passed.
+	Keep event.Position
 }
 
 func (*Join) number() uint32 { return ops.JoinLink }
@@ -34,7 +36,7 @@ func (*Join) number() uint32 { return ops.JoinLink }
 func (o *Join) fields() []any {
 	return []any{
 		&o.Name, &o.ID, &o.Accepted, &o.Peer, &o.PeerName, &o.Cursor, &o.Held, &o.Revision,
-		&o.Config, &o.Fresh, &o.Resume, &o.PeerPaused, &o.Ruled,
+		&o.Config, &o.Fresh, &o.Resume, &o.PeerPaused, &o.Ruled, &o.Keep,
 	}
 }
 
@@ -70,7 +72,7 @@ func join(tx *core.Tx, o *Join) ([]byte, error) {
 		l.Held = l.Start
 	}
 	tx.Put(peerKey(o.Peer.Cluster()), []byte(l.Name))
-	return nil, revise(tx, l, l.Held+1)
+	return nil, revise(tx, l, max(l.Held+1, o.Keep))
 }
 
 // ErrSecond is the error of a link with a cluster that has a link already.
@@ -97,7 +99,9 @@ func accept(tx *core.Tx, o *Join, l *Link, own event.Epoch) (_ *Link, err error)
 		case l.Paused:
 			return nil, errPaused(l)
 		case o.Fresh && o.ID > l.ID && samePeer: // the other side has removed the link while it was away
-			remove(tx, l)
+			if err := remove(tx, l); err != nil {
+				return nil, err
+			}
 			l = nil
 		case o.Fresh && o.ID != l.ID:
 			return nil, ErrSecond(l)

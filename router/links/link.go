@@ -12,6 +12,7 @@ import (
 
 const (
 	kindLink   = 'l'
+	kindMark   = 'm'
 	kindPeer   = 'p'
 	rowVersion = 1
 
@@ -54,6 +55,18 @@ type Link struct {
 	Pin event.Position
 	// Ruled is up to where rules of retention had ended events before the link began.
 	Ruled event.Position
+	// Stamp is at least the stamp of the other side's event at Cursor; 0: not known.
+	Stamp int64
+	// Marks counts the link's marks.
+	Marks uint64
+}
+
+// Number distinguishes the link from earlier links between the two clusters, whichever side dialled them.
+func (l *Link) Number() uint64 {
+	if l.Accepted {
+		return ^l.ID
+	}
+	return l.ID
 }
 
 // Open reports whether events and requests may cross the link in an epoch of this side.
@@ -103,6 +116,7 @@ func (l *Link) fields() []any {
 	return []any{
 		&l.Name, &l.ID, &l.Revision, &l.Config, &l.Accepted, &l.Actor, &l.Paused, &l.Note, &l.Resumed, &l.Epoch,
 		&l.Peer, &l.PeerName, &l.PeerPaused, &l.From, &l.Cursor, &l.Gap, &l.Start, &l.Held, &l.Pin, &l.Ruled,
+		&l.Stamp, &l.Marks,
 	}
 }
 

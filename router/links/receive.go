@@ -28,6 +28,7 @@ type Receive struct {
 	Origins  []string
 	Gap      event.Position
 	Skipped  Skipped
+	Stamp    int64
 }
 
 // Skipped is an event that a link passes; its position is the source's.
@@ -40,7 +41,7 @@ func (*Receive) number() uint32 { return ops.Receive }
 
 func (o *Receive) fields() []any {
 	s := &o.Skipped
-	return []any{&o.Link, &o.Epoch, &o.From, &o.To, &o.Origins, &o.Gap, &s.Position, &s.Source, &s.ID, &s.Reason}
+	return []any{&o.Link, &o.Epoch, &o.From, &o.To, &o.Origins, &o.Gap, &s.Position, &s.Source, &s.ID, &s.Reason, &o.Stamp}
 }
 
 func checkReceive(o *Receive) error {
@@ -50,6 +51,9 @@ func checkReceive(o *Receive) error {
 	for _, from := range o.Origins {
 		if err := origin.Check(from); err != nil {
 			return err
+		}
+		if _, position := origin.Way(from); position == 0 {
+			return event.Errorf(event.CodeInvalid, "origin: has no way, or no position")
 		}
 	}
 	return cmp.Or(CheckName(o.Link),
@@ -81,9 +85,13 @@ func receive(tx *core.Tx, o *Receive) ([]byte, error) {
 	if err := tellLosses(tx, l, o); err != nil {
 		return nil, err
 	}
-	l.Cursor = o.To
+	origins, err := mark(tx, l, o.Origins)
+	if err != nil {
+		return nil, err
+	}
+	l.Cursor, l.Stamp = o.To, o.Stamp
 	put(tx, l)
-	tx.Copies(o.Origins, func(tx *core.Tx, from string, encoded []byte, why *event.Error) error {
+	tx.Copies(origins, func(tx *core.Tx, from string, encoded []byte, why *event.Error) error {
 		h, err := event.ScanHeader(encoded)
 		if err != nil {
 			return err
