@@ -24,14 +24,21 @@ const (
 )
 
 // liveRate compares a live tunnel with a TCP proxy. Both have the sender and the receiver in this
-// process, and another process between them.
+// process, and another process between them. A caller at another node than the handler has two between them.
 func (b *bench) liveRate(ctx context.Context, t *tunnelBench) error {
-	var rates [3][]float64
+	urls := t.cluster.URLs()
+	far, err := client.New(client.Config{Servers: urls[len(urls)-1:]}) // the other clients use the first node
+	if err != nil {
+		return err
+	}
+	defer far.Close()
+	var rates [4][]float64
 	for range b.rounds {
 		for i, side := range []func() (time.Duration, error){
 			func() (time.Duration, error) { return copyByTunnel(ctx, t.caller) },
 			func() (time.Duration, error) { return copyByProxy(ctx, false) },
 			func() (time.Duration, error) { return copyByProxy(ctx, true) },
+			func() (time.Duration, error) { return copyByTunnel(ctx, far) },
 		} {
 			took, err := side()
 			if err != nil {
@@ -40,9 +47,11 @@ func (b *bench) liveRate(ctx context.Context, t *tunnelBench) error {
 			rates[i] = append(rates[i], copyBytes/(1<<20)/took.Seconds())
 		}
 	}
-	tunnel, proxy, spliced := middle(rates[0]), middle(rates[1]), middle(rates[2])
-	fmt.Printf("live tunnel of 1 GiB: %.0f MiB/s; to a TCP proxy that copies (%.0f MiB/s) %.2f; to one that splices (%.0f) %.2f\n",
-		tunnel, proxy, tunnel/proxy, spliced, tunnel/spliced)
+	proxy, spliced := middle(rates[1]), middle(rates[2])
+	for i, tunnel := range []float64{middle(rates[0]), middle(rates[3])} {
+		fmt.Printf("live tunnel of 1 GiB through %s: %.0f MiB/s; to a TCP proxy that copies (%.0f MiB/s) %.2f; to one that splices (%.0f) %.2f\n",
+			[]string{"one node", "two nodes"}[i], tunnel, proxy, tunnel/proxy, spliced, tunnel/spliced)
+	}
 	return nil
 }
 
