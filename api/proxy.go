@@ -56,7 +56,8 @@ func newLeaderClient(guide Guide) *http.Client {
 			}
 			return dialer.DialContext(ctx, network, address)
 		},
-		HTTP2: &http.HTTP2Config{SendPingTimeout: leaderPing, PingTimeout: leaderPing},
+		// Large frames save system calls for the data of tunnels. The default is 16 KiB.
+		HTTP2: &http.HTTP2Config{SendPingTimeout: leaderPing, PingTimeout: leaderPing, MaxReadFrameSize: 512 << 10},
 	}}
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -45,20 +46,56 @@ func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 	if source != nil {
 		transport.Proxy = nil // it has one configuration for all connections through a proxy
 	}
-	return &http.Client{Transport: &ownTransport{transport, refusals}}
+	return &http.Client{Transport: &ownTransport{Transport: transport, refusals: refusals}}
 }
+
+// bulkFrameBytes is the largest HTTP/2 frame of a bulk connection. With the default of 16 KiB, each frame's
+// system calls take a quarter of a large transfer's processor time.
+const bulkFrameBytes = 512 << 10
+
+type bulkKey struct{}
+
+// inBulk returns a context whose calls have a connection of their own, with large frames. Other calls then
+// do not wait behind their data. On a slow network one frame may take so long that the connection counts as
+// lost, see wasSilent.
+func inBulk(ctx context.Context) context.Context { return context.WithValue(ctx, bulkKey{}, true) }
+
+// wasSilent reports whether net/http has closed a connection that brought no frame in time.
+func wasSilent(err error) bool { return strings.Contains(err.Error(), endedBySilence) }
 
 // ownTransport says why a server ends its connections at once.
 type ownTransport struct {
 	*http.Transport
 	refusals *refusals
+	bulk     atomic.Pointer[http.Transport] // nil until a call needs it
+}
+
+// of returns the transport for a request.
+func (t *ownTransport) of(r *http.Request) *http.Transport {
+	if r.Context().Value(bulkKey{}) == nil {
+		return t.Transport
+	}
+	if t.bulk.Load() == nil {
+		bulk := t.Clone()
+		bulk.HTTP2.MaxReadFrameSize = bulkFrameBytes
+		t.bulk.CompareAndSwap(nil, bulk)
+	}
+	return t.bulk.Load()
+}
+
+// CloseIdleConnections closes the idle connections of both transports.
+func (t *ownTransport) CloseIdleConnections() {
+	t.Transport.CloseIdleConnections()
+	if bulk := t.bulk.Load(); bulk != nil {
+		bulk.CloseIdleConnections()
+	}
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	var conn net.Conn
 	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { conn = got.Conn }}
-	response, err := t.Transport.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
+	response, err := t.of(r).RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
 	if err == nil {
 		return response, nil
 	}
@@ -83,6 +120,7 @@ func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 const (
 	endedBeforeCall = "client conn could not be established"
 	endedDuringCall = "client conn is closed"
+	endedBySilence  = "client connection lost"
 )
 
 // newSocketClient returns a client that sends all requests to a socket.

@@ -88,8 +88,12 @@ func (c *Client) runTunnels() {
 	c.learnMembers()
 	pause := c.newBackoff(maxWriteWait)
 	var tried tries
+	ctx := inBulk(c.ctx)
 	for {
-		progress, f := c.serveTunnels()
+		progress, f := c.serveTunnels(ctx)
+		if wasSilent(f.err) {
+			ctx = c.ctx // the network may be too slow for large frames
+		}
 		if progress {
 			pause.succeeded()
 			tried = tries{}
@@ -124,13 +128,13 @@ func (c *Client) stopTunnels(err error) bool {
 }
 
 // serveTunnels runs one stream, and returns why it has ended. Any node will do.
-func (c *Client) serveTunnels() (progress bool, f failure) {
+func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 	began, line, n := time.Now(), c.tunnels.line, c.servers.any()
 	if err := c.vet(c.ctx, n); err != nil {
 		return false, failure{n, err, false}
 	}
 	line.Reset()
-	ctx, abort := context.WithCancelCause(c.ctx)
+	ctx, abort := context.WithCancelCause(ctx)
 	linger := newAlarm(func() {
 		if line.Len() == 0 {
 			abort(nil)

@@ -1,0 +1,72 @@
+package integration
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/schema"
+)
+
+// The node's answers arrive at 50 kB a second. One large frame of HTTP/2 then takes longer than a client
+// waits for a sign of life, so the client must go on with small frames.
+func TestALargeMessageArrivesOverASlowNetwork(t *testing.T) {
+	t.Parallel()
+	ctx := within(t, 2*time.Minute)
+	nodes := prepare(t, 1)
+	node := nodes.Nodes()[0]
+	front := startSlowProxy(t, node.API)
+	node.SetArgs(func(args []string) []string { return append(args, "--advertise", front) })
+	must(t, nodes.StartAll(ctx))
+	must(t, nodes.WaitReady(ctx))
+	if out := edri(t, front, nil, "subscriptions", "create", "lines", "--type", "line", "--timeout", "1m"); out.code != 0 {
+		t.Fatal(out.stderr)
+	}
+	const size = 300_000
+	startProcess(t, "handler", nodes.Edri(), front, nil, "tunnel", "serve", "--subscription", "lines", "--lines", "--", "head", "-c", fmt.Sprint(size), "/dev/zero")
+	c, err := client.New(client.Config{Servers: []string{front}})
+	must(t, err)
+	defer c.Close()
+	tunnel, err := client.OpenTunnel(ctx, c, schema.Tunnel[[]byte, []byte]("line"), nil, client.TunnelOptions{Kept: true, Timeout: time.Minute})
+	must(t, err)
+	if got, err := tunnel.Next(); err != nil || !bytes.Equal(got, make([]byte, size)) {
+		t.Errorf("got %d bytes, %v", len(got), err)
+	}
+}
+
+// startSlowProxy returns the URL of a proxy that passes a server's bytes on slowly.
+func startSlowProxy(t *testing.T, server string) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	var copying sync.WaitGroup
+	t.Cleanup(func() { _ = l.Close(); copying.Wait() })
+	copying.Go(func() {
+		for in, err := l.Accept(); err == nil; in, err = l.Accept() {
+			out, err := net.Dial("tcp", server)
+			if err != nil {
+				_ = in.Close()
+				continue
+			}
+			context.AfterFunc(t.Context(), func() { _, _ = in.Close(), out.Close() })
+			copying.Go(func() { _, _ = io.Copy(out, in); _ = out.Close() })
+			copying.Go(func() {
+				defer in.Close()
+				for piece := make([]byte, 5000); ; {
+					n, err := out.Read(piece)
+					if _, failed := in.Write(piece[:n]); err != nil || failed != nil {
+						return
+					}
+					time.Sleep(time.Duration(n) * 20 * time.Microsecond)
+				}
+			})
+		}
+	})
+	return "http://" + l.Addr().String()
+}
