@@ -78,6 +78,7 @@ func (s *service) mountProcedures(mux *http.ServeMux) {
 	absent := map[string]bool{
 		edriv1connect.SubscriptionsName: s.cfg.Router == nil,
 		edriv1connect.RequestsName:      s.cfg.Router == nil,
+		edriv1connect.FilesName:         s.cfg.Router == nil,
 		edriv1connect.KeysName:          !s.cfg.Keys,
 		edriv1connect.SchedulesName:     s.cfg.Schedules == nil,
 		edriv1connect.WorkflowsName:     s.cfg.Workflows == nil,
