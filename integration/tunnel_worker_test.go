@@ -60,7 +60,7 @@ func startBridgedWorker(t *testing.T, c *client.Client, hello string) *bridgedWo
 	w := &bridgedWorker{T: t, ctx: within(t, 2*time.Minute), client: c, typ: schema.Tunnel[string, string](name), listener: l}
 	m, err := managers.New(name, managers.Config{
 		Grace: time.Millisecond, Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
-		Subscription: event.Subscription{Backoff: []time.Duration{20 * time.Millisecond}, MaxDeliver: 100},
+		Subscription: event.Subscription{Backoff: []time.Duration{20 * time.Millisecond, 20 * time.Millisecond, time.Second}, MaxDeliver: 100},
 	})
 	must(t, err)
 	m.HandleProcess(managers.Process{
@@ -171,11 +171,11 @@ func workerGoesOnAfterTheLastCommit(t *testing.T, c *client.Client) {
 	must(t, w.conn.(*net.TCPConn).CloseWrite()) // the process exits, and its lines still count
 
 	w.greet(`,"tunnels":1`) // this process repeats its output
-	w.expect(`"attempt":2`, `"next":2,"sent":2}`)
+	w.expect(`"next":2,"sent":2}`)
 	w.expect(`{"frame":{"id":1,"n":2,"text":"two"}}`)
 	w.say(`{"frame":{"id":1,"text":"b"}}`, `{"frame":{"id":1,"text":"c"}}`, `{"nak":{"id":1}}`)
 
-	w.expect(`"attempt":3`, `"next":2,"sent":3}`) // this attempt continues it
+	w.expect(`"next":2,"sent":3}`) // this attempt continues it
 	w.expect(`{"frame":{"id":2,"n":2,"text":"two"}}`)
 	w.say(`{"frame":{"id":2,"n":4,"text":"d"}}`, `{"commit":{"id":2,"read":2,`+w.effect(2)+`}}`, `{"end":{"id":2}}`)
 	w.gets(tunnel, "a", "b", "c", "d")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A worker in Python that serves tunnels: it answers each question word by word.
 
     edri worker run --subscription chat -- python3 answer.py
@@ -110,7 +109,7 @@ def serve(tunnel: Tunnel, tunnels: dict[int, Tunnel]) -> None:
         say("ack", {"id": tunnel.id})
     except Ended:
         pass
-    except Exception as e:
+    except Exception as e:  # noqa: BLE001 - any failure of the chat must end its tunnel
         say("nak", {"id": tunnel.id, "reason": f"{type(e).__name__}: {e}"})
     del tunnels[tunnel.id]
 
