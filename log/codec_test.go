@@ -19,7 +19,7 @@ func FuzzDecodeRecord(f *testing.F) {
 	frame := appendRecord(nil, &r)
 	f.Add(frame[1:])
 	f.Add([]byte{})
-	r.Actor, r.Cause = "token/ann", 1<<40
+	r.Actor, r.Cause, r.Origin = "token/ann", 1<<40, "far"
 	f.Add(appendRecord(nil, &r)[1:])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := decodeRecord(b)

@@ -67,7 +67,7 @@ func TestFieldsThatMayBePassedOverAre(t *testing.T) {
 	const segmentBytes = 20_000
 	dir, n := t.TempDir(), newNode(segmentBytes)
 	all := n.records(100, spec{stream: "s", correlation: "c", data: 50})
-	n.mark = writeFields(t, dir, all, append(field(6, "later"), field(300, "")...), segmentBytes)
+	n.mark = writeFields(t, dir, all, append(field(126, "later"), field(300, "")...), segmentBytes)
 	j := mustOpen(t, dir, n.mark, Config{})
 	read := func(when string) {
 		t.Helper()

@@ -31,6 +31,7 @@ func drawSpec(t *rapid.T, stamp int64) spec {
 		data:        rapid.SampledFrom([]int{0, 10, 200, 9000}).Draw(t, "data"),
 		actor:       rapid.SampledFrom(someActors).Draw(t, "actor"),
 		cause:       rapid.SampledFrom([]event.Position{0, 0, 1, 300}).Draw(t, "cause"),
+		origin:      rapid.SampledFrom([]string{"", "", "\x00far"}).Draw(t, "origin"),
 	}
 }
 

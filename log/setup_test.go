@@ -23,7 +23,7 @@ type spec struct {
 	stream, typ, subject, source, correlation string
 	stamp                                     int64
 	data                                      int
-	actor                                     string
+	actor, origin                             string
 	cause                                     event.Position
 }
 
@@ -49,7 +49,7 @@ func (n *node) record(s spec) Record {
 	n.revisions[s.stream]++
 	r := Record{
 		Position: n.mark.Last + 1, Revision: n.revisions[s.stream], Stamp: s.stamp, Stream: s.stream,
-		Event: s.event(fmt.Sprint(n.mark.Last + 1)), Actor: s.actor, Cause: s.cause,
+		Event: s.event(fmt.Sprint(n.mark.Last + 1)), Actor: s.actor, Cause: s.cause, Origin: s.origin,
 	}
 	n.mark.Add(&r, n.segmentBytes)
 	return r
@@ -124,7 +124,7 @@ func requireSame(t testing.TB, got, want []Record) {
 
 func same(a, b *Record) bool {
 	return a.Position == b.Position && a.Revision == b.Revision && a.Stamp == b.Stamp && a.Stream == b.Stream &&
-		string(a.Event) == string(b.Event) && a.Actor == b.Actor && a.Cause == b.Cause
+		string(a.Event) == string(b.Event) && a.Actor == b.Actor && a.Cause == b.Cause && a.Origin == b.Origin
 }
 
 func positions(rs []Record) []event.Position {
