@@ -85,10 +85,10 @@ func (s *linked) do(words string) string {
 	return out.stdout
 }
 
-// link creates a link, and waits until it is connected.
+// link creates a link, and waits until it is connected. With --ensure the command outlasts an election.
 func (s *linked) link(name, to, flags string) {
 	s.t.Helper()
-	s.do(fmt.Sprintf("links create %s --to %s --as %s %s", name, to, s.name, flags))
+	s.do(fmt.Sprintf("links create %s --ensure --to %s --as %s %s", name, to, s.name, flags))
 	s.awaitLink(name, client.LinkConnected, "")
 }
 
