@@ -163,11 +163,13 @@ func (s *sites) idleLinks(ctx context.Context) error {
 
 // spokes starts the idle sites, a few at a time, and waits until each has reached the switch.
 func (s *sites) spokes(ctx context.Context, hub *site) error {
-	const together = 16
+	const together = 50
 	groups, errs := make([]sites, together), make([]error, together)
 	var running sync.WaitGroup
 	for g := range together {
-		groups[g].bench = s.bench
+		// With the usual timers, so many idle nodes would take most of a small machine.
+		groups[g] = sites{bench: s.bench, env: []string{"GOMAXPROCS=1"},
+			args: []string{"--heartbeat-timeout", "4s", "--election-timeout", "4s", "--flush-interval", "10s"}}
 		running.Go(func() {
 			for i := g; i < s.spokeCount && errs[g] == nil; i += together {
 				var spoke *site

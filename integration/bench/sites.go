@@ -48,6 +48,8 @@ type site struct {
 type sites struct {
 	*bench
 	all []*site
+	// args and env are for the nodes that start from now on.
+	args, env []string
 }
 
 // start starts a cluster with a command of edri-server, and waits until it is ready.
@@ -56,7 +58,7 @@ func (s *sites) start(ctx context.Context, name, command string, nodes int) (*si
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
-	c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: s.binaries, Nodes: nodes, Command: command})
+	c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: s.binaries, Nodes: nodes, Command: command, Args: s.args, Env: s.env})
 	if err != nil {
 		return nil, err
 	}
@@ -71,10 +73,12 @@ func (s *sites) start(ctx context.Context, name, command string, nodes int) (*si
 
 // close ends the clusters and deletes their data.
 func (s *sites) close() error {
-	var errs []error
-	for _, site := range s.all {
-		errs = append(errs, site.client.Close(), site.Close(), os.RemoveAll(site.dir))
+	var closing sync.WaitGroup
+	errs := make([]error, len(s.all))
+	for i, site := range s.all { // together, so that no site keeps calling a switch that is gone
+		closing.Go(func() { errs[i] = errors.Join(site.client.Close(), site.Close(), os.RemoveAll(site.dir)) })
 	}
+	closing.Wait()
 	return errors.Join(errs...)
 }
 
