@@ -32,8 +32,8 @@
 // may have up to 255 characters. correlationid, causationid and partitionkey are names, and
 // edrikind is one of the four kinds. edristream, edriposition, edrirevision and edristamp are set
 // by the server. It refuses them from clients on the wire, and they are dropped when an exported
-// event is read from JSON. In JSON, the server also adds edriactor, edricause, edriorigin and
-// edriroute, which are dropped in the same way.
+// event is read from JSON. In JSON, the server also adds edriactor and edricause, which are dropped
+// in the same way. So are edriorigin and edriroute, if they come from a server (Event.NamesOrigin).
 //
 // # JSON
 //

@@ -48,8 +48,9 @@ const (
 	AttrTraceState   = "tracestate"
 )
 
-// edri's attributes that the server sets. It refuses them from producers, except AttrActor, AttrCause,
-// AttrOrigin and AttrRoute: an event may have extensions with these names, but JSON does not show them.
+// edri's attributes that the server sets. It refuses them from producers, except AttrActor and
+// AttrCause: an event may have extensions with these names, but JSON does not show them. For
+// AttrOrigin and AttrRoute, see Event.NamesOrigin.
 const (
 	AttrStream   = "edristream"
 	AttrActor    = "edriactor"
@@ -94,10 +95,10 @@ func isCoreName(name string) bool {
 }
 
 // isServerName reports whether the attribute is the server's in JSON. Producers may have
-// extensions called edriactor, edricause, edriorigin and edriroute: JSON does not show them.
+// extensions called edriactor and edricause, since they always could: JSON does not show them.
 func isServerName[T text](name T) bool {
 	switch string(name) {
-	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause, AttrOrigin, AttrRoute:
+	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause:
 		return true
 	}
 	return false

@@ -35,13 +35,13 @@ func (r Recorded) MarshalJSON() ([]byte, error) {
 // attributes come first and the data last. In an invalid event, bytes that are not
 // UTF-8 become U+FFFD.
 func (e *Event) AppendJSON(dst []byte) []byte {
-	dst = e.appendMembers(dst)
+	dst = e.appendMembers(dst, false)
 	return append(e.appendJSONData(dst), '}')
 }
 
 // AppendJSON is Event.AppendJSON with the attributes that the server sets.
 func (r *Recorded) AppendJSON(dst []byte) []byte {
-	dst = r.Event.appendMembers(dst)
+	dst = r.Event.appendMembers(dst, r.Origin != "")
 	dst = appendMember(dst, AttrStream, r.Stream)
 	dst = appendMember(dst, AttrPosition, r.Position.String())
 	dst = appendMember(dst, AttrRevision, r.Revision.String())
@@ -71,8 +71,9 @@ func AppendJSONBatch(dst []byte, events []Event) []byte {
 	return append(dst, ']')
 }
 
-// appendMembers appends the opening brace and every attribute of the producer.
-func (e *Event) appendMembers(dst []byte) []byte {
+// appendMembers appends the opening brace and every attribute of the producer. copied: the server's
+// edriorigin and edriroute follow.
+func (e *Event) appendMembers(dst []byte, copied bool) []byte {
 	dst = append(dst, `{"specversion":"1.0"`...)
 	dst = appendMember(dst, attrID, e.ID)
 	dst = appendMember(dst, attrSource, e.Source)
@@ -81,7 +82,7 @@ func (e *Event) appendMembers(dst []byte) []byte {
 	for _, name := range attributeNames(space[:0], e) {
 		v := e.attribute(name)
 		switch {
-		case isServerName(name):
+		case isServerName(name), (name == AttrOrigin || name == AttrRoute) && (copied || e.NamesOrigin()):
 		case v.kind == ValueBoolean:
 			dst = strconv.AppendBool(appendMemberName(dst, name), v.num != 0)
 		case v.kind == ValueInteger:

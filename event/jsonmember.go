@@ -46,6 +46,7 @@ func (d *jsonDecoder) decode(b []byte) *Error {
 	if err := d.decodeData(); err != nil {
 		return err
 	}
+	d.event.dropOrigin()
 	return d.event.validate()
 }
 
@@ -78,7 +79,7 @@ func (d *jsonDecoder) member(name string, value []byte) *Error {
 		into = &e.DataSchema
 	case attrTime:
 		return d.time(value)
-	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause, AttrOrigin, AttrRoute:
+	case AttrStream, AttrPosition, AttrRevision, AttrStamp, AttrActor, AttrCause:
 		if !d.recorded || isNull(value) {
 			return nil
 		}

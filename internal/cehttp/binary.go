@@ -40,6 +40,10 @@ func DecodeBinary(header http.Header, body []byte) (event.Event, error) {
 			return e, err
 		}
 	}
+	if e.NamesOrigin() { // a copy is posted as it was read
+		delete(e.Extensions, event.AttrOrigin)
+		delete(e.Extensions, event.AttrRoute)
+	}
 	if err := e.Validate(); err != nil {
 		return e, err
 	}
@@ -116,8 +120,14 @@ func unquoteHeader(value string) string {
 	return value
 }
 
-// HiddenExtensions are names of the server that a producer may give to extensions too.
-var HiddenExtensions = []string{event.AttrActor, event.AttrCause, event.AttrOrigin, event.AttrRoute}
+// HiddenExtensions returns the names of the extensions that would pass for the server's attributes.
+// copied: the event has come over a link.
+func HiddenExtensions(e *event.Event, copied bool) []string {
+	if copied || e.NamesOrigin() {
+		return []string{event.AttrActor, event.AttrCause, event.AttrOrigin, event.AttrRoute}
+	}
+	return []string{event.AttrActor, event.AttrCause}
+}
 
 // EncodeBinary sets the headers of an event in binary mode, whose body is the event's data. The
 // attributes are the same as in Recorded.AppendJSON.
@@ -127,8 +137,9 @@ func EncodeBinary(header http.Header, e *event.Recorded) {
 			header.Set(cePrefix+name, EncodeHeader(value))
 		}
 	}
+	hidden := HiddenExtensions(&e.Event, e.Origin != "")
 	for name, value := range e.Extensions {
-		if !slices.Contains(HiddenExtensions, name) { // only the server's word counts
+		if !slices.Contains(hidden, name) { // only the server's word counts
 			set(name, value.String())
 		}
 	}

@@ -54,7 +54,7 @@ func eventsOf(header http.Header, body []byte) ([]event.Recorded, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range cehttp.HiddenExtensions { // as in the structured mode
+		for _, name := range cehttp.HiddenExtensions(&e, false) { // as in the structured mode
 			delete(e.Extensions, name)
 		}
 		stream, err := cehttp.DecodeHeader(event.AttrStream, header.Get("Ce-"+event.AttrStream))

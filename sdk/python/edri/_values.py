@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 import uuid
 from collections.abc import Mapping
 from contextlib import suppress
@@ -112,7 +113,8 @@ def decode_recorded(message: Message) -> Recorded:
     """Decodes an edri.v1.RecordedEvent."""
     event = message["event"]
     attributes = {name: value for name, typed in event.get("attributes", {}).items() for value in typed.values()}
-    for name in ("actor", "cause", "origin", "route"):
+    copied = "origin" in message or re.fullmatch(r"[0-9a-fA-F]{32}:[0-9]+", str(attributes.get("edriorigin")))
+    for name in ("actor", "cause", "origin", "route") if copied else ("actor", "cause"):
         attributes.pop("edri" + name, None)  # only the server's word counts
         if name in message:
             attributes["edri" + name] = ",".join(message[name]) if name == "route" else message[name]

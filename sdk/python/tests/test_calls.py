@@ -37,6 +37,7 @@ class Events(Case):
     def test_data_and_attributes_come_back(self):
         values = [{"ü": [1, None]}, "text", 0, b"\xff\x00", None]
         attributes = {"subject": "s", "time": "2026-01-02T03:04:05Z", "count": 0, "urgent": False}
+        attributes.update(edriorigin="berlin", edriroute="north")
         for revision, data in enumerate(values):
             done = self.client.append(self.name, self.event(data, attributes=attributes), expected=revision)
         events = list(self.client.read(self.name))

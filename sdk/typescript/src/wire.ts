@@ -82,7 +82,9 @@ export function decodeRecorded<T>({ event, ...place }: Message): Recorded<T> {
   for (const [name, typed] of Object.entries<Message>(event.attributes ?? {}))
     attributes[name] = Object.values(typed)[0];
   // Only the server's word counts.
-  for (const name of ["edriactor", "edricause", "edriorigin", "edriroute"]) delete attributes[name];
+  for (const name of ["edriactor", "edricause"]) delete attributes[name];
+  if (place.origin || /^[0-9a-f]{32}:\d+$/i.test(String(attributes.edriorigin)))
+    for (const name of ["edriorigin", "edriroute"]) delete attributes[name];
   if (place.actor) attributes.edriactor = place.actor;
   if (place.cause) attributes.edricause = place.cause;
   if (place.origin) attributes.edriorigin = place.origin;

@@ -14,7 +14,7 @@ test("only a copy has an origin", async ({ client, name }) => {
 
 test("data and attributes come back", async ({ client, name }) => {
   const values = [{ ü: [1, null] }, "text", 0, Uint8Array.of(255, 0), undefined];
-  const attributes = { subject: "s", time: "2026-01-02T03:04:05Z", count: 0, urgent: false };
+  const attributes = { subject: "s", time: "2026-01-02T03:04:05Z", count: 0, urgent: false, edriroute: "north" };
   let done;
   for (const [expected, data] of values.entries())
     done = await client.append(name, { type: name, data, attributes }, { expected });
