@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/managers"
 )
 
 // Forwarding returns the calls by which a node's links forward requests. Programs do not need them,
@@ -16,6 +17,23 @@ import (
 func (c *Client) Forwarding() forward.Calls { return forwarding{c} }
 
 type forwarding struct{ client *Client }
+
+// Subscribe implements forward.Calls.
+func (f forwarding) Subscribe(ctx context.Context, s event.Subscription, replace bool) (err error) {
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: startMessage(managers.Start{}), Ensure: replace, Linked: true}
+	if replace {
+		if request.Config, _, err = f.client.replacingConfig(ctx, s); err != nil {
+			return err
+		}
+	}
+	_, _, err = f.client.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
+		return subscriptionsCreate.call(ctx, n, request)
+	})
+	if !replace && event.CodeOf(err) == event.CodeExists {
+		return nil
+	}
+	return err
+}
 
 // Claim implements forward.Calls.
 func (f forwarding) Claim(ctx context.Context, subscription string, request event.Position, cluster event.Epoch, decline bool) (time.Duration, error) {

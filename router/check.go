@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 // maxNoteBytes is the length of the longest note of a pause.
@@ -24,6 +25,9 @@ func checkConfig(name, config []byte) error {
 func checkCreate(o createOp) error {
 	if err := checkConfig(o.name, o.config); err != nil {
 		return err
+	}
+	if o.linked && !forward.IsSubscription(string(o.name)) {
+		return event.Errorf(event.CodeInvalid, "linked: no link has a subscription named %q; leave the field out", o.name)
 	}
 	return checkStart(o.start)
 }

@@ -116,6 +116,13 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 	return s.Normalised()
 }
 
+func levelOfCreate(o createOp) uint32 {
+	if o.linked {
+		return max(feature.ForwardedRequests, levelOfConfig(o.config))
+	}
+	return levelOfConfig(o.config)
+}
+
 // levelOfConfig returns the feature level from which on all nodes know the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	switch s, _, err := decodeConfig(config); {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -32,11 +31,11 @@ func (c *claim) giveUpAs(name []byte) error {
 	if err != nil {
 		return err
 	}
-	return c.giveUp(&config, s.id)
+	return c.giveUp(&config, s.id, s.linked)
 }
 
 // giveUp moves an event to the dead letters.
-func (c *claim) giveUp(config *event.Subscription, id uint64) error {
+func (c *claim) giveUp(config *event.Subscription, id uint64, linked bool) error {
 	c.cancel()
 	if err := c.announce(config); err != nil {
 		return fmt.Errorf("append a dead letter: %w", unforeseen{err})
@@ -47,7 +46,7 @@ func (c *claim) giveUp(config *event.Subscription, id uint64) error {
 	}
 	c.tx.Delete(eventKey(kindPending, c.generation, c.position))
 	c.tx.Note(noteDone{c.generation, c.position, c.verb, true, c.bar(config)})
-	if err := givenUp(c.tx, id, c.position, c.verb != verbPark && forward.IsSubscription(config.Name)); err != nil {
+	if err := givenUp(c.tx, id, c.position, linked && c.verb != verbPark); err != nil {
 		return fmt.Errorf("keep that a request was given up: %w", unforeseen{err})
 	}
 	return nil

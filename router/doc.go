@@ -34,7 +34,7 @@
 // row_*.go and failures.go.
 //
 //	key                                  row
-//	's' name                             subscription: generation, id, paused, note, config
+//	's' name                             subscription: generation, id, flags, note, config
 //	'g' BE8 generation                   progress: cursor, trimmed, pin, relics, name
 //	'p' BE8 generation, BE8 position     pending: key's hash, due, timer, failed attempts;
 //	                                     or done: position of the commit that settled it

@@ -35,7 +35,7 @@ func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 		c.addFailure(o.reason)
 		switch attempts := c.pending.failures.count; {
 		case attempts >= config.MaxDeliver:
-			return c.giveUp(&config, id)
+			return c.giveUp(&config, id, s.linked)
 		case o.how == failLost && attempts > 1:
 			c.wait(backoff(&config, attempts))
 		default:

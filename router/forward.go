@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -106,14 +105,12 @@ func decodeClaim(b []byte) (claimOp, error) {
 
 func checkClaim(o claimOp) error {
 	switch {
-	case !forward.IsSubscription(string(o.name)):
-		return event.Errorf(event.CodeInvalid, "subscription %q does not belong to a link; only links claim requests", o.name)
 	case o.request == 0:
 		return event.Errorf(event.CodeInvalid, "request 0: the first position is 1")
 	case o.cluster.IsZero():
 		return event.Errorf(event.CodeInvalid, "cluster: is missing")
 	}
-	return nil
+	return checkName(o.name)
 }
 
 // claimRequest executes claim_request. A repeat changes nothing and succeeds.

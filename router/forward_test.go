@@ -34,8 +34,15 @@ func (s *stage) link(subscriptions ...string) {
 	s.Helper()
 	s.raw(core.FeatureCommit(feature.ForwardedRequests, 0))
 	for _, name := range subscriptions {
-		s.subscribe(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second), Backoff: []int64{int64(time.Second)}})
+		s.must(createLinked(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second), Backoff: []int64{int64(time.Second)}}))
+		s.run()
 	}
+}
+
+func createLinked(name string, config *edriv1.SubscriptionConfig) *edriv1.Op {
+	op := create(name, config, atFirst())
+	op.GetCreateSubscription().Linked = true
+	return op
 }
 
 // carrierTo makes a member that takes requests to a cluster.
@@ -288,7 +295,7 @@ func TestARequestThatItsClusterGaveUpDoesNotWaitForOtherLinks(t *testing.T) {
 func TestOnlyASubscriptionThatHasARequestClaimsIt(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t, shared)
-	s.subscribe(forward.Answer("other"), of("other"))
+	s.must(createLinked(forward.Answer("other"), of("other")))
 	p := s.ask("q", time.Minute)
 	s.carrierTo(forward.Answer("other"), siteA, 1).claims(p, "stale_token")
 	person := s.join(shared, "somebody", 1)

@@ -110,7 +110,7 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 		return err // its timer ends it
 	}
 	for q := range d.matcher.matching(&h, rec.Stream) {
-		if q.forwards && q.ID != u.id && d.linksAreDone(u.id, &rec, &h, &r.claims) {
+		if q.Linked && q.ID != u.id && d.linksAreDone(u.id, &rec, &h, &r.claims) {
 			continue
 		}
 		if q.open[p] != nil || p > q.position(d.live) {

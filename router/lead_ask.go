@@ -166,7 +166,7 @@ func (s *questions) expects(typ string, now int64) bool { return now < max(s.all
 func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 	linked := false
 	for q := range d.matcher.matching(&a.header, a.record.Stream) {
-		if linked = linked || q.forwards; q.Paused || q.forwards {
+		if linked = linked || q.Linked; q.Paused || q.Linked {
 			continue
 		}
 		for range q.members {

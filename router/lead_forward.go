@@ -26,6 +26,23 @@ type aside struct {
 	until  int64 // cluster time
 }
 
+// ClustersOf returns the cluster of each member of a link's subscription. Only the leader knows them.
+func (r *Router) ClustersOf(subscription string) (clusters []event.Epoch, _ error) {
+	d, err := r.leader()
+	if err != nil {
+		return nil, err
+	}
+	defer d.mu.Unlock()
+	if q := d.queues[subscription]; q != nil {
+		for _, m := range q.members {
+			if !m.cluster.IsZero() {
+				clusters = append(clusters, m.cluster)
+			}
+		}
+	}
+	return clusters, nil
+}
+
 // mayGo reports whether a request may go to a cluster.
 func mayGo(rec *log.Record, c *claims, cluster event.Epoch) bool {
 	return !cluster.IsZero() && c.allows(cluster) && !origin.Passed(rec.Origin, cluster) && origin.Links(rec.Origin) < origin.MaxLinks
@@ -54,7 +71,7 @@ func (q *queue) hasCarrier(rec *log.Record, c *claims) bool {
 
 // handles reports whether the queue is taken for the handler of a type: its filter names the type exactly.
 func (q *queue) handles(typ []byte) bool {
-	return !q.forwards && slices.Contains(forward.Types(&q.Config.Filter), string(typ))
+	return !q.Linked && slices.Contains(forward.Types(&q.Config.Filter), string(typ))
 }
 
 // staysHome reports whether this cluster has a handler for a request that no other cluster has claimed.
@@ -95,11 +112,11 @@ func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, 
 func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *claims) bool {
 	for q := range d.matcher.matching(h, rec.Stream) {
 		switch {
-		case !q.forwards && rec.Origin != "":
+		case !q.Linked && rec.Origin != "":
 			// It may have committed effects without a response. No other cluster may get the request then.
 			return true
 		case q.open[rec.Position] == nil && rec.Position <= q.position(d.live):
-		case !q.forwards || len(q.members) == 0 || q.hasCarrier(rec, c):
+		case !q.Linked || len(q.members) == 0 || q.hasCarrier(rec, c):
 			return true
 		}
 	}
@@ -158,7 +175,7 @@ func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c
 	}
 	for q := range d.matcher.matching(h, rec.Stream) {
 		if q.ID == id {
-			return q.forwards
+			return q.Linked
 		}
 	}
 	return false
@@ -177,6 +194,8 @@ func (d *dispatcher) admitClaim(body []byte) *event.Error {
 		return errBehind()
 	case q == nil:
 		return noSubscription(string(o.name))
+	case !q.Linked:
+		return event.Errorf(event.CodeInvalid, "subscription %q does not belong to a link; only links claim requests", o.name)
 	case q.open[o.request] == nil && o.request > q.position(d.live) && o.request <= q.start:
 		q.claim(o.request, lease{})
 		d.enqueue(q)
@@ -214,7 +233,7 @@ func (d *dispatcher) staysHomeAt(p event.Position) (bool, error) {
 // may be asked later.
 func (d *dispatcher) carrierOf(a *question) (m *Member, there bool) {
 	for q := range d.matcher.matching(&a.header, a.record.Stream) {
-		if !q.forwards || q.Paused {
+		if !q.Linked || q.Paused {
 			continue
 		}
 		m, later := q.nextCarrier(&a.record, &a.claims)

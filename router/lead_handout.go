@@ -53,7 +53,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 		}
 	}
 	var m *Member
-	if !q.forwards {
+	if !q.Linked {
 		m = q.nextMember()
 	} else if m = d.carrier(v, q, it, rec, h, &request); m == nil {
 		return nil
@@ -154,7 +154,7 @@ const loneAttempts = 2
 // would not be alone. An event that failed beside the one that kills nodes is counted once
 // more when its own turn comes, and has one attempt left then.
 func (q *queue) loneFrom() int {
-	if q.forwards {
+	if q.Linked {
 		return q.Config.MaxDeliver // its members are lost with their lines, whatever they carry
 	}
 	return max(0, min(loneAttempts, q.Config.MaxDeliver-2))

@@ -89,7 +89,7 @@ func (d *dispatcher) join(j Join) (*Member, error) {
 	}
 	m.queue = q
 	q.members = append(q.members, m)
-	if q.forwards {
+	if q.Linked {
 		m.cluster, j.Answers = forward.ClusterOf(j.Name), nil
 	}
 	m.answers = make(map[string]bool, len(j.Answers))

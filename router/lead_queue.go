@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/log"
 )
 
@@ -23,9 +22,7 @@ import (
 type queue struct {
 	Subscription
 	order orderKey
-	// forwards: it belongs to a link, see lead_forward.go. expectedUntil: the queue is new or a
-	// member has gone, and a member may come before this time.
-	forwards      bool
+	// expectedUntil: a link's queue is new or a member has gone, and a member may come before this time.
 	expectedUntil int64
 
 	committed, proposed, matched event.Position
@@ -85,7 +82,7 @@ type queue struct {
 
 func newQueue(s Subscription) *queue {
 	return &queue{
-		Subscription: s, order: parseOrderKey(s.Config.OrderingKey), forwards: forward.IsSubscription(s.Config.Name),
+		Subscription: s, order: parseOrderKey(s.Config.OrderingKey),
 		committed: s.Cursor, proposed: s.Cursor, matched: s.Cursor, pinned: s.Cursor,
 		open: map[event.Position]*item{}, keys: map[uint64]*line{}, barriers: map[event.Position]uint64{},
 	}

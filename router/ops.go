@@ -30,6 +30,7 @@ type createOp struct {
 	config []byte
 	start  start
 	ensure bool
+	linked bool
 }
 
 // updateOp is an edri.v1.UpdateSubscription.
@@ -70,6 +71,8 @@ func decodeCreate(b []byte) (createOp, error) {
 			setStart(&f, &o.start)
 		case 4:
 			f.SetBool(&o.ensure)
+		case 5:
+			f.SetBool(&o.linked)
 		default:
 			f.Unknown()
 		}

@@ -9,9 +9,15 @@ import (
 	"github.com/edri-io/edri/internal/wire"
 )
 
+// The flags of a subscription's row.
+const (
+	flagPaused = 1 << iota
+	flagLinked
+)
+
 // subscription is the row of a subscription:
 //
-//	version | uvarint generation | uvarint id | paused | uvarint length, note | config
+//	version | uvarint generation | uvarint id | flags | uvarint length, note | config
 //
 // The actor stands before it, see wire.AppendActor.
 // The config is the edri.v1.SubscriptionConfig as it came.
@@ -20,6 +26,7 @@ type subscription struct {
 	generation uint64
 	id         uint64 // the incarnation at its creation, under which its dead letters are
 	paused     bool
+	linked     bool // a link has made it
 	note       []byte
 	config     []byte
 }
@@ -28,11 +35,14 @@ func (s *subscription) append(dst []byte) []byte {
 	dst = append(wire.AppendActor(dst, s.actor), rowVersion)
 	dst = binary.AppendUvarint(dst, s.generation)
 	dst = binary.AppendUvarint(dst, s.id)
-	paused := byte(0)
+	flags := byte(0)
 	if s.paused {
-		paused = 1
+		flags |= flagPaused
 	}
-	return append(wire.AppendText(append(dst, paused), s.note), s.config...)
+	if s.linked {
+		flags |= flagLinked
+	}
+	return append(wire.AppendText(append(dst, flags), s.note), s.config...)
 }
 
 // parseSubscription reads a row, which note and config alias.
@@ -40,7 +50,10 @@ func parseSubscription(row []byte) (subscription, error) {
 	actor, row := wire.CutActor(row)
 	r := wire.ReadRow(row)
 	r.Version(rowVersion)
-	s := subscription{actor: actor, generation: r.Uvarint(), id: r.Uvarint(), paused: r.Byte() != 0, note: r.Text()}
+	s := subscription{actor: actor, generation: r.Uvarint(), id: r.Uvarint()}
+	flags := r.Byte()
+	s.paused, s.linked = flags&flagPaused != 0, flags&flagLinked != 0
+	s.note = r.Text()
 	s.config = r.Rest()
 	return s, r.Done(errRow, "subscription")
 }

@@ -109,7 +109,7 @@ func (c *claim) nak(o *settleOp) (gone bool, err error) {
 	}
 	c.addFailure(o.reason)
 	if c.pending.failures.count >= config.MaxDeliver {
-		return true, c.giveUp(&config, s.id)
+		return true, c.giveUp(&config, s.id, s.linked)
 	}
 	delay := time.Duration(o.delay)
 	if !o.delayed {

@@ -19,7 +19,9 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case ok && !o.ensure:
+	case ok && o.linked && !s.linked:
+		return nil, event.Errorf(event.CodeInvalid, "a link needs the name of subscription %q; give that subscription's program another name, and delete it", o.name)
+	case ok && (!o.ensure || s.linked && !o.linked):
 		return nil, event.Errorf(event.CodeExists, "subscription %q exists", o.name)
 	case ok:
 		// Of those that run beside each other the newest wins, in whichever order they come.
@@ -40,7 +42,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 		return nil, err
 	}
 	id := tx.Incarnation()
-	s = subscription{actor: []byte(tx.Principal()), generation: id, id: id, config: config}
+	s = subscription{actor: []byte(tx.Principal()), generation: id, id: id, linked: o.linked, config: config}
 	if err := begin(tx, o.name, &s, cursor); err != nil {
 		return nil, err
 	}

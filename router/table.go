@@ -11,7 +11,7 @@ import (
 func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Leftovers: leftovers, Restored: pausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
-			SinceFor(func(o createOp) uint32 { return levelOfConfig(o.config) }).
+			SinceFor(levelOfCreate).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),
 		core.Op(ops.UpdateSubscription, "update_subscription", decodeUpdate, checkUpdate, m.update).
 			SinceFor(func(o updateOp) uint32 { return levelOfConfig(o.config) }).

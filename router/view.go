@@ -26,6 +26,8 @@ type Subscription struct {
 	Cursor event.Position
 	// Wire is the edri.v1.SubscriptionConfig as it came.
 	Wire []byte
+	// Linked says that a link has made it. Only links get its events.
+	Linked bool
 }
 
 // SubscriptionOf returns the subscription of a name, false if there is none.
@@ -69,7 +71,7 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 	if err != nil {
 		return Subscription{}, err
 	}
-	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, Note: string(s.note), Wire: bytes.Clone(s.config)}
+	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, Note: string(s.note), Wire: bytes.Clone(s.config), Linked: s.linked}
 	if out.Config, err = readConfig(name, s.config); err != nil {
 		return Subscription{}, fmt.Errorf("%w: config of %q: %v", errRow, name, err)
 	}

@@ -1951,7 +1951,10 @@ type CreateSubscription struct {
 	// The first event to deliver. Must be given.
 	Start *Start `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
 	// The subscription may be there already; then only its config is changed.
-	Ensure        bool `protobuf:"varint,4,opt,name=ensure,proto3" json:"ensure,omitempty"`
+	Ensure bool `protobuf:"varint,4,opt,name=ensure,proto3" json:"ensure,omitempty"`
+	// Set by links alone, from feature level 4 on: only links get the subscription's events. The mark
+	// never changes, so an existing subscription must have it too.
+	Linked        bool `protobuf:"varint,5,opt,name=linked,proto3" json:"linked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2010,6 +2013,13 @@ func (x *CreateSubscription) GetStart() *Start {
 func (x *CreateSubscription) GetEnsure() bool {
 	if x != nil {
 		return x.Ensure
+	}
+	return false
+}
+
+func (x *CreateSubscription) GetLinked() bool {
+	if x != nil {
+		return x.Linked
 	}
 	return false
 }
@@ -9000,12 +9010,13 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x0estart_workflow\x18\x04 \x01(\tR\rstartWorkflow\x12\x16\n" +
 	"\x06signal\x18\x05 \x01(\tR\x06signal\x12\x15\n" +
 	"\x06run_id\x18\x06 \x01(\tR\x05runId\x12\x14\n" +
-	"\x05maker\x18\a \x01(\tR\x05maker\"\x9b\x01\n" +
+	"\x05maker\x18\a \x01(\tR\x05maker\"\xb3\x01\n" +
 	"\x12CreateSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x06config\x18\x02 \x01(\v2\x1b.edri.v1.SubscriptionConfigR\x06config\x12$\n" +
 	"\x05start\x18\x03 \x01(\v2\x0e.edri.v1.StartR\x05start\x12\x16\n" +
-	"\x06ensure\x18\x04 \x01(\bR\x06ensure\"p\n" +
+	"\x06ensure\x18\x04 \x01(\bR\x06ensure\x12\x16\n" +
+	"\x06linked\x18\x05 \x01(\bR\x06linked\"p\n" +
 	"\x05Start\x12\x16\n" +
 	"\x05first\x18\x01 \x01(\bH\x00R\x05first\x12\x1c\n" +
 	"\bposition\x18\x02 \x01(\x04H\x00R\bposition\x12\x14\n" +

@@ -141,7 +141,8 @@ const (
 	UpdatesAcrossRuns = 4
 	// Links adds the operations on links, the origins of events, and the ready-made role link.
 	Links = 4
-	// ForwardedRequests adds requests from other clusters, claims, withdrawals, and the response no_responder.
+	// ForwardedRequests adds the subscriptions of links, requests from other clusters, claims, withdrawals,
+	// and the response no_responder.
 	ForwardedRequests = 4
 	// Tunnels adds the operations on tunnels.
 	Tunnels = 4

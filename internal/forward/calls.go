@@ -10,6 +10,9 @@ import (
 // Calls are the calls by which a link forwards requests. Package client implements them. Each
 // retries while the cluster is away, and each may be repeated.
 type Calls interface {
+	// Subscribe makes a link's subscription, which begins now. If a link has made it before, it keeps
+	// its progress, and also its settings unless replace is set. The error is invalid if a program has the name.
+	Subscribe(ctx context.Context, s event.Subscription, replace bool) error
 	// Claim reserves a delivered request for a cluster, and returns the time until its deadline. With
 	// decline, it gives the claim up for good. The error is exists if the cluster may not have the
 	// request, and already_answered if the request has ended.

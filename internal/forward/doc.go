@@ -1,8 +1,9 @@
 // Package forward has the names on which the router and the connector agree to forward requests
 // between clusters.
 //
-// The router knows the subscriptions of links by their names. It knows from a member's name to
-// which cluster the member takes requests. Both cross links, so they never change.
+// The names of subscriptions and members cross links, so they never change. A member's name tells the
+// router to which cluster the member takes requests. A subscription's name proves nothing, because a
+// program may have any name: the subscriptions of links have a mark in their rows.
 package forward
 
 import (
@@ -28,10 +29,10 @@ func Ask(link string) string { return shorten(askPrefix + link) }
 // Answer returns the name of the subscription whose requests other clusters answer.
 func Answer(pattern string) string { return shorten(answerPrefix + pattern) }
 
-// IsAsk reports whether Ask made the name.
+// IsAsk reports whether the name has the form that Ask gives.
 func IsAsk(subscription string) bool { return strings.HasPrefix(subscription, askPrefix) }
 
-// IsSubscription reports whether Ask or Answer made the name.
+// IsSubscription reports whether the name has the form that Ask or Answer gives.
 func IsSubscription(name string) bool { return IsAsk(name) || strings.HasPrefix(name, answerPrefix) }
 
 // shorten ends a long name with its hash, so that the name of its dead-letter stream is valid too.

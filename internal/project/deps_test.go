@@ -108,6 +108,7 @@ var testLayers = map[string][]string{
 	"workflows":           {"workflows/workflowstest"},
 	"consensus/transport": {"api/edriv1/..."},
 	"api":                 {"client"},
+	"router/connector":    {"timers"},
 	"managers":            {"managers/managerstest"},
 	"client":              {"api", "core", "server", "server/servertest", "managers/managerstest", "workflows/workflowstest", "client/clienttest"},
 	"gateway/live":        {"server/servertest"},

@@ -19,7 +19,9 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
+	"github.com/edri-io/edri/timers"
 )
 
 // The tests run connectors on virtual time. Their clusters are real states in memory without Raft, and
@@ -32,6 +34,7 @@ type cluster struct {
 	name    string
 	limits  event.Limits
 	machine *links.Machine
+	router  *router.Router
 	mux     *core.Mux
 	state   *core.State
 	cutOff  atomic.Bool // from the other nodes
@@ -58,7 +61,9 @@ var _ Node = (*cluster)(nil)
 // load makes a cluster of a history.
 func (w *world) load(name string, history []func(*core.State)) *cluster {
 	c := &cluster{t: w.t, world: w, name: name, limits: w.limits, machine: links.New(), applied: make(chan struct{}), alarms: map[string]string{}}
-	c.mux = must(core.NewMux(c.machine))
+	table := timers.New()
+	c.router = router.New(table, slog.New(slog.DiscardHandler))
+	c.mux = must(core.NewMux(table, c.router, c.machine))
 	c.state = must(core.Open("", core.Config{InMemory: true, Machines: c.mux}))
 	for _, change := range history {
 		c.changeLocked(change)
@@ -101,12 +106,13 @@ func must[T any](v T, err error) T {
 func (c *cluster) elect() (old *leader) {
 	ctx, cancel := context.WithCancel(c.world.ctx)
 	l := &leader{ctx: ctx, stop: cancel, Connector: New(Config{
-		Node: c, Links: c.machine, Logger: slog.New(slog.DiscardHandler),
+		Node: c, Links: c.machine, Router: c.router, KindOf: func(string) string { return "" }, Logger: slog.New(slog.DiscardHandler),
 		Grants: func(string) (consensus.Grants, uint64) { return c, 0 },
 	})}
 	l.newTransport = func(*line) transport { return c.world }
 	c.world.running.Go(func() { _ = l.each(ctx, func(l *links.Link) bool { return !l.Accepted }, l.keep) })
 	c.world.running.Go(func() { _ = l.maintain(ctx) })
+	c.world.running.Go(func() { _ = l.receiveByDemand(ctx) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	old, c.leader = c.leader, l

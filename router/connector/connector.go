@@ -85,7 +85,7 @@ func (c *Connector) Lead(ctx context.Context) error {
 	running.Go(func() { end(c.each(ctx, func(l *links.Link) bool { return !l.Accepted }, c.keep)) })
 	running.Go(func() { end(c.receiveByDemand(ctx)) })
 	running.Go(func() { end(c.maintain(ctx)) })
-	running.Go(func() { end(c.removeAsks(ctx)) })
+	running.Go(func() { end(c.removeUnused(ctx)) })
 	running.Wait()
 	c.cfg.Node.ClearAlarms(alarmKind, nil)
 	return context.Cause(ctx)

@@ -30,7 +30,7 @@ func demandIn(v *core.View, share []string, kindOf func(string) string) (demand,
 		if err != nil {
 			return d, err
 		}
-		if forward.IsAsk(s.Config.Name) {
+		if s.Linked && forward.IsAsk(s.Config.Name) {
 			continue
 		}
 		named := forward.Types(&s.Config.Filter)
@@ -39,7 +39,7 @@ func demandIn(v *core.View, share []string, kindOf func(string) string) (demand,
 			if slices.Contains(named, pattern) && !strings.HasSuffix(pattern, "*") && kindOf(pattern) != event.KindNotification {
 				d.answer = append(d.answer, pattern)
 			}
-			if !forward.IsSubscription(s.Config.Name) {
+			if !s.Linked {
 				d.receive = append(d.receive, pattern)
 			}
 		}

@@ -34,6 +34,8 @@
 // A member may die at any step. The next member for the same cluster repeats the steps, and the key finds
 // the first execution. Package router keeps the claims and keys, and chooses the members.
 //
+// The leader of each side deletes the subscriptions that no link serves any more (unused.go).
+//
 // # Demand
 //
 // A link that shares types follows the subscriptions (demand.go). The leader gives the wanted patterns to the

@@ -38,6 +38,8 @@ func (s *scriptedCalls) next(what string, codes *[]event.Code) error {
 	return event.Errorf(code, "scripted")
 }
 
+func (s *scriptedCalls) Subscribe(context.Context, event.Subscription, bool) error { return nil }
+
 func (s *scriptedCalls) Claim(_ context.Context, _ string, _ event.Position, _ event.Epoch, decline bool) (time.Duration, error) {
 	left := time.Until(s.deadline)
 	if len(s.claimTakes) > 0 {

@@ -113,18 +113,21 @@ func (m *member) serve(ctx context.Context) error {
 }
 
 // subscribe makes the subscription. Requests from before it began have had their no_responder.
-func (m *member) subscribe(ctx context.Context) (err error) {
-	switch {
-	case m.made:
-	case forward.IsAsk(m.subscription.Name):
-		_, err = m.from.client.EnsureSubscription(ctx, m.subscription, managers.Start{})
-	default: // sites share it, so no site replaces its settings
-		if _, err = m.from.client.CreateSubscription(ctx, m.subscription, managers.Start{}); event.CodeOf(err) == event.CodeExists {
-			err = nil
+func (m *member) subscribe(ctx context.Context) error {
+	defer m.tried()
+	if m.made {
+		return nil
+	}
+	atHome := forward.IsAsk(m.subscription.Name)
+	if !atHome {
+		// The other side may have removed the link, and the subscription with it.
+		if err := m.prober.reach(ctx); err != nil {
+			return err
 		}
 	}
+	// Sites share the subscriptions at the other side, so no site replaces their settings.
+	err := m.from.Subscribe(ctx, m.subscription, atHome)
 	m.made = err == nil
-	m.tried()
 	return err
 }
 

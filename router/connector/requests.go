@@ -11,9 +11,6 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
-	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -210,53 +207,11 @@ func (r *requests) retire(ctx context.Context, there *client.Client, pattern str
 	}
 	name := forward.Answer(pattern)
 	info, err := there.Subscription(ctx, name, client.Linearizable)
-	if err == nil && info.Members == 0 {
+	if err == nil && info.Members == 0 && info.Description == answerDescription { // else a program may own it
 		err = there.DeleteSubscription(ctx, name)
 	}
 	if err != nil && event.CodeOf(err) != event.CodeNotFound && !errors.Is(ctx.Err(), context.Canceled) {
 		r.cfg.Logger.Warn("the other side still has a subscription that this side has left; remove it there if no other site needs it",
 			"link", r.link.Name, "subscription", name, "error", err)
 	}
-}
-
-// removeAsks deletes the subscriptions of links that are gone or ask no more, until ctx ends. It runs on the leader.
-func (c *Connector) removeAsks(ctx context.Context) error {
-	for {
-		changed := c.cfg.Links.Changed()
-		names, err := c.unusedAsks()
-		if err != nil {
-			return err
-		}
-		var again <-chan time.Time
-		for _, name := range names {
-			// A member that is late may make the subscription once more.
-			_ = c.cfg.Node.Propose(ctx, ops.DeleteSubscription, wire.AppendBytes(nil, 1, name))
-			again = time.After(lookEvery)
-		}
-		select {
-		case <-changed:
-		case <-again:
-		case <-ctx.Done():
-			return nil
-		}
-	}
-}
-
-func (c *Connector) unusedAsks() (names []string, _ error) {
-	v := c.cfg.Node.View()
-	defer v.Close()
-	prefix := forward.Ask("")
-	for s, err := range router.Subscriptions(v, prefix, "") {
-		if err != nil {
-			return nil, err
-		}
-		l, err := links.Get(v, s.Config.Name[len(prefix):])
-		if err != nil && event.CodeOf(err) != event.CodeNotFound {
-			return nil, err
-		}
-		if s.Config.Description == askDescription && (err != nil || l.Accepted || len(asks(l)) == 0) {
-			names = append(names, s.Config.Name)
-		}
-	}
-	return names, nil
 }

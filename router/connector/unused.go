@@ -1,0 +1,121 @@
+package connector
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/router/links"
+)
+
+// A subscription that no link serves would keep its callers waiting, and would hold retention back. So
+// the leader deletes it. A site that still answers makes it again, and claims stay with their requests.
+
+const (
+	// joinWithin is how long a new subscription may be without a member.
+	joinWithin = 2 * time.Second
+	// rejoinWithin is how long a connected site may take to be a member again.
+	rejoinWithin = time.Minute
+)
+
+// answerers is what this leader has seen of the members of a subscription that other clusters answer.
+type answerers struct {
+	clusters []event.Epoch // of the last members; nil: it has seen none
+	seen     time.Time     // when a linked cluster was a member last, or the leader first looked
+}
+
+// removeUnused deletes the subscriptions that no link serves, until ctx ends. It runs on the leader.
+func (c *Connector) removeUnused(ctx context.Context) error {
+	var known map[uint64]*answerers // by the subscription's id
+	for {
+		changed := c.cfg.Links.Changed()
+		all, subscriptions, err := c.linkedSubscriptions()
+		if err != nil {
+			return err
+		}
+		next := map[uint64]*answerers{}
+		for _, s := range subscriptions {
+			a := known[s.ID]
+			if a == nil {
+				a = &answerers{seen: time.Now()}
+			}
+			if next[s.ID] = a; !c.isServed(&s.Config, a, all) {
+				_ = c.cfg.Node.Propose(ctx, ops.DeleteSubscription, wire.AppendBytes(nil, 1, s.Config.Name)) // it is found again
+			}
+		}
+		known = next
+		var tick <-chan time.Time
+		if len(all)+len(subscriptions) > 0 {
+			tick = time.After(lookEvery)
+		}
+		select {
+		case <-changed:
+		case <-tick:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// linkedSubscriptions returns all links, and all subscriptions that links have made here.
+func (c *Connector) linkedSubscriptions() (all []*links.Link, made []router.Subscription, err error) {
+	v := c.cfg.Node.View()
+	defer v.Close()
+	for _, prefix := range []string{forward.Ask(""), forward.Answer("")} {
+		for s, err := range router.Subscriptions(v, prefix, "") {
+			if err != nil {
+				return nil, nil, err
+			}
+			if s.Linked {
+				made = append(made, s)
+			}
+		}
+	}
+	all, err = links.All(v)
+	return all, made, err
+}
+
+// isServed reports whether a link serves a subscription, or may serve it again. It updates a.
+func (c *Connector) isServed(s *event.Subscription, a *answerers, all []*links.Link) bool {
+	if name, ok := strings.CutPrefix(s.Name, forward.Ask("")); ok {
+		return slices.ContainsFunc(all, func(l *links.Link) bool { return l.Name == name && !l.Accepted && len(asks(l)) > 0 })
+	}
+	members, err := c.cfg.Router.ClustersOf(s.Name)
+	if err != nil {
+		return true // the router begins or ends
+	}
+	if len(members) > 0 {
+		a.clusters = members
+	}
+	// The member of a removed link stays until it gets a request.
+	if slices.ContainsFunc(all, func(l *links.Link) bool { return slices.Contains(members, l.Peer.Cluster()) }) {
+		a.seen = time.Now()
+	}
+	return time.Since(a.seen) < joinWithin ||
+		slices.ContainsFunc(all, func(l *links.Link) bool { return offers(l, s) && a.awaits(l, c.conditionOf(l)) })
+}
+
+// offers reports whether the settings of a link let its other side answer the requests of a subscription.
+func offers(l *links.Link, s *event.Subscription) bool {
+	return l.Accepted && (len(forward.Intersect(l.Config.Share, forward.Types(&s.Filter))) > 0 ||
+		slices.ContainsFunc(l.Config.Ask, func(pattern string) bool { return forward.Answer(pattern) == s.Name }))
+}
+
+// awaits reports whether the other side of a link may return as a member. A site is gone for good when its
+// link would no longer keep events for it.
+func (a *answerers) awaits(l *links.Link, k condition) bool {
+	switch hold, _ := l.Config.Hold(); {
+	case a.clusters != nil && !slices.Contains(a.clusters, l.Peer.Cluster()):
+		return false
+	case k.state == stateConnected:
+		return min(time.Since(a.seen), time.Since(k.since)) < rejoinWithin
+	default:
+		return time.Since(a.seen) < hold
+	}
+}
