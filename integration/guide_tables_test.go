@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/guide"
@@ -81,6 +82,11 @@ func printedMetrics(t *testing.T) map[string]bool {
 			break
 		}
 	}
+	toItself := client.LinkConfig{To: c.URLs(), Send: []string{"none"}} // it stays, and is stopped
+	waitUntil(t, within(t, time.Minute), func() bool {
+		_, err := pushes.EnsureLink(within(t, 20*time.Second), "link", toItself, managers.Start{})
+		return err == nil
+	})
 	waitLast(t, c, 2_000)
 	leads := leader(t, c)
 	_, err = leads.Terminate(within(t, 20*time.Second))
