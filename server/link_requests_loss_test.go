@@ -30,6 +30,19 @@ func TestASwitchDeletesTheSubscriptionOfARemovedSite(t *testing.T) {
 	haveEffects(t, c, "q1", "q2")
 }
 
+func TestASwitchDeletesTheSubscriptionOfASiteThatIsGoneForGood(t *testing.T) {
+	t.Parallel()
+	c := clusters(t, 2)
+	hub, paris := c[0], c[1]
+	stop := paris.handles("paris", reserve, nil)
+	paris.link("hub", hub, client.LinkConfig{Share: stock, MaxHoldAge: time.Second})
+	hub.members(answersReserve, 1)
+	stop()
+	paris.ok(paris.stop())
+	hub.members(answersReserve, -1) // its pin goes with it
+	hub.hasNoResponder(reserve, "gone")
+}
+
 func TestALinkLeavesAProgramsSubscriptionAlone(t *testing.T) {
 	t.Parallel()
 	c := clusters(t, 2)
