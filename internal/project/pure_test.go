@@ -21,7 +21,8 @@ import (
 // Apply decides from the entry and the replicated state alone, or nodes come to different
 // states. So core and the packages of the state machines use no clock, randomness, goroutine or
 // network. Three kinds of files are exempt: lead*.go has a leader's loop, propose*.go prepares
-// and sends operations, and relay*.go passes packets between clients.
+// and sends operations, and relay*.go of package tunnels passes packets between clients. The relay
+// never names core.Tx or core.Op, so it can neither hold nor register code of apply.
 //
 // The other files use no name from an exempt file. Neither rule sees the
 // order of a map: the state's hashes do.
@@ -41,6 +42,9 @@ var varying = []string{"context", "net", "math/rand", "math/rand/v2", "crypto/ra
 
 // clocks are the names of package time that read a clock or wait for it.
 var clocks = []string{"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "NewTimer", "NewTicker", "Tick"}
+
+// ofApply are the names without which no code gets into apply.
+var ofApply = []string{"Tx", "Op", "Ops"}
 
 func TestApplyIsPure(t *testing.T) {
 	t.Parallel()
@@ -96,6 +100,25 @@ func TestImpureCodeIsFound(t *testing.T) {
 	}
 }
 
+func TestApplyCannotHideInTheRelay(t *testing.T) {
+	t.Parallel()
+	for name, source := range map[string]string{
+		"tunnels/relay_tx.go":  "func f(*core.Tx) {}",
+		"tunnels/relay_op.go":  "var row = core.Op(1)",
+		"tunnels/relay_ops.go": "func f(s core.StateMachine) { s.Ops = nil }",
+		"router/relay.go":      "func f() { go f() }",
+	} {
+		fset := token.NewFileSet()
+		f, err := parser.ParseFile(fset, filepath.FromSlash(name), "package p\n"+source, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(impurities(fset, []*ast.File{f})) == 0 {
+			t.Errorf("%s is not found", name)
+		}
+	}
+}
+
 // filesIn returns the files of a package, without its tests.
 func filesIn(t *testing.T, dir string) []string {
 	t.Helper()
@@ -108,20 +131,31 @@ func filesIn(t *testing.T, dir string) []string {
 
 // impurities returns where the files of a package break the rules.
 func impurities(fset *token.FileSet, files []*ast.File) (found []string) {
+	isRelay := func(at token.Pos) bool {
+		dir, name := filepath.Split(fset.Position(at).Filename)
+		return filepath.Base(dir) == "tunnels" && strings.HasPrefix(name, "relay")
+	}
 	exempt := func(at token.Pos) bool {
 		name := filepath.Base(fset.Position(at).Filename)
-		return strings.HasPrefix(name, "lead") || strings.HasPrefix(name, "propose") || strings.HasPrefix(name, "relay")
+		return strings.HasPrefix(name, "lead") || strings.HasPrefix(name, "propose") || isRelay(at)
+	}
+	report := func(at token.Pos, format string, args ...any) {
+		found = append(found, fmt.Sprintf("%s: %s", fset.Position(at), fmt.Sprintf(format, args...)))
 	}
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	// Imports stay empty, which costs errors, but no name of the package itself.
 	config := types.Config{Importer: emptyImports{}, Error: func(error) {}}
 	_, _ = config.Check("p", fset, files, info)
 	for _, f := range files {
+		if isRelay(f.Package) {
+			for n := range ast.Preorder(f) {
+				if n, ok := n.(*ast.SelectorExpr); ok && slices.Contains(ofApply, n.Sel.Name) {
+					report(n.Pos(), "the relay uses %s", n.Sel.Name)
+				}
+			}
+		}
 		if exempt(f.Package) {
 			continue
-		}
-		report := func(at token.Pos, format string, args ...any) {
-			found = append(found, fmt.Sprintf("%s: %s", fset.Position(at), fmt.Sprintf(format, args...)))
 		}
 		time := ""
 		for _, spec := range f.Imports {
