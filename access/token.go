@@ -58,6 +58,18 @@ func (a *Access) Token(token string, now time.Time) (Token, bool) {
 	return t, found && (t.Ends.IsZero() || now.Before(t.Ends))
 }
 
+// HasToken reports whether a token with this name exists, even if it has ended. It looks at all tokens.
+func (a *Access) HasToken(name string) bool {
+	for _, part := range &a.known.Load().tokens {
+		for _, t := range part {
+			if t.Name == name {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Tokens lists all tokens by name, and those of a name by when they were made.
 func Tokens(v *core.View) (list []Token, err error) {
 	err = rowsOf(v, kindToken, func(key, row []byte) error {

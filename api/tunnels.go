@@ -50,10 +50,8 @@ func (s *service) openTunnel(ctx context.Context, f *wire.Frame[edriv1.OpenTunne
 	if len(op.Ticket) == 0 {
 		op.Ticket = []byte(rand.Text()[:frames.TicketBytes])
 	}
-	if err := s.completeOpening(op); err != nil {
-		return nil, err
-	}
-	err = s.executeTunnelOp(ctx, ops.OpenTunnel, op)
+	setTunnelKind(op.Event)
+	err = s.openAsRegistered(ctx, op)
 	if event.CodeOf(err) == event.CodeNoResponder {
 		// A tunnel that is open already needs no subscription.
 		op.Type, op.Event = op.Event.Type, nil
@@ -71,11 +69,10 @@ func (s *service) openTunnel(ctx context.Context, f *wire.Frame[edriv1.OpenTunne
 	return tunnelMessage(callerOf(ctx), t), nil
 }
 
-// completeOpening gives the opening event its kind, and lets a registered type say whether it is kept.
-func (s *service) completeOpening(op *edriv1.OpenTunnel) error {
-	e := op.Event
+// setTunnelKind gives an opening event its kind, unless it has one.
+func setTunnelKind(e *edriv1.CloudEvent) {
 	if e == nil {
-		return nil
+		return
 	}
 	if e.Attributes == nil {
 		e.Attributes = map[string]*edriv1.CloudEvent_CloudEventAttributeValue{}
@@ -85,12 +82,23 @@ func (s *service) completeOpening(op *edriv1.OpenTunnel) error {
 			Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: event.KindTunnel},
 		}
 	}
-	kept, registered := s.cfg.Types.IsKept(e.Type)
-	if registered && op.Kept && !kept {
-		return event.Errorf(event.CodeInvalid, "event type %q is registered as a live tunnel; set kept: true in its types file", e.Type)
+}
+
+// openAsRegistered opens a kept tunnel if the caller or the type asks for it. The leader refuses a tunnel
+// that contradicts its type, and may know a newer type than this node.
+func (s *service) openAsRegistered(ctx context.Context, op *edriv1.OpenTunnel) error {
+	asked := op.Kept
+	isKept := func() bool {
+		kept, _ := s.cfg.Types.IsKept(op.Event.GetType())
+		return asked || kept
 	}
-	op.Kept = op.Kept || kept
-	return nil
+	op.Kept = isKept()
+	err := s.executeTunnelOp(ctx, ops.OpenTunnel, op)
+	if event.CodeOf(err) != event.CodeInvalid || s.await(ctx, freshness{linearizable: true}) != nil || isKept() == op.Kept {
+		return err
+	}
+	op.Kept = !op.Kept
+	return s.executeTunnelOp(ctx, ops.OpenTunnel, op)
 }
 
 func (s *service) executeTunnelOp(ctx context.Context, number int32, op proto.Message) error {

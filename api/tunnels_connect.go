@@ -25,8 +25,9 @@ func init() {
 }
 
 func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) error {
-	if isFromMember(ctx) { // no node passes a client's stream on
-		session := s.cfg.Tunnels.ConnectMember(s.cfg.Node, stream.RequestHeader().Get(proxiedHeader))
+	// No node passes a client's stream on. A node's own clients also come from a member, but name no node.
+	if serverID := stream.RequestHeader().Get(proxiedHeader); serverID != "" && isFromMember(ctx) {
+		session := s.cfg.Tunnels.ConnectMember(s.cfg.Node, serverID)
 		defer session.Close()
 		return s.serveSession(ctx, stream, session)
 	}

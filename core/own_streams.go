@@ -3,21 +3,28 @@ package core
 import (
 	"bytes"
 	"fmt"
+	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/store"
 )
 
-// EndStreams purges and forgets streams of a state machine, which all begin with a prefix. No
-// stream with that prefix has an event that the machine still needs at or below the position unneeded.
+// EndStreams purges and forgets streams of a state machine, which all begin with a prefix and a number. No
+// such stream has an event that the machine still needs at or below the position unneeded.
 //
 // Purges are kept in memory, and a machine may end any number of streams. So a rule of retention without
 // an age ends everything up to unneeded, and replaces the purges of these events. If half of maxPurges
-// is reached nevertheless, the streams' events stay until that rule comes to them.
+// is reached nevertheless, the streams' events stay until that rule comes to them. The rule stands still
+// while a stream has the prefix and no number: that stream is a user's.
 //
 // It cannot be taken back: call it only from a timer.
 func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...string) error {
 	c := t.core
+	if others, err := t.hasUnnumbered(prefix); err != nil {
+		return err
+	} else if others {
+		unneeded = 0
+	}
 	for _, name := range streams {
 		stream, err := c.heads.get(c.tx, c.tables.streams, []byte(name))
 		if err != nil {
@@ -35,6 +42,24 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 	}
 	c.bounded = true
 	return t.endUpTo(prefix, min(unneeded, c.meta.Mark.Last))
+}
+
+// hasUnnumbered reports whether a stream begins with a prefix, and no digit from 1 to 9 follows.
+func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
+	// The table lacks the streams that are new in this batch, and nodes differ in their batches.
+	for _, h := range t.core.heads.dirty {
+		if rest, ok := strings.CutPrefix(h.name, prefix); ok && h.revision > 0 && (rest < "1" || rest[0] > '9') {
+			return true, nil
+		}
+	}
+	for _, span := range [...][2][]byte{{[]byte(prefix), []byte(prefix + "1")}, {prefixEnd(prefix + "9"), prefixEnd(prefix)}} {
+		it := t.tx.Scan(t.core.tables.streams, span[0], span[1], false)
+		found, err := it.Next(), it.Err()
+		if it.Close(); found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
 }
 
 // endUpTo ends the events of the streams with a prefix up to a position.

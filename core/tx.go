@@ -27,6 +27,9 @@ func (t *Tx) Stamp() int64 { return t.core.meta.Stamp }
 // a released version has the old ones below the level that brought the new ones.
 func (t *Tx) Feature() uint32 { return t.core.meta.Feature }
 
+// Epoch is the cluster's epoch. A restore begins a new one.
+func (t *Tx) Epoch() event.Epoch { return t.core.meta.Epoch }
+
 // Principal is who has sent the commit; empty: anonymous, or the cluster itself.
 func (t *Tx) Principal() string { return t.core.principal }
 

@@ -25,7 +25,8 @@ import (
 // The next attempt of a kept tunnel begins at the last mark. Commit sets a mark, and so does a Receive loop
 // each time that it has handled a message. The attempt receives the input after the mark again. Its first
 // messages are not sent, as far as the earlier attempt had sent messages after the mark. So a handler that
-// repeats itself sends everything once. A handler that does not repeat itself calls Continue.
+// repeats itself sends everything once. A handler that does not repeat itself calls Continue. A handler
+// that greets its caller asks Resumed first.
 func HandleTunnel[In, Out any](m *Manager, typ schema.Tunnel[In, Out], h func(context.Context, *Tunnel[In, Out]) error) {
 	switch {
 	case h == nil:
@@ -109,6 +110,10 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 	}
 	return t.end.Commit(number, completed, encoded)
 }
+
+// Resumed reports whether this attempt begins after a mark. Do not send again what came before the mark,
+// such as a greeting: it would be taken for the output after the mark.
+func (t *Tunnel[In, Out]) Resumed() bool { return t.end.Resumed() }
 
 // Continue makes Send skip no messages. It returns how many messages the caller has got from earlier
 // attempts since the last mark. Call it before the first Send.

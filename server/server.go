@@ -159,7 +159,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Schedules.Lead(ctx, n) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Workflows.Lead(ctx, n) },
 		s.leadLinks,
-		func(ctx context.Context, n *consensus.Node) error { return s.machines.Tunnels.Lead(ctx, n) },
+		s.leadTunnels,
 	}
 	return nil
 }

@@ -27,6 +27,12 @@ func peerConfigs(t *testing.T, nodes int) (configs []Config) {
 	return configs
 }
 
+func clientAt(t *testing.T, n running) *client.Client {
+	c := must[*client.Client](t)(client.New(client.Config{Servers: []string{n.URL()}}))
+	t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
 // Three of five nodes stop. The caller and the handler are at the other two.
 func TestALiveTunnelFlowsWithoutALeader(t *testing.T) {
 	t.Parallel()
@@ -43,12 +49,7 @@ func TestALiveTunnelFlowsWithoutALeader(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	at := func(n running) *client.Client {
-		c := must[*client.Client](t)(client.New(client.Config{Servers: []string{n.URL()}}))
-		t.Cleanup(func() { _ = c.Close() })
-		return c
-	}
-	u := tunneler{t, ctx, at(nodes[0]), at(nodes[1])}
+	u := tunneler{t, ctx, clientAt(t, nodes[0]), clientAt(t, nodes[1])}
 	typ := u.serve(echoText)
 	kept := u.open(typ, client.TunnelOptions{Kept: true})
 	u.echoes(kept, "between two nodes")

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,113 +17,6 @@ import (
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
-
-type (
-	textHandler = managers.Tunnel[string, string]
-	textCaller  = client.Tunnel[string, string]
-)
-
-// tunneler opens and serves tunnels, each of a new type.
-type tunneler struct {
-	*testing.T
-	ctx             context.Context
-	caller, handler *client.Client
-}
-
-var tunnelTypes atomic.Int64
-
-// serveTunnels runs a manager until stop is called or the test ends. It returns once the subscription exists.
-func serveTunnels[In, Out any](t tunneler, typ schema.Tunnel[In, Out], cfg managers.Config, h func(context.Context, *managers.Tunnel[In, Out]) error) (stop func()) {
-	t.Helper()
-	cfg.Existing, cfg.Logger = true, slog.New(slog.DiscardHandler)
-	cfg.Grace = time.Millisecond
-	s := cfg.Subscription
-	s.Name, s.Filter = string(typ), event.Filter{Exact: map[string]string{"type": string(typ)}}
-	if s.Backoff == nil {
-		s.Backoff = []time.Duration{time.Millisecond}
-	}
-	if err := t.handler.Subscribe(t.ctx, s, managers.Start{}); err != nil {
-		t.Fatal(err)
-	}
-	m := must[*managers.Manager](t.T)(managers.New(string(typ), cfg))
-	managers.HandleTunnel(m, typ, h)
-	ctx, cancel := context.WithCancel(t.ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = m.Run(ctx, t.handler) // a revoked token ends it
-	}()
-	stop = func() { cancel(); <-done }
-	t.Cleanup(stop)
-	return stop
-}
-
-func newTunnelType[In, Out any]() schema.Tunnel[In, Out] {
-	return schema.Tunnel[In, Out](fmt.Sprint("talk.", tunnelTypes.Add(1)))
-}
-
-// serve serves a new type of tunnels.
-func (t tunneler) serve(h func(context.Context, *textHandler) error) schema.Tunnel[string, string] {
-	t.Helper()
-	typ := newTunnelType[string, string]()
-	serveTunnels(t, typ, managers.Config{Subscription: event.Subscription{MaxDeliver: 3}}, h)
-	return typ
-}
-
-func (t tunneler) open(typ schema.Tunnel[string, string], o client.TunnelOptions) *textCaller {
-	t.Helper()
-	return must[*textCaller](t.T)(client.OpenTunnel(t.ctx, t.caller, typ, "first", o))
-}
-
-func (t tunneler) ok(err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// echoes sends a message and expects it back.
-func (t tunneler) echoes(c *textCaller, message string) {
-	t.Helper()
-	t.ok(c.Send(message))
-	if got, err := c.Next(); got != message || err != nil {
-		t.Fatalf("the echo is %q, %v, want %q", got, err, message)
-	}
-}
-
-// receives expects these messages and then a good end.
-func (t tunneler) receives(c *textCaller, want ...string) {
-	t.Helper()
-	var got []string
-	for m, err := range c.Receive() {
-		t.ok(err)
-		got = append(got, m)
-	}
-	if err := c.Wait(); !slices.Equal(got, want) || err != nil {
-		t.Fatalf("received %q and the outcome %v, want %q", got, err, want)
-	}
-}
-
-func (t tunneler) events(stream string) (list []event.Recorded) {
-	t.Helper()
-	for e, err := range t.caller.Read(t.ctx, client.Query{Stream: stream}) {
-		t.ok(err)
-		list = append(list, e)
-	}
-	return list
-}
-
-func echoText(_ context.Context, t *textHandler) error {
-	for m, err := range t.Receive() {
-		if err != nil {
-			return err
-		}
-		if err := t.Send(m); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 func TestTunnels(t *testing.T) {
 	t.Parallel()
@@ -158,7 +49,6 @@ func TestTunnels(t *testing.T) {
 			})
 		}
 	}
-	t.Run("types", func(t *testing.T) { t.Parallel(); testTunnelTypes(tunneler{t, ctx, c, c}) })
 }
 
 func testHalfClose(t tunneler, o client.TunnelOptions) {
@@ -455,8 +345,9 @@ func testHandlerStopsReading(t tunneler, o client.TunnelOptions) {
 	go func() {
 		var err error
 		for err == nil {
-			err = c.Send(strings.Repeat("x", 10_000))
-			time.Sleep(time.Millisecond) // a kept tunnel has a limit
+			if err = c.Send(strings.Repeat("x", 10_000)); o.Kept {
+				time.Sleep(10 * time.Millisecond) // below its limit for as long as the test may take
+			}
 		}
 		failed <- err
 	}()
@@ -471,6 +362,7 @@ func testManyTunnels(t tunneler, o client.TunnelOptions) {
 	typ, message := newTunnelType[string, string](), strings.Repeat("x", 50_000)
 	serveTunnels(t, typ, managers.Config{}, echoText)()
 	var callers []*textCaller
+	o.Timeout = time.Minute
 	for range 40 {
 		c := t.open(typ, o)
 		t.ok(errors.Join(c.Send(message), c.CloseSend()))
@@ -480,16 +372,4 @@ func testManyTunnels(t tunneler, o client.TunnelOptions) {
 	for _, c := range callers {
 		t.receives(c, message)
 	}
-}
-
-func testTunnelTypes(t tunneler) {
-	kept, live := t.serve(echoText), t.serve(echoText)
-	file := fmt.Sprintf("set: talk\ntypes:\n  %s: {kind: tunnel, kept: true}\n  %s: {kind: tunnel}\n  note: {}\n", kept, live)
-	_, err := t.caller.ApplyTypes(t.ctx, []byte(file), client.ApplyTypesOptions{})
-	t.ok(err)
-	if !t.open(kept, client.TunnelOptions{}).Kept() || t.open(live, client.TunnelOptions{}).Kept() {
-		t.Error("the registered type does not decide whether a tunnel is kept")
-	}
-	_, err = client.OpenTunnel(t.ctx, t.caller, live, "first", client.TunnelOptions{Kept: true})
-	codeIs(t.T, "a live type as kept", err, event.CodeInvalid)
 }

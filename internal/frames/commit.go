@@ -203,6 +203,9 @@ func (e *End) Marked() uint64 {
 	return e.commit.mark.Read
 }
 
+// Resumed reports whether a handler's attempt has begun after a mark.
+func (e *End) Resumed() bool { return e.cfg.Mark != Mark{} }
+
 // Continue stops the skipping of output, and returns how many messages were still to be skipped.
 func (e *End) Continue() int {
 	e.mu.Lock()

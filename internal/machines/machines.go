@@ -37,6 +37,7 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Schedules = cron.New(s.Timers, s.Router, s.Keys, logger)
 	s.Workflows = engine.New(s.Timers, s.Router, logger)
 	s.Tunnels = tunnels.New(s.Timers, s.Router, logger)
+	s.Tunnels.IsKept = s.Types.IsKept
 	s.Router.Limits, s.Keys.Limits, s.Schedules.Limits, s.Workflows.Limits = limits, limits, limits, limits
 	s.Router.Tell(s.Schedules)
 	s.Router.Tell(s.Workflows)

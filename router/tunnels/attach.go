@@ -38,15 +38,15 @@ func (m *machine) open(tx *core.Tx, o openOp) ([]byte, error) {
 	}
 	if n, err := countOpen(tx, +1); err != nil {
 		return nil, err
-	} else if n > maxOpen {
-		return nil, event.Errorf(event.CodeQuotaExceeded, "%d tunnels are open, which is the limit; close some", maxOpen)
+	} else if n > m.maxOpen {
+		return nil, event.Errorf(event.CodeQuotaExceeded, "%d tunnels are open, which is the limit; close some", m.maxOpen)
 	}
 	if err := tx.Pin(t.ID, pinName); err != nil {
 		return nil, err
 	}
 	tx.Put(keyKey(o.keyHash), idKey(kindTunnel, t.ID)[1:])
 	m.wakeAt(tx, t, t.Opened+uint64(o.timeout))
-	t.sides[caller].replace(string(o.ticket))
+	t.sides[caller].attach(tx, o.ticket)
 	save(tx, t)
 	return nil, nil
 }
@@ -66,7 +66,7 @@ func attachCaller(tx *core.Tx, t *Tunnel, o *openOp) error {
 	case s.former == string(o.ticket):
 		return stale(t, caller)
 	}
-	s.replace(string(o.ticket))
+	s.attach(tx, o.ticket)
 	save(tx, t)
 	return nil
 }
@@ -77,7 +77,25 @@ func (s *side) replace(ticket string) {
 		s.former = s.ticket
 	}
 	s.attachment++
-	s.ticket, s.batch = ticket, 0
+	s.ticket, s.batch, s.principal, s.epoch = ticket, 0, "", ""
+}
+
+func (s *side) attach(tx *core.Tx, ticket []byte) {
+	epoch := tx.Epoch()
+	s.replace(string(ticket))
+	s.principal, s.epoch = tx.Principal(), string(epoch[:])
+}
+
+// checkTicket returns stale_token unless a ticket has a side. A restore may have lost frames that an end
+// has sent or received, so it ends all attachments.
+func (t *Tunnel) checkTicket(side int, ticket []byte, epoch event.Epoch) *event.Error {
+	switch s := &t.sides[side]; {
+	case len(ticket) == 0 || s.ticket != string(ticket):
+		return stale(t, side)
+	case s.epoch != string(epoch[:]):
+		return event.Errorf(event.CodeStaleToken, "the cluster was restored from a backup, so tunnel %d may have lost messages; attach again", t.ID)
+	}
+	return nil
 }
 
 func stale(t *Tunnel, side int) *event.Error {
@@ -116,7 +134,7 @@ func (m *machine) attach(tx *core.Tx, o attachOp) ([]byte, error) {
 	if s.attachment == 0 {
 		m.wakeAt(tx, t, t.Opened+uint64(maxAge))
 	}
-	s.replace(string(o.ticket))
+	s.attach(tx, o.ticket)
 	t.State, t.Subscription, t.Member, t.Attempt = stateAttached, o.subscription, cut(o.member, maxMemberBytes), uint64(attempt)
 	save(tx, t)
 	return nil, nil

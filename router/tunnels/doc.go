@@ -48,6 +48,9 @@
 // The leader also proposes the loss of an end that stays away. All of this is memory. A new leader reads
 // the rows, and gives every end its full time to return.
 //
+// An end whose rights are revoked is lost after 0.3 s. Its node checks the credential of its session, and tells
+// all nodes. That news can be lost, so the leader also checks the principal that has attached.
+//
 //	crash                                   then
 //	a node, a trunk or a connection         both ends join again and resend what the other lacks
 //	a handler of a kept tunnel              after 10 s the event is pending; the next attempt begins at the mark
@@ -55,4 +58,5 @@
 //	a caller of a live tunnel               after 60 s: broken
 //	an end, between commit and answer       it repeats the batch: already_acked, which is a success
 //	a member, between attach and join       as a handler
+//	the cluster, which is restored          both ends get stale_token; the tunnel goes on as if they were gone
 package tunnels

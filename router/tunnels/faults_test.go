@@ -11,8 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/internal/ops"
@@ -231,18 +229,6 @@ func TestAVanishedCaller(t *testing.T) {
 	})
 }
 
-// A node looks at its callers' credentials twice a second, so this must take less than the other half.
-func TestRevokedEnd(t *testing.T) {
-	bothKinds(t, func(p *pair) {
-		began := time.Now()
-		p.from.revoked.Store(true)
-		p.from.vanish()
-		if p.ends(p.handler, revokedTime, event.CodeBroken, "caller has lost its rights"); time.Since(began) > 450*time.Millisecond {
-			p.Errorf("it took %v", time.Since(began))
-		}
-	})
-}
-
 // fill sends until the window is full, and returns how many bytes that took.
 func (c *cluster) fill(e *frames.End) (sent *int) {
 	sent = new(int)
@@ -302,73 +288,6 @@ func TestAClientThatDoesNotReadDelaysNobody(t *testing.T) {
 			var got bytes.Buffer
 			if got.Grow(len(data) + bytes.MinRead); must(io.Copy(&got, e.Reader())) == 0 || !bytes.Equal(got.Bytes(), data) {
 				p.Errorf("tunnel %d brought %d other bytes", i, got.Len())
-			}
-		}
-	})
-}
-
-func TestATunnelIsGivenUpWithItsSubscription(t *testing.T) {
-	t.Parallel()
-	withPair(t, frames.Config{Kept: true}, func(p *pair) {
-		p.ok(p.handler.Finish(frames.Ending{Verb: frames.Fail}, nil))
-		time.Sleep(time.Minute)
-		p.ok(p.do(ops.DeleteSubscription, &edriv1.DeleteSubscription{Name: "s"}))
-		if err := p.caller.Wait(); err == nil || !strings.Contains(err.Error(), event.ProblemGivenUp) {
-			p.Errorf("the outcome is %v", err)
-		}
-	})
-}
-
-func TestKeptFramesArePurgedAnHourAfterTheEnd(t *testing.T) {
-	t.Parallel()
-	withPair(t, frames.Config{Kept: true}, func(p *pair) {
-		jump := func(d time.Duration, want string) {
-			p.Helper()
-			p.ahead.Add(int64(d))
-			if time.Sleep(2 * time.Second); fmt.Sprint(p.frames(event.TunnelStreamPrefix)) != want {
-				p.Errorf("the frames are %q, want %s", p.frames(event.TunnelStreamPrefix), want)
-			}
-		}
-		p.passes(p.caller, p.handler, "old")
-		young, id := p.from.open("young", frames.Config{Kept: true})
-		p.passes(young, p.to.accept(time.Minute), "young")
-		p.ok(young.Close())
-		jump(keptAfterEnd-time.Minute, "[old young]")
-		jump(time.Minute, "[old]")
-		if _, err := p.leading().row(id); event.CodeOf(err) != event.CodeNotFound {
-			p.Errorf("the young tunnel is not forgotten: %v", err)
-		}
-		jump(maxAge, "[old]")
-		p.ends(p.caller, 0, event.CodeDeadlineExceeded, "7 days")
-		jump(keptAfterEnd, "[]")
-
-		v := p.leading().View()
-		defer v.Close()
-		rows := v.Scan(machineName, []byte{kindDelivery}, nil, false)
-		defer rows.Close()
-		for rows.Next() {
-			if rows.Key()[0] != kindCount {
-				p.Errorf("row %q is left", rows.Key())
-			}
-		}
-		for pin := range v.Pins(machineName, core.Pin{}, v.Mark.Last+1) {
-			p.Errorf("the pin at %d is left", pin.Position)
-		}
-		if streams, _, _ := v.Streams(event.TunnelStreamPrefix, "", 10); len(streams) > 0 {
-			p.Errorf("the streams %v are left", streams)
-		}
-	})
-}
-
-func TestAKeptTunnelHoldsRetentionOnlyAtItsEvents(t *testing.T) {
-	t.Parallel()
-	withPair(t, frames.Config{Kept: true}, func(p *pair) {
-		p.passes(p.handler, p.caller, "a")
-		v := p.leading().View()
-		defer v.Close()
-		for prefix, want := range map[string]event.Position{"": p.id, "edri/": v.Mark.Last, "orders/": 0} {
-			if got := must(needs(v, core.Pin{Position: p.id}, log.Query{StreamPrefix: prefix, From: 1, To: v.Mark.Last})); got != want {
-				p.Errorf("a rule for %q stops at %d, want %d", prefix, got, want)
 			}
 		}
 	})

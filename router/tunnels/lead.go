@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/router"
@@ -19,6 +20,8 @@ const (
 	// proposed again.
 	lookTime = time.Second
 	tickTime = 50 * time.Millisecond
+	// rightsTime is the wait between two looks at the rights of the ends.
+	rightsTime = 200 * time.Millisecond
 	// maxLosses is how many losses a tick proposes.
 	maxLosses = 1000
 )
@@ -29,14 +32,26 @@ type Leader interface {
 	Enqueue(op uint32, body []byte, done func(*event.Error))
 }
 
-// Lead proposes the loss of ends that stay away, until ctx ends. The leader runs it.
-func (ts *Tunnels) Lead(ctx context.Context, node Leader) error {
+// Rights tells Lead who may stay attached.
+type Rights interface {
+	// Edition changes whenever somebody may have lost a right.
+	Edition() uint64
+	// Allows reports whether a principal still has a credential and a right. Empty: anonymous.
+	Allows(principal string, r core.Right) bool
+}
+
+// Lead proposes the loss of ends that stay away or have lost their rights, until ctx ends. The leader runs it.
+func (ts *Tunnels) Lead(ctx context.Context, node Leader, rights Rights) error {
 	r := ts.relay
 	defer r.stopWatching()
 	if err := r.watchAll(node); err != nil {
 		return err
 	}
+	var look <-chan time.Time // nil while there is no tunnel
 	for {
+		if look == nil && r.checkRights(rights) {
+			look = time.After(rightsTime)
+		}
 		var next <-chan time.Time
 		wake := r.wake
 		if r.tick(node, time.Now()) {
@@ -45,6 +60,8 @@ func (ts *Tunnels) Lead(ctx context.Context, node Leader) error {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-look:
+			look = nil
 		case <-next:
 		case <-wake:
 		}
@@ -65,10 +82,32 @@ func (r *relay) watchAll(node Node) error {
 		r.updateLocked(row)
 	}
 	for _, t := range r.tunnels {
-		t.revoked = [2]bool{}
+		t.barred, t.checked = [2]bool{}, 0
 		r.watchLocked(t)
 	}
 	return nil
+}
+
+// checkRights notes the sides whose principals have lost their rights. An end's own node sees that too, but
+// the end may be between two nodes, and its node may be dead or cut off. It reports whether there are tunnels.
+func (r *relay) checkRights(rights Rights) bool {
+	edition := rights.Edition() + 1
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, t := range r.tunnels {
+		if t.State == stateEnded || t.checked == edition && t.barred == [2]bool{} {
+			continue
+		}
+		t.checked = edition
+		for side := range t.sides {
+			s := &t.sides[side]
+			if barred := s.ticket != "" && !rights.Allows(s.principal, t.right(side)); barred != t.barred[side] {
+				t.barred[side], t.due[side] = barred, time.Time{}
+				r.watchLocked(t)
+			}
+		}
+	}
+	return len(r.tunnels) > 0
 }
 
 func (r *relay) stopWatching() {
@@ -83,10 +122,12 @@ func (r *relay) stopWatching() {
 // patience returns how long the end of a side may stay away; 0: it is there, or nobody misses it.
 func (t *tunnel) patience(side int) time.Duration {
 	switch {
-	case t.State == stateEnded || t.ends[side] != nil:
+	case t.State == stateEnded || t.ends[side].isLocal(): // its session checks a local end
 		return 0
-	case t.revoked[side]:
+	case t.revoked[side] || t.barred[side]:
 		return revokedTime
+	case t.ends[side] != nil:
+		return 0
 	case side == caller && !t.Kept:
 		return callerTime
 	case side == handler && t.State == stateAttached:
@@ -129,7 +170,7 @@ func (r *relay) tick(node Leader, now time.Time) (again bool) {
 func (t *tunnel) absence(side int) string {
 	who := [...]string{caller: "caller", handler: "handler"}[side]
 	switch {
-	case t.revoked[side]:
+	case t.revoked[side] || t.barred[side]:
 		return "the tunnel's " + who + " has lost its rights"
 	case side == handler && t.State == stateWaiting:
 		return ""

@@ -29,6 +29,7 @@ type machine struct {
 	timers  *timers.Table
 	router  *router.Router
 	routing core.StateMachine // of router
+	maxOpen int
 }
 
 var _ timers.Owner = (*machine)(nil)

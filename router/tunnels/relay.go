@@ -24,6 +24,10 @@ type Node interface {
 
 // Tunnels is the state machine of tunnels, and the node's relay between their ends.
 type Tunnels struct {
+	// IsKept says whether a type is registered as a kept tunnel; nil: no type is registered. Set it before
+	// the first commit.
+	IsKept func(typ string) (kept, registered bool)
+
 	machine *machine
 	relay   *relay
 }
@@ -53,7 +57,7 @@ type relay struct {
 
 // New returns the machine, whose timers are in t and whose opening events r delivers.
 func New(t *timers.Table, r *router.Router, logger *slog.Logger) *Tunnels {
-	m := &machine{timers: t, router: r, routing: r.StateMachine()}
+	m := &machine{timers: t, router: r, routing: r.StateMachine(), maxOpen: maxOpen}
 	t.Register(m)
 	return &Tunnels{machine: m, relay: &relay{
 		logger: logger, wake: make(chan struct{}, 1), tunnels: map[event.Position]*tunnel{},
@@ -70,7 +74,8 @@ func (ts *Tunnels) StateMachine() core.StateMachine {
 	return s
 }
 
-// admit has the router check an opening event like a call, and an attach like its settlement.
+// admit has the router check an opening event like a call, and an attach like its settlement. A registered
+// type decides whether its tunnels are kept.
 func (ts *Tunnels) admit(op uint32, body []byte) *event.Error {
 	if op == ops.AttachTunnel {
 		o, _ := decodeAttach(body) // it was checked
@@ -86,7 +91,13 @@ func (ts *Tunnels) admit(op uint32, body []byte) *event.Error {
 	if refusal != nil && refusal.Code == event.CodeNoResponder {
 		return event.Errorf(event.CodeNoResponder, "no subscription receives a tunnel of type %s; start its handler first", h.Type)
 	}
-	return refusal
+	if refusal != nil || ts.IsKept == nil {
+		return refusal
+	}
+	if kept, registered := ts.IsKept(string(h.Type)); registered && kept != o.kept {
+		return event.Errorf(event.CodeInvalid, "event type %q is registered with kept: %t; open its tunnels likewise, or change its types file", h.Type, kept)
+	}
+	return nil
 }
 
 func (r *relay) observe(_ uint64, notes []any) {

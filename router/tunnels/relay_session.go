@@ -118,12 +118,13 @@ func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
 
 // joinLocked takes the join of a client's end, or tells the end why not.
 func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
-	r, side, ticket := s.relay, sideOf(p.Join.Handler), string(p.Join.Ticket)
+	r, side, ticket := s.relay, sideOf(p.Join.Handler), p.Join.Ticket
 	t, err := r.loadLocked(s.node, p.Join.Tunnel)
 	if err == nil {
 		defer r.watchLocked(t)
-		if err = s.needs(t.right(side)); ticket == "" || ticket != t.sides[side].ticket {
-			err, caughtUp = stale(t.Tunnel, side), caughtUp || ticket == t.sides[side].former
+		err = s.needs(t.right(side))
+		if refusal := t.checkTicket(side, ticket, s.epoch()); refusal != nil {
+			err, caughtUp = refusal, caughtUp || string(ticket) == t.sides[side].former
 		}
 	}
 	switch code := event.CodeOf(err); {
@@ -139,6 +140,12 @@ func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
 		s.refuseLocked(p.Channel, event.AsError(err))
 	}
 	return s.err
+}
+
+func (s *Session) epoch() event.Epoch {
+	v := s.node.View()
+	defer v.Close()
+	return v.Epoch
 }
 
 // seatLocked gives an end its side of the tunnel, unless a newer end has that side. The caller calls

@@ -12,8 +12,13 @@ type tunnel struct {
 	*Tunnel
 	ends [2]*end // nil: not joined
 	// due is when the absence of an end has an effect; zero: the end is not missed.
-	due     [2]time.Time
+	due [2]time.Time
+	// revoked says that an end's own node has taken its rights. Every node remembers that, since it may lead next.
 	revoked [2]bool
+	// barred says that the principal of a side lacks its right, and checked in which edition of the rights,
+	// plus 1. Only the leader sets them.
+	barred  [2]bool
+	checked uint64
 
 	// taken is the last ack of a live tunnel's handler, for Write; nil: none has come in this round.
 	taken *frames.Ack
@@ -30,6 +35,7 @@ func (r *relay) updateLocked(row *Tunnel) {
 	case t == nil:
 		t = &tunnel{Tunnel: row}
 		r.tunnels[row.ID] = t
+		signal(r.wake)
 	case row.changes <= t.changes:
 		return
 	}
@@ -38,6 +44,7 @@ func (r *relay) updateLocked(row *Tunnel) {
 	for side, e := range t.ends {
 		if row.sides[side].attachment != old.sides[side].attachment {
 			t.due[side], t.revoked[side], t.taken = time.Time{}, false, nil
+			t.barred[side], t.checked = false, 0
 			if e != nil {
 				e.evictLocked(stale(row, side))
 			}
@@ -63,6 +70,8 @@ func (r *relay) forgetLocked(id event.Position) {
 				e.evictLocked(event.Errorf(event.CodeNotFound, "tunnel %d ended an hour ago, and is forgotten", id))
 			}
 		}
+		t.revoked = [2]bool{}
+		t.signalLocked()
 		r.watchLocked(t)
 	}
 }
@@ -127,7 +136,7 @@ func (r *relay) watchLocked(t *tunnel) {
 		r.watched[t] = struct{}{}
 		signal(r.wake)
 	}
-	if (t.State == stateEnded || r.watched == nil && t.moved == nil) && t.ends == [2]*end{} {
+	if (t.State == stateEnded || r.watched == nil && t.moved == nil && t.revoked == [2]bool{}) && t.ends == [2]*end{} {
 		delete(r.tunnels, t.ID)
 	}
 }

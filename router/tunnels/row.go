@@ -81,8 +81,10 @@ type side struct {
 	attachment uint64
 	// former is the ticket before ticket: a late repeat of its attach must not win.
 	ticket, former string
-	batch          uint64
-	written        frames.Direction
+	// principal is who has attached with the ticket, and epoch the cluster's epoch at that time.
+	principal, epoch string
+	batch            uint64
+	written          frames.Direction
 }
 
 // Written returns what the caller and the handler of a kept tunnel have written.
@@ -121,7 +123,7 @@ func (t *Tunnel) stream(side int) string {
 func (t *Tunnel) setTimer(timer timers.Timer) { t.due, t.timer = uint64(timer.Due), timer.Number }
 
 // columns lists the fields in the order of the row.
-func (t *Tunnel) columns() (numbers [21]*uint64, flags [4]*bool, texts [14]*string) {
+func (t *Tunnel) columns() (numbers [21]*uint64, flags [4]*bool, texts [18]*string) {
 	c, h := &t.sides[caller], &t.sides[handler]
 	return [...]*uint64{
 			(*uint64)(&t.ID), &t.changes, &t.Opened, &t.Ended, &t.due, &t.timer, &t.Attempt, &t.Lost, &t.Mark.Read, &t.Mark.Frames, &t.Mark.Bytes,
@@ -131,7 +133,7 @@ func (t *Tunnel) columns() (numbers [21]*uint64, flags [4]*bool, texts [14]*stri
 		[...]*bool{&t.Kept, &t.repeatable, &c.written.Closed, &h.written.Closed},
 		[...]*string{
 			&t.State, &t.Type, &t.Stream, &t.keyHash, &t.Subscription, &t.Member, &t.Reason, &t.code, &t.message, &t.Problem,
-			&c.ticket, &c.former, &h.ticket, &h.former,
+			&c.ticket, &c.former, &h.ticket, &h.former, &c.principal, &h.principal, &c.epoch, &h.epoch,
 		}
 }
 

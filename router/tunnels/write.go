@@ -29,14 +29,14 @@ func (m *machine) write(tx *core.Tx, w frames.Write) ([]byte, error) {
 	}
 	side := sideOf(w.Handler)
 	s := &t.sides[side]
-	switch {
+	switch refusal := t.checkTicket(side, w.Ticket, tx.Epoch()); {
 	case w.KeyHash != nil && string(w.KeyHash) != t.keyHash:
 		return nil, errNoKey
 	case w.KeyHash != nil && len(w.Frames) > 0 && w.Frames[len(w.Frames)-1].Number <= s.written.Frames:
 		return nil, nil // also after the end
 	case w.KeyHash != nil:
-	case s.ticket != string(w.Ticket):
-		return nil, stale(t, side)
+	case refusal != nil:
+		return nil, refusal
 	case w.Batch <= s.batch:
 		return nil, event.Errorf(event.CodeAlreadyAcked, "batch %d of tunnel %d was executed before", w.Batch, t.ID)
 	default:
