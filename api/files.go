@@ -41,11 +41,15 @@ func init() {
 }
 
 func (s *service) offerFiles(ctx context.Context, f *wire.Frame[edriv1.OfferFilesRequest]) (*offeredFrame, error) {
-	request, err := f.Message()
+	others, encoded, data, err := wire.CutPiece(f.Bytes)
 	if err != nil {
 		return nil, invalid(err)
 	}
-	s.files.deliver(request.Key, request.Id, request.Data)
+	request, err := (&wire.Frame[edriv1.OfferFilesRequest]{Bytes: others, Err: f.Err}).Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	s.files.deliver(request.Key, request.Id, filePiece{encoded, len(data)})
 	meeting, err := s.meetForFiles(request.Key, fileHolder)
 	if err != nil {
 		return nil, err
@@ -87,12 +91,11 @@ func (s *service) readFile(ctx context.Context, f *wire.Frame[edriv1.ReadFileReq
 		select {
 		case wishes <- wish:
 			wishes, timeout = nil, time.After(pieceWait)
-		case data := <-piece:
-			if len(data) == 0 || len(data) > int(wish.Length) {
+		case p := <-piece:
+			if p.size == 0 || p.size > int(wish.Length) {
 				return nil, event.Errorf(event.CodeNotFound, "the holder of the files has no piece at offset %d of %s", request.Offset, request.Sha256)
 			}
-			encoded, err := proto.Marshal(&edriv1.ReadFileResponse{Data: data})
-			return &pieceFrame{Bytes: encoded}, err
+			return &pieceFrame{Bytes: p.encoded}, nil
 		case <-timeout:
 			return &pieceFrame{}, nil
 		case <-ctx.Done():
@@ -143,7 +146,13 @@ type fileMeeting struct {
 	wishes chan *edriv1.OfferFilesResponse // from a reader to a holder, without a buffer
 	// Under fileRelay.mu:
 	calls  int
-	pieces map[uint64]chan []byte // by the id of the wish
+	pieces map[uint64]chan filePiece // by the id of the wish
+}
+
+// filePiece is what a holder has delivered.
+type filePiece struct {
+	encoded []byte // a ReadFileResponse
+	size    int    // of its data
 }
 
 func (r *fileRelay) join(key string, as fileSide) (*fileMeeting, error) {
@@ -157,7 +166,7 @@ func (r *fileRelay) join(key string, as fileSide) (*fileMeeting, error) {
 	}
 	m := r.meetings[key]
 	if m == nil {
-		m = &fileMeeting{key: key, wishes: make(chan *edriv1.OfferFilesResponse), pieces: map[uint64]chan []byte{}}
+		m = &fileMeeting{key: key, wishes: make(chan *edriv1.OfferFilesResponse), pieces: map[uint64]chan filePiece{}}
 		r.meetings[key] = m
 	}
 	r.calls[as]++
@@ -176,13 +185,13 @@ func (r *fileRelay) leave(m *fileMeeting, as fileSide) {
 
 // expect returns the id for a wish, and where its piece will arrive. The id is random, so that a piece for
 // an earlier leader fits no wish here.
-func (r *fileRelay) expect(m *fileMeeting) (id uint64, piece <-chan []byte) {
+func (r *fileRelay) expect(m *fileMeeting) (id uint64, piece <-chan filePiece) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for id == 0 || m.pieces[id] != nil {
 		id = rand.Uint64()
 	}
-	m.pieces[id] = make(chan []byte, 1)
+	m.pieces[id] = make(chan filePiece, 1)
 	return id, m.pieces[id]
 }
 
@@ -193,11 +202,11 @@ func (r *fileRelay) forget(m *fileMeeting, id uint64) {
 }
 
 // deliver gives a piece to its reader, unless the reader has left or has it already.
-func (r *fileRelay) deliver(key string, id uint64, data []byte) {
+func (r *fileRelay) deliver(key string, id uint64, piece filePiece) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if m := r.meetings[key]; m != nil && m.pieces[id] != nil {
-		m.pieces[id] <- data
+		m.pieces[id] <- piece
 		delete(m.pieces, id)
 	}
 }

@@ -5,20 +5,26 @@ import (
 	"context"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 )
 
+// The messages that carry a piece are frames, which saves a copy and its garbage.
 const (
-	filesOffer unary[edriv1.OfferFilesRequest, edriv1.OfferFilesResponse] = edriv1connect.FilesOfferProcedure
-	filesRead  unary[edriv1.ReadFileRequest, edriv1.ReadFileResponse]     = edriv1connect.FilesReadProcedure
+	filesOffer unary[anyFrame, edriv1.OfferFilesResponse] = edriv1connect.FilesOfferProcedure
+	filesRead  unary[edriv1.ReadFileRequest, anyFrame]    = edriv1connect.FilesReadProcedure
 )
 
 const (
-	pieceBytes = 256 << 10
+	// pieceBytes is large, because calls cost processor time.
+	pieceBytes = 1 << 20
+	// slowPieceBytes is how much one call asks for after a piece has not come in time.
+	slowPieceBytes = 256 << 10
 	// piecesAhead is how many pieces of a file are on their way at a time.
 	piecesAhead = 4
 	// pieceTimeout limits one call. A working node answers within 15 s.
@@ -36,14 +42,22 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 	offering, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var calls sync.WaitGroup
+	line := &fileLine{client: c}
 	var offer func(first bool)
 	offer = func(first bool) {
 		var buffer []byte
+		var encoded anyFrame
 		request := &edriv1.OfferFilesRequest{Stream: stream, Key: key}
 		for offering.Err() == nil {
-			wish, err := callForFile(offering, c, filesOffer, request)
+			var wish *edriv1.OfferFilesResponse
+			var err error
+			if encoded.Bytes, err = (wire.Binary{}).MarshalAppend(encoded.Bytes[:0], request); err == nil {
+				wish, err = callForFile(offering, line, filesOffer, &encoded)
+			}
 			request.Id, request.Data = 0, nil
-			if err == nil && wish.Id != 0 {
+			if err == nil && wish.Id == 0 { // the next reader may come in an hour
+				buffer, encoded.Bytes = nil, nil
+			} else if err == nil {
 				if first && wish.Offset > 0 { // a small file needs only one waiting call
 					first = false
 					for range piecesAhead - 1 {
@@ -83,12 +97,24 @@ func readPiece(buffer []byte, file io.ReaderAt, wish *edriv1.OfferFilesResponse)
 	return buffer[:n], err
 }
 
+// fileLine is the way of one holder's or reader's calls to the cluster.
+type fileLine struct {
+	client *Client
+	slow   atomic.Bool // the network may be too slow for large frames and pieces
+}
+
 // callForFile makes a call of the service Files. It returns an empty response if the cluster is unavailable.
-func callForFile[Req, Res any](ctx context.Context, c *Client, p unary[Req, Res], request *Req) (response *Res, _ error) {
+func callForFile[Req, Res any](ctx context.Context, l *fileLine, p unary[Req, Res], request *Req) (response *Res, _ error) {
+	c := l.client
 	err := c.askLeader(ctx, func(ctx context.Context, n *server) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
 		defer cancel()
-		response, err = p.call(ctx, n, request)
+		if !l.slow.Load() {
+			ctx = inBulk(ctx)
+		}
+		if response, err = p.call(ctx, n, request); err != nil && wasSilent(err) {
+			l.slow.Store(true)
+		}
 		return err
 	})
 	if err == nil || !retryable(event.CodeOf(err)) || c.ctx.Err() != nil {
@@ -106,16 +132,18 @@ func callForFile[Req, Res any](ctx context.Context, c *Client, p unary[Req, Res]
 // calls OpenFile and checks the digest. Close the reader when done.
 //
 // subscription has delivered the request, and key is the request's attribute httpfiles. The reader reads
-// 1 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
+// 4 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
 func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string, size int64) io.ReadCloser {
-	r := &fileReader{client: c, subscription: subscription, key: key, sha256: sha256, size: size}
+	r := &fileReader{line: fileLine{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
 	r.ctx, r.cancel = context.WithCancel(ctx)
+	r.progress, _ = ctx.Value(progressKey{}).(func())
 	return r
 }
 
 // fileReader reads the pieces of a file in order.
 type fileReader struct {
-	client                    *Client
+	line                      fileLine
+	progress                  func() // nil: the reader is not in a handler
 	subscription, key, sha256 string
 	size                      int64
 	ctx                       context.Context
@@ -147,6 +175,9 @@ func (r *fileReader) Read(p []byte) (int, error) {
 	if err := cmp.Or(r.err, context.Cause(r.ctx)); err != nil {
 		return 0, err
 	}
+	if r.progress != nil {
+		r.progress()
+	}
 	n := copy(p, r.data)
 	r.data = r.data[n:]
 	return n, nil
@@ -162,19 +193,28 @@ func (r *fileReader) Close() error {
 func (r *fileReader) fetch(offset, length int64) piece {
 	var data []byte
 	for since := time.Now(); int64(len(data)) < length; {
-		have := int64(len(data))
-		response, err := callForFile(r.ctx, r.client, filesRead, &edriv1.ReadFileRequest{
-			Subscription: r.subscription, Key: r.key, Sha256: r.sha256, Offset: offset + have, Length: uint32(length - have),
+		have, most := int64(len(data)), length
+		if r.line.slow.Load() {
+			most = slowPieceBytes
+		}
+		response, err := callForFile(r.ctx, &r.line, filesRead, &edriv1.ReadFileRequest{
+			Subscription: r.subscription, Key: r.key, Sha256: r.sha256, Offset: offset + have, Length: uint32(min(length-have, most)),
 		})
+		var part []byte
+		if err == nil {
+			_, _, part, err = wire.CutPiece(response.Bytes)
+		}
 		switch {
 		case err != nil:
 			return piece{err: err}
-		case len(response.Data) > 0 && data == nil:
-			data, since = response.Data, time.Now()
-		case len(response.Data) > 0:
-			data, since = append(data, response.Data...), time.Now()
+		case len(part) > 0 && data == nil:
+			data, since = part, time.Now()
+		case len(part) > 0:
+			data, since = append(data, part...), time.Now()
 		case time.Since(since) > holderTimeout:
 			return piece{err: event.Errorf(event.CodeUnavailable, "no gateway has offered the file for %v; the client must send it again", holderTimeout)}
+		default:
+			r.line.slow.Store(true)
 		}
 	}
 	return piece{data: data}

@@ -53,10 +53,7 @@ func (m *member) handle(d *delivery) managers.Settlement {
 	if m.consumer.Await != nil {
 		base = m.consumer.Await(base, d.Delivery)
 	}
-	m.mu.Lock()
-	d.overdue = time.Now().Add(m.consumer.Timeout)
-	m.mu.Unlock()
-	ctx, cancel := context.WithDeadlineCause(base, d.overdue, errTimeout)
+	ctx, cancel := m.limitTime(base, d)
 	defer cancel()
 	if kind, ok := d.Extensions[event.AttrKind]; ok && kind.String() == event.KindTunnel {
 		ctx = frames.WithAttacher(ctx, m.attacher(d))

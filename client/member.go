@@ -71,7 +71,7 @@ type delivery struct {
 
 	lease   time.Duration
 	renewed time.Time // when the lease began last
-	overdue time.Time // when its handle's time is over; zero: not begun
+	overdue time.Time // when its handle's time is over; zero: not known yet
 	gone    bool      // it is another's, or a later attempt has come
 	id      uint64    // of the settlement; 0: not settled
 	verb    managers.Verb

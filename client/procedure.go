@@ -71,6 +71,10 @@ func exchange(ctx context.Context, c *connect.Client[anyFrame, anyFrame], reques
 	if err != nil {
 		return err
 	}
+	if own, ok := response.(*anyFrame); ok {
+		own.Bytes = answer.Msg.Bytes // without another copy
+		return nil
+	}
 	if err := codec.Unmarshal(answer.Msg.Bytes, response); err != nil {
 		return connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("unmarshal message: %w", err))
 	}

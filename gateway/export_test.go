@@ -7,3 +7,6 @@ func (h *Handler) RecheckEvery(d time.Duration) { h.recheckInterval = d }
 
 // SpoolUsed returns the bytes of uploads that the gateway holds.
 func (h *Handler) SpoolUsed() int64 { return h.spool.Used() }
+
+// KeepUnreadFor sets how long the spool keeps files that no handler reads. Call it while there are none.
+func (h *Handler) KeepUnreadFor(d time.Duration) { h.unreadTime = d }

@@ -75,6 +75,8 @@ type Handler struct {
 	spool    *spool.Spool
 	// recheckInterval is how often the guard is asked about the client of a session.
 	recheckInterval time.Duration
+	// unreadTime is how long the spool keeps files that no handler reads.
+	unreadTime time.Duration
 
 	mu     sync.Mutex
 	hub    *live.Hub // nil: no client has needed it
@@ -112,7 +114,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	}
 	h := &Handler{
 		dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop,
-		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer,
+		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime,
 	}
 	if err != nil {
 		site = &Site{origins: newOrigins()}

@@ -40,7 +40,7 @@ func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
 	}
 	e.Extensions[attrPath] = event.String(x.r.URL.EscapedPath())
 	e.Extensions[attrUser] = event.String(x.userDigest(e.ID))
-	position, err := x.client.Send(x.context(), stream, e, client.CallOptions{Timeout: laterTime, Once: x.once})
+	position, err := x.client.Send(x.context(), stream, e, client.CallOptions{Timeout: x.upload.requestTime(), Once: x.once})
 	if err != nil {
 		return err
 	}

@@ -157,8 +157,11 @@ func (x *exchange) request(rt *route, stream string, e event.Event) error {
 		x.markFiles(stream, &e)
 	}
 	switch {
+	case rt.request.isUnrecorded() && x.upload.hasFiles():
+		if err := x.checkApplied(x.context(), rt.request); err != nil {
+			return err
+		}
 	case rt.request.isUnrecorded():
-		x.offerWhileServed()
 		answer, err := x.call(x.context(), rt.request, stream, e)
 		if err != nil {
 			return err

@@ -15,6 +15,22 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
+const (
+	// slowestRead is the pace, in bytes a second, at which a handler can read all files before the request expires.
+	slowestRead = 64 << 10
+	// maxRequestTime is the longest time for which a request with files stays open.
+	maxRequestTime = 7 * 24 * time.Hour
+)
+
+// requestTime returns how long a request stays open: laterTime, and the time to read its files. The
+// cluster cannot move a deadline, so the gateway itself gives up if nobody reads. The upload may be nil.
+func (u *upload) requestTime() time.Duration {
+	if !u.hasFiles() {
+		return laterTime
+	}
+	return min(laterTime+time.Duration(u.file.Size()/slowestRead)*time.Second, maxRequestTime)
+}
+
 // hasFiles reports whether any file has come. The upload may be nil.
 func (u *upload) hasFiles() bool { return u != nil && len(u.content) > 0 }
 
@@ -33,6 +49,7 @@ func (x *exchange) markFiles(stream string, e *event.Event) {
 
 // offerFiles lets handlers read the files while await runs, and then frees the spool. That may be long
 // after the client has left, because the request stays open. The result of await goes to the channel.
+// The context of await ends if no handler reads for unreadTime.
 //
 // The channel reading gets a value whenever a handler reads.
 func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan error, reading <-chan struct{}) {
@@ -43,11 +60,18 @@ func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan 
 	}
 	u, s, id := x.upload, x.served, x.id
 	x.upload = nil
+	ctx, cancel := context.WithCancel(context.WithoutCancel(s.tasks.ctx))
+	unread := time.AfterFunc(s.unreadTime, cancel)
 	files := map[string]io.ReaderAt{}
 	for digest, content := range u.content {
-		files[digest] = watchedFile{content, read}
+		files[digest] = watchedFile{content, func() {
+			unread.Reset(s.unreadTime)
+			select {
+			case read <- struct{}{}:
+			default: // the last report is still there
+			}
+		}}
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(s.tasks.ctx))
 	go func() {
 		defer cancel()
 		defer context.AfterFunc(s.tasks.ctx, func() { time.AfterFunc(drainTime, cancel) })()
@@ -56,6 +80,7 @@ func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan 
 	go func() {
 		defer s.tasks.done()
 		defer u.close()
+		defer unread.Stop()
 		if err := s.client.OfferFiles(ctx, u.stream, u.key, files); err != nil {
 			s.logger.Error("handlers cannot read the uploaded files", "request", id, "error", err)
 			cancel()
@@ -67,24 +92,29 @@ func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan 
 // watchedFile reports that it is being read.
 type watchedFile struct {
 	content io.ReaderAt
-	read    chan<- struct{}
+	report  func()
 }
 
 // ReadAt implements io.ReaderAt.
 func (f watchedFile) ReadAt(p []byte, offset int64) (int, error) {
-	select {
-	case f.read <- struct{}{}:
-	default: // the last report is still there
-	}
+	f.report()
 	return f.content.ReadAt(p, offset)
 }
 
-// callWithFiles makes a request that has files. The request stays open for laterTime, so that the client
-// has time to send the files to another gateway. The client waits as long as a handler reads, and answerTime more.
+// callWithFiles makes a request that has files. The client waits as long as a handler reads, and answerTime more.
+// A recorded request stays open afterwards, so that the client can send the files to another gateway.
 func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, error) {
 	var outcome client.Outcome
-	c, options := x.client, client.CallOptions{Timeout: laterTime, Once: x.once}
+	c, options := x.client, client.CallOptions{Timeout: x.upload.requestTime(), Once: x.once}
+	waiting, leave := context.WithCancel(x.r.Context())
+	defer leave()
+	unrecorded := x.route.request.isUnrecorded()
 	result, reading := x.offerFiles(func(ctx context.Context) (err error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		if unrecorded { // nobody can continue it
+			context.AfterFunc(waiting, cancel)
+		}
 		outcome, err = c.CallOutcome(ctx, stream, e, options)
 		return err
 	})
@@ -111,19 +141,6 @@ func (x *exchange) offerUntilAnswered(request event.Position) {
 		x.offerFiles(func(ctx context.Context) error {
 			_, err := c.Attach(ctx, request)
 			return err
-		})
-	}
-}
-
-// offerWhileServed offers the files, if any, of an unrecorded request. It ends with the client's request.
-func (x *exchange) offerWhileServed() {
-	if served := x.context(); x.upload.hasFiles() {
-		x.offerFiles(func(ctx context.Context) error {
-			select {
-			case <-served.Done():
-			case <-ctx.Done():
-			}
-			return nil
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/managers"
@@ -41,6 +42,9 @@ func (s *talk) handleFiles(m *managers.Manager) {
 				}
 				told += fmt.Sprintf("[%s|%s|%d|%x]", f.Name, f.Type, f.Size, digest)
 			}
+			if d := managers.DeliveryFrom(ctx); p.Note == "deadline" {
+				return fmt.Sprint("open beyond an hour and a half minute: ", d.Deadline.Sub(d.Stamp) > time.Hour+30*time.Second), nil
+			}
 			attempt := managers.DeliveryFrom(ctx).Attempt
 			if p.Note == "fail once" && attempt == 1 {
 				return "", errors.New("the first attempt fails")
@@ -52,6 +56,9 @@ func (s *talk) handleFiles(m *managers.Manager) {
 
 // readFile reads a file. If its name begins with "gate", it stops after the first byte for two meetings.
 func (s *talk) readFile(ctx context.Context, f managers.File) ([]byte, error) {
+	if f.Name == "unread" {
+		return nil, s.meet(ctx, f.Name)
+	}
 	content, err := f.Open(ctx)
 	if err != nil {
 		return nil, err
@@ -102,6 +109,8 @@ func TestUploads(t *testing.T) {
 		"another attempt reads again":       uploadAttempts,
 		"a late answer keeps the files":     uploadLate,
 		"another gateway continues":         uploadContinues,
+		"large files have more time":        uploadDeadline,
+		"unread files are dropped":          uploadUnread,
 		"a body that ends early":            uploadEndsEarly,
 		"limits and mistakes":               uploadMistakes,
 		"a full spool refuses uploads only": uploadFullSpool,
@@ -174,6 +183,22 @@ func uploadContinues(t *testing.T, s *talk, g *shop) {
 	a.want(t, 200, toldOf("gate-moved", anyBytes, large), "in attempt 1")
 	a.wantHeader(t, "Idempotency-Replayed", "true")
 	g.do(t, "POST", "/orders/1/photo", strings.Replace(form, "100\r", "101\r", 1), multipartType...).want(t, 422, "other data")
+}
+
+func uploadDeadline(t *testing.T, _ *talk, g *shop) {
+	for _, path := range []string{"/orders/1/photo", "/scan"} {
+		for size, want := range map[int]string{1: ": false", 3 << 20: ": true"} {
+			g.do(t, "POST", path+"?note=deadline", strings.Repeat("a", size), append(as("ann"), "Content-Type", "image/png")...).want(t, 200, want)
+		}
+	}
+}
+
+// The handler reads nothing until the spool is empty.
+func uploadUnread(t *testing.T, s *talk, g *shop) {
+	g.handler.KeepUnreadFor(time.Millisecond)
+	g.do(t, "POST", "/album", formOf("photos; filename=unread", "abc"), multipartType...).want(t, 202)
+	eventually(t, "the spool is empty", func() bool { return g.handler.SpoolUsed() == 0 })
+	s.mustMeet(t, "unread")
 }
 
 func uploadEndsEarly(t *testing.T, _ *talk, g *shop) {

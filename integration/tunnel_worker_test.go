@@ -300,7 +300,7 @@ func TestProcessWorkersGetUploadedFiles(t *testing.T) {
 				Files []struct{ Field, Name, Path string }
 			}
 		}
-		must(t, json.Unmarshal([]byte(w.expect(`"files":[{"field":"a","name":"é.txt",`, `{"field":"b"`)), &m))
+		must(t, json.Unmarshal([]byte(w.expect(`"timeoutMs":`, `"files":[{"field":"a","name":"é.txt",`, `{"field":"b"`)), &m))
 		for i, f := range m.Deliver.Files {
 			if got, err := os.ReadFile(f.Path); err != nil || string(got) != contents[i] || strings.Contains(f.Path, f.Name) {
 				t.Errorf("%+v has %d bytes, %v, want %d", f, len(got), err, len(contents[i]))

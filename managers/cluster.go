@@ -67,7 +67,8 @@ type Consumer struct {
 	// Handle executes a delivery. Its context ends when the lease is lost, when Timeout has passed,
 	// or Grace after the context of Consume has ended.
 	Handle func(ctx context.Context, d Delivery) Settlement
-	// Timeout limits each call of Handle; default 30 s. The lease is extended until then.
+	// Timeout limits each call of Handle; default 30 s. The lease is extended until then. Each
+	// read of an uploaded file starts the time anew.
 	Timeout time.Duration
 	// Grace is how long calls of Handle may continue after the context of Consume ends; default
 	// 5 s.

@@ -42,7 +42,8 @@ type clusterKey struct{}
 // Open reads the file from its gateway. ctx must be the context of the request's handler, or derive from it.
 // Close the reader when done. Each call and each attempt reads from the beginning.
 //
-// If the gateway dies, a read waits up to a minute for the client to send the file to another gateway.
+// Each read starts Config.Timeout anew, so a file may have any size. If the gateway dies, a read waits for
+// the client to send the file to another gateway: until that timeout, and at most a minute.
 // The reader returns io.EOF only if the content has the file's size and digest.
 func (f File) Open(ctx context.Context) (io.ReadCloser, error) {
 	d, _ := ctx.Value(deliveryKey{}).(*Delivery)

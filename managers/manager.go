@@ -42,7 +42,7 @@ type Config struct {
 	// Tunnels is how many tunnels are served at a time, beside Concurrency; default 1,000, at most
 	// 100,000. A further opening event fails its attempt, and comes again.
 	Tunnels int
-	// Timeout of each handler; default 30 s, at most 24 h.
+	// Timeout of each handler; default 30 s, at most 24 h. Each read of an uploaded file starts it anew.
 	Timeout time.Duration
 	// Grace is how long handlers may continue after the context of Run ends; default 5 s.
 	Grace time.Duration

@@ -80,6 +80,9 @@ func (p *pool) handle(ctx context.Context, d *Delivery) (Effects, error) {
 	if at.files != nil {
 		defer at.files.remove()
 		files = at.files.files
+		var cancel context.CancelFunc // the context of a request with files has no deadline, and the process needs one
+		ctx, cancel = context.WithTimeout(ctx, p.manager.cfg.Timeout)
+		defer cancel()
 	}
 	select {
 	case i := <-at.given:

@@ -264,7 +264,8 @@ func (x *ReadFileRequest) GetWait() int64 {
 type ReadFileResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most length bytes. It is empty if no holder has answered in time: call again.
-	Data          []byte `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	// Its number is the same as in OfferFilesRequest, so that a node can pass the field on as it is.
+	Data          []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -330,7 +331,7 @@ const file_edriv1_files_proto_rawDesc = "" +
 	"\x06length\x18\x05 \x01(\rR\x06length\x12\x12\n" +
 	"\x04wait\x18\x06 \x01(\x03R\x04wait\"&\n" +
 	"\x10ReadFileResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data2\x86\x01\n" +
+	"\x04data\x18\x04 \x01(\fR\x04data2\x86\x01\n" +
 	"\x05Files\x12@\n" +
 	"\x05Offer\x12\x1a.edri.v1.OfferFilesRequest\x1a\x1b.edri.v1.OfferFilesResponse\x12;\n" +
 	"\x04Read\x12\x18.edri.v1.ReadFileRequest\x1a\x19.edri.v1.ReadFileResponseB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"

@@ -1,0 +1,38 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/managers"
+)
+
+// progressKey is the context key of the function that starts a handle's time anew.
+type progressKey struct{}
+
+// limitTime returns the context of a handle, which ends with errTimeout. The lease is extended until then.
+//
+// If the request has uploaded files, each read starts the time anew. The context then has no deadline, since
+// a deadline must not move.
+func (m *member) limitTime(base context.Context, d *delivery) (context.Context, context.CancelFunc) {
+	timeout := m.consumer.Timeout
+	if _, hasFiles := d.Extensions[managers.FilesAttribute]; !hasFiles {
+		return context.WithDeadlineCause(base, m.setOverdue(d, timeout), errTimeout)
+	}
+	ctx, cancel := context.WithCancelCause(base)
+	idle := time.AfterFunc(timeout, func() {
+		m.setOverdue(d, 0)
+		cancel(errTimeout)
+	})
+	return context.WithValue(ctx, progressKey{}, func() { idle.Reset(timeout) }), func() {
+		idle.Stop()
+		cancel(nil)
+	}
+}
+
+func (m *member) setOverdue(d *delivery, after time.Duration) time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	d.overdue = time.Now().Add(after)
+	return d.overdue
+}
