@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -23,10 +24,15 @@ func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	var tokens sync.Map // by role
 	withRole := func(role string) *client.Client {
 		token, err := s.cluster.CreateToken(ctx, role, time.Time{})
 		must(err, s.cluster.BindRole(ctx, "token/"+role, role))
-		c, err := client.New(client.Config{Servers: []string{s.node}, Token: func(context.Context) (string, error) { return token, nil }})
+		tokens.Store(role, token)
+		c, err := client.New(client.Config{Servers: []string{s.node}, Token: func(context.Context) (string, error) {
+			token, _ := tokens.Load(role)
+			return token.(string), nil
+		}})
 		must(err)
 		t.Cleanup(func() { _ = c.Close() })
 		return c
@@ -51,6 +57,9 @@ func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
 	tunnel.next("{}")
 	g.do(t, "POST", "/orders/1/photo", "abc", "Content-Type", "image/png").want(t, 200, toldOf("file", "image/png", "abc"))
 
+	unguarded := g.dial(t, "/news")
+	unguarded.next(`{"last":`)
+
 	list, err := admin.Access(ctx)
 	must(err)
 	for _, token := range list.Tokens {
@@ -60,4 +69,15 @@ func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
 	}
 	tunnel.wantClose(websocket.StatusInternalError)
 	socket.wantClose(websocket.StatusTryAgainLater) // the guard cannot be asked
+	unguarded.wantClose(websocket.StatusTryAgainLater)
+	g.dial(t, "/news").wantClose(websocket.StatusTryAgainLater)
+
+	token, err := admin.CreateToken(ctx, "web", time.Time{})
+	must(err, admin.BindRole(ctx, "token/web", "web"))
+	tokens.Store("web", token)
+	eventually(t, "a socket works with the new token", func() bool {
+		again := g.dial(t, "/news")
+		_, _, err := again.Read(again.ctx)
+		return err == nil
+	})
 }

@@ -36,6 +36,13 @@ func (x *exchange) socketEvents(rt *route) (eventServer, error) {
 	return func(ctx context.Context, conn *ws.Conn, following func()) error {
 		r := &http.Request{Method: http.MethodGet, URL: &url.URL{RawQuery: url.Values{"last": {last}}.Encode()}}
 		w := &eventWriter{recorder: newRecorder(), send: func(m []byte) error { return conn.Write(m, false) }, following: following}
+		allowed := hub.Allowed()
+		if allowed.Err() != nil {
+			return errNoEvents
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(allowed, cancel)()
 		hub.ServeEvents(w, r.WithContext(ctx), live.Options{}, live.Stream(stream))
 		return errNoEvents
 	}, err

@@ -56,6 +56,9 @@ type Hub struct {
 	rooms    map[string]host
 	// moved is closed when the hub gets on, and then made again; nil: nobody waits.
 	moved chan struct{}
+	// allowed ends when the cluster refuses the tail. The next tail makes a new context.
+	allowed context.Context
+	refuse  context.CancelCauseFunc
 
 	lost bool // by follow alone: events may be missing before the next tail
 
@@ -95,6 +98,7 @@ func newHub(cfg Config) *Hub {
 		renders: make(slots, maxRenders),
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.allowed, h.refuse = context.WithCancelCause(context.Background())
 	return h
 }
 
@@ -112,6 +116,14 @@ func (h *Hub) Close() {
 		r.each(func(v *viewer) bool { h.dismiss(v); return false })
 		r.mu.Unlock()
 	}
+}
+
+// Allowed returns a context that ends when the cluster refuses the hub's token or role, with the refusal as
+// its cause. The hub tries again each second, and Allowed then returns a new context.
+func (h *Hub) Allowed() context.Context {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.allowed
 }
 
 // begun adds a request to tasks; the caller must call tasks.Done. It returns false if the hub is closed.

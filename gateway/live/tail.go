@@ -35,6 +35,9 @@ func (h *Hub) follow() {
 		}
 		h.cfg.Logger.Warn("follow the journal", "error", err)
 		h.lost = h.lost || event.CodeOf(err) == event.CodeCompacted
+		if code := event.CodeOf(err); code == event.CodeUnauthenticated || code == event.CodeDenied {
+			h.refuse(err) // only this goroutine replaces it
+		}
 		select {
 		case <-time.After(restartPause):
 		case <-h.ctx.Done():
@@ -81,6 +84,9 @@ func (h *Hub) tail() error {
 func (h *Hub) startTail(stop context.CancelCauseFunc) (number int, sources []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.allowed.Err() != nil {
+		h.allowed, h.refuse = context.WithCancelCause(context.Background())
+	}
 	h.number++
 	h.stopTail = stop
 	return h.number, slices.Clone(h.sources)
