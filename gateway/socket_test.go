@@ -243,7 +243,15 @@ routes:
 	p.say(`{"id":1,"type":"club.said"}`)
 	p.next(`"status":202`)
 	g.do(t, "POST", "/logout", "", session...)
-	p.say(`{"id":2,"type":"club.said"}`)
-	p.next(`"status":403`)
-	p.wantClose(websocket.StatusPolicyViolation)
+	_ = p.Write(p.ctx, websocket.MessageText, []byte(`{"id":2,"type":"club.said"}`)) // the gateway may close first
+	_, answer, err := p.Read(p.ctx)
+	if err == nil {
+		if strings.Contains(string(answer), `"status":202`) {
+			t.Errorf("got %s after the logout", answer)
+		}
+		_, _, err = p.Read(p.ctx)
+	}
+	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
+		t.Errorf("got %v, want the close code 1008", err)
+	}
 }
