@@ -104,7 +104,10 @@ func run(ctx context.Context) error {
 	if _, err := cluster.EnsureBucket(ctx, "shop", client.BucketConfig{}); err != nil {
 		return err
 	}
-	m, err := managers.New("shop", managers.Config{Concurrency: 1000}) // most of them wait
+	m, err := managers.New("shop", managers.Config{
+		Concurrency:  1000,                                         // most of them wait
+		Subscription: event.Subscription{AckWait: 5 * time.Second}, // how long a customer waits if a worker dies
+	})
 	if err != nil {
 		return err
 	}
