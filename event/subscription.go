@@ -189,7 +189,8 @@ func checkDeadLetterStream(name string) error {
 	if err := CheckName("dead-letter stream", name); err != nil {
 		return err
 	}
-	if err := CheckUnreserved(name, ""); err != nil {
+	// Stored subscriptions are checked too, and may be older than tunnels. Only administrators name such a stream.
+	if err := CheckUnreserved(name, ""); err != nil && !strings.HasPrefix(name, TunnelStreamPrefix) {
 		return Errorf(CodeInvalid, "dead-letter stream: %v", err)
 	}
 	return nil
