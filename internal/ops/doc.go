@@ -26,7 +26,7 @@ const (
 	PassRules      = 113
 )
 
-// Of the state machines.
+// Of the state machines. MachineLast stays free for the machines of tests.
 const (
 	MachineFirst = 16
 	MachineLast  = 99
@@ -122,5 +122,5 @@ const (
 	AttachTunnel  = 96
 	WriteTunnel   = 97
 	CloseTunnel   = 98
-	LoseTunnelEnd = 99
+	LoseTunnelEnd = 87
 )
