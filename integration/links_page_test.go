@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/guide"
@@ -60,7 +59,6 @@ func TestCommandsOfTheLinksPageRun(t *testing.T) {
 	)
 	free := freeAddressesFor(t, slices.Concat(commands, texts)...)
 	s := newShell(t)
-	s.limit = 3 * time.Minute
 	for name, text := range files {
 		s.write(t, name, free.Replace(text))
 	}

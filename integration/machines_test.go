@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/edri-io/edri/integration/guide"
 )
@@ -140,7 +139,6 @@ func settingsOf(host, text string) string {
 func newMachines(t *testing.T, config string) *shell {
 	t.Helper()
 	s := newShell(t)
-	s.limit = 3 * time.Minute
 	s.under = []string{"unshare", "--map-root-user", "--net", "--mount"}
 	const probe = "mount -t tmpfs tmpfs /run && ip netns add n1 && ip link add lan type bridge && ip link add n1 type veth peer name eth0 netns n1"
 	if out, err := exec.CommandContext(t.Context(), s.under[0], append(s.under[1:], "sh", "-c", probe)...).CombinedOutput(); err != nil {

@@ -36,7 +36,6 @@ func TestSDK(t *testing.T) {
 		skipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
 		s, dir := checkOutSDK(t, "typescript")
 		skipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
-		s.limit = 3 * time.Minute              // the page compiles twice
 		s.setenv("npm_config_offline", "true") // npm's cache has the compiler now
 		typeSDKPage(t, s, "typescript", "billing.ts")
 		runSDKTests(t, dir, "node", "--test-reporter=spec", "dist/test/all.js")

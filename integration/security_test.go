@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/guide"
 )
 
@@ -84,7 +85,7 @@ func TestOpenIDSettingsOfTheSecurityPageAreValid(t *testing.T) {
 	s.run(t, []string{"edri-server run --config openid.yaml --node-id n1 --data-dir n1 --peers n1=127.0.0.1:7421 --print-config | grep 'oidc-claim: sub .*openid.yaml'"})
 }
 
-// The page tells all ready-made roles, and all kinds of objects to which they allow something.
+// The page tells all ready-made roles, and all kinds of objects.
 func TestSecurityPageHasEveryRoleAndObject(t *testing.T) {
 	t.Parallel()
 	chapters, err := guide.Read(securityPage)
@@ -97,7 +98,14 @@ func TestSecurityPageHasEveryRoleAndObject(t *testing.T) {
 			told[table.Header[0]] = append(told[table.Header[0]], row[0])
 		}
 	}
-	list, err := connect(t, start(t, 1).URLs()...).Access(t.Context())
+	c := connect(t, start(t, 1).URLs()...)
+	// Only admin may use these objects, and its grant names none.
+	must(t, c.SetRole(t.Context(), client.Role{Name: "pusher", Grants: []client.Grant{
+		{May: []string{"use"}, Names: map[string][]string{"secrets": {"*"}}},
+		{May: []string{"push"}, Names: map[string][]string{"urls": {"*"}}},
+	}}))
+	told["role"] = append(told["role"], "pusher")
+	list, err := c.Access(t.Context())
 	must(t, err)
 	there := map[string][]string{}
 	for _, r := range list.Roles {

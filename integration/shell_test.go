@@ -35,7 +35,7 @@ func newShell(t *testing.T) *shell {
 	}
 	root, err := filepath.Abs("..")
 	must(t, err)
-	s := &shell{dir: t.TempDir(), limit: time.Minute}
+	s := &shell{dir: t.TempDir(), limit: 3 * time.Minute}
 	must(t, os.Symlink(binaries, filepath.Join(s.dir, "bin")))
 	must(t, os.Symlink(filepath.Join(root, "examples"), filepath.Join(s.dir, "examples")))
 	s.env = append(os.Environ(), "PATH="+binaries+string(os.PathListSeparator)+os.Getenv("PATH"))

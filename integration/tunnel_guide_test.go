@@ -28,7 +28,6 @@ func TestCommandsOfTheTunnelsPageRun(t *testing.T) {
 	chapters, err := guide.Read("../docs/tunnels.md")
 	must(t, err)
 	s := newShell(t)
-	s.limit = 2 * time.Minute
 	s.setenv("EDRI_URL", start(t, 1).URLs()[0])
 	var commands []string
 	for _, chapter := range chapters {
@@ -123,7 +122,6 @@ func TestTunnelsWorkBehindNginx(t *testing.T) {
 	must(t, nodes.StartAll(ctx))
 	must(t, nodes.WaitReady(ctx))
 	s := newShell(t)
-	s.limit = 2 * time.Minute
 	s.setenv("EDRI_URL", front)
 	restarted := make(chan error, 1)
 	go func() {
