@@ -28,7 +28,14 @@ func TestANodeWhoseStateDiffersStopsAndIsReplaced(t *testing.T) {
 	}
 	waitLogged(t, ctx, wrong, "the state differs from that of a majority")
 
-	// The others go on, and say why.
+	// It stays wrong, also with a sound binary: its stored state differs.
+	wrong.SetArgs(func(args []string) []string { return args[:len(args)-1] })
+	must(t, wrong.Start())
+	if code, err := wrong.WaitExit(ctx); code != 11 || err != nil {
+		t.Fatalf("started again it ended with exit code %d, %v; want 11", code, err)
+	}
+
+	// The others go on, and say why. A busy node may hear it only at the second start.
 	must(t, w.WaitFor(ctx, 200))
 	for _, n := range c.Followers(wrong) {
 		waitAlarm(t, ctx, n, "the states differ at entry")
@@ -39,14 +46,6 @@ func TestANodeWhoseStateDiffersStopsAndIsReplaced(t *testing.T) {
 	if status := edri(t, c.Nodes()[0].URL(), nil, "cluster", "status").stdout; !strings.Contains(status, "ALARM: the states differ") {
 		t.Errorf("cluster status does not tell:\n%s", status)
 	}
-
-	// It stays wrong, also with a sound binary: its stored state differs.
-	wrong.SetArgs(func(args []string) []string { return args[:len(args)-1] })
-	must(t, wrong.Start())
-	if code, err := wrong.WaitExit(ctx); code != 11 || err != nil {
-		t.Fatalf("started again it ended with exit code %d, %v; want 11", code, err)
-	}
-	must(t, w.WaitFor(ctx, 200))
 
 	// So the alarm stays, however long ago it was, and when the others are started
 	// again: they have no checkpoint of then any more.
