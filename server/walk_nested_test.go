@@ -63,6 +63,7 @@ func TestOperationsWithinOthersNeedTheirOwnRights(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
 	g.endedRun()
+	g.endedTunnel()
 	g.bind(access.Worker, access.Worker)
 	if err := g.admin.SetRole(g.ctx, client.Role{Name: "outer", Grants: []client.Grant{
 		{May: []string{"define"}, Names: map[string][]string{"schedules": {"outer/*"}}},
@@ -106,7 +107,16 @@ func TestOperationsWithinOthersNeedTheirOwnRights(t *testing.T) {
 			continue // alone or first in their commits, or allowed
 		}
 		for _, first := range []string{"settle", "advance_run"} {
-			g.wantRefused(string(field.Name())+" with "+first, " ", sampleOp(operations.ByName(protoreflect.Name(first))), sampleOp(field))
+			name, both := string(field.Name())+" with "+first, []string{sampleOp(operations.ByName(protoreflect.Name(first))), sampleOp(field)}
+			switch field.Number() {
+			case ops.ClaimRequest, ops.AttachTunnel: // they need the right to consume, as settle does
+			case ops.Receive, ops.WithdrawRequest: // they are for links, not for workers
+				if code, answer := g.commit(access.Worker, both...); code != "permission_denied" && !strings.Contains(answer, "must stand first") {
+					t.Errorf("%s: the answer is %s, want a refusal", name, answer)
+				}
+			default:
+				g.wantRefused(name, " ", both...)
+			}
 		}
 	}
 }
