@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import os
 import threading
 import time
 from collections.abc import Generator, Iterator, Sequence
@@ -14,7 +13,7 @@ from ._errors import Error, OutcomeUnknown, Problem, RunFailed
 from ._json import from_json
 from ._ops import Append, Appended, Delete, Op, Put, Signal, Start, encode_op, encode_run
 from ._reader import read_events
-from ._servers import TLS, Server, Token, token_from_environment
+from ._servers import TLS, Token, find_servers
 from ._sessions import Sessions
 from ._subscribe import Target, subscribe, target_settings
 from ._transport import Transport, Tries
@@ -57,11 +56,7 @@ class Client:
         source: str = "/python",
         timeout: float = 30,
     ) -> None:
-        servers = servers or os.environ.get("EDRI_URL") or "127.0.0.1:7420"
-        urls = servers.split(",") if isinstance(servers, str) else servers
-        tls = tls or os.environ.get("EDRI_TLS")
-        token = token or token_from_environment()
-        self._transport = Transport([Server(url.strip(), tls, token) for url in urls], timeout)
+        self._transport = Transport(find_servers(servers, tls, token), timeout)
         self._sessions = Sessions(self._transport)
         self._source = source
 

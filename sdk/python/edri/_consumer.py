@@ -18,7 +18,7 @@ from typing import Optional, Union
 from urllib.parse import quote
 
 from ._errors import Error, NoToken, Problem
-from ._ops import Append, Op, Respond, encode_op
+from ._ops import Op, Respond, encode_op, with_event
 from ._transport import Transport, Tries, logger
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, decode_recorded, encode_event, nanoseconds
 
@@ -218,9 +218,7 @@ class _Effects:
     def encode(self, index: int, effect: Op | Respond) -> Message:
         if isinstance(effect, Respond):
             return self.respond(Event(effect.type, effect.data))
-        if isinstance(effect, Append):
-            effect = replace(effect, event=self._complete(effect.event, str(index)))
-        return encode_op(effect, self.source)
+        return encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self.source)
 
     def may_respond(self) -> bool:
         return self.cause.attributes.get("edrikind") == "request"

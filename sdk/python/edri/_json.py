@@ -8,7 +8,9 @@ from contextlib import suppress
 from decimal import Decimal
 from typing import Any
 
-_quote = json.JSONEncoder(ensure_ascii=False).encode
+from ._plain import to_plain
+
+_quote = json.encoder.encode_basestring
 
 # Python refuses to parse or print a longer int by default, since the time for that is quadratic.
 _MAX_INT_DIGITS = 4300
@@ -27,7 +29,9 @@ class ExactFloat(float):
 
 
 def from_json(text: str | bytes) -> Any:
-    return json.loads(text, parse_int=_parse_int, parse_float=_parse_float)
+    if not isinstance(text, str):
+        text = text.decode(json.detect_encoding(text), "surrogatepass")
+    return _decoder.decode(text)
 
 
 def to_json(value: Any) -> str:
@@ -53,6 +57,9 @@ def _parse_float(text: str) -> float:
     exact = ExactFloat(number)
     exact.digits = text
     return exact
+
+
+_decoder = json.JSONDecoder(parse_int=_parse_int, parse_float=_parse_float)
 
 
 def _encode(value: Any) -> str:
@@ -86,4 +93,4 @@ def _encode_scalar(value: Any) -> str:
         if not (math.isfinite(value) if isinstance(value, float) else value.is_finite()):
             raise ValueError(f"JSON has no number {value}")
         return float.__repr__(value) if isinstance(value, float) else str(value)
-    raise TypeError(f"JSON has no form for a value of type {type(value).__name__}: convert it first")
+    return _encode(to_plain(value))

@@ -2,12 +2,28 @@
 
 from __future__ import annotations
 
+import base64
+import hashlib
+import math
+import time
 import uuid
-from dataclasses import dataclass
-from typing import Any, Union
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from typing import Any, Literal, Protocol, Union
 
 from ._json import to_json
-from ._values import Event, Message, Run, encode_data, encode_event, nanoseconds
+from ._values import AnyEvent, Event, Message, Run, as_event, encode_data, encode_event, encode_time, nanoseconds
+
+Reuse = Literal["always", "if_failed", "never"]
+Conflict = Literal["fail", "use", "terminate"]
+
+
+class Named(Protocol):
+    """A workflow of an App."""
+
+    @property
+    def name(self) -> str: ...
 
 
 @dataclass(frozen=True)
@@ -15,8 +31,26 @@ class Append:
     """Appends an event. expected is the revision that the stream must have; 0 for a new stream."""
 
     stream: str
-    event: Event
-    expected: int | None = None
+    event: AnyEvent
+    expected: int | Literal["exists"] | None = None
+
+
+@dataclass(frozen=True)
+class AppendLater:
+    """Appends an event at a time, or after a delay. Give the event an id if you may want to cancel it."""
+
+    stream: str
+    event: AnyEvent
+    at: datetime | None = None
+    delay: float | None = None
+
+
+@dataclass(frozen=True)
+class CancelLater:
+    """Takes back a delayed event, or fails with "not_found". The default source is the writer's own."""
+
+    id: str
+    source: str = ""
 
 
 @dataclass(frozen=True)
@@ -42,12 +76,34 @@ class Delete:
 
 
 @dataclass(frozen=True)
+class Check:
+    """Fails the commit unless a key has this revision; 0 for a key that must not exist."""
+
+    key: str
+    expected: int
+    bucket: str = "default"
+
+
+@dataclass(frozen=True)
 class Start:
     """Starts a run, by default with a new id. Fails with "exists" while a run with this id is under way."""
 
-    workflow: str
+    workflow: str | Named
     input: Any = None
     id: str = ""
+    version: int = 0
+    """By default the version with which new runs begin."""
+    reuse: Reuse = "always"
+    """Whether the id of a run that has ended may be used again."""
+    conflict: Conflict = "fail"
+    """What happens if a run with this id is under way."""
+    delay: float | None = None
+    timeout: float | None = None
+    attributes: Mapping[str, Any] | None = None
+    memo: Any = None
+    correlation: str = ""
+    signal: tuple[str, Any] | None = None
+    """The name and input of a signal that the run gets first, also a run that is already under way."""
 
 
 @dataclass(frozen=True)
@@ -60,14 +116,37 @@ class Signal:
 
 
 @dataclass(frozen=True)
+class Cancel:
+    """Asks a run to clean up and end."""
+
+    run: Run | str
+    reason: str = ""
+
+
+@dataclass(frozen=True)
+class Terminate:
+    """Ends a run at once, without its code."""
+
+    run: Run | str
+    reason: str = ""
+
+
+@dataclass(frozen=True)
 class Respond:
-    """Answers the request that a handler was given. The default type is the request's, plus ".response"."""
+    """Answers the request that a handler was given. The default type is the request's, plus ".response".
+
+    A gateway sends the status, the headers and the cookies (values of Set-Cookie) with its answer.
+    """
 
     data: Any = None
     type: str = ""
+    status: int = 0
+    headers: Mapping[str, str] = field(default_factory=dict, hash=False)
+    cookies: Sequence[str] = ()
+    content_type: str = ""
 
 
-Op = Union[Append, Put, Delete, Start, Signal]
+Op = Union[Append, AppendLater, CancelLater, Put, Delete, Check, Start, Signal, Cancel, Terminate]
 
 
 @dataclass(frozen=True)
@@ -83,19 +162,99 @@ class Appended:
 def encode_op(op: Op, source: str) -> Message:
     """Returns an edri.v1.Op. In its JSON form, null is an absent field."""
     if isinstance(op, Append):
-        return {"append": {"stream": op.stream, "revision": op.expected, "event": encode_event(op.event, source)}}
+        expected: Message = {"exists": True} if op.expected == "exists" else {"revision": op.expected}
+        return {"append": {"stream": op.stream, **expected, "event": encode_event(op.event, source)}}
     if isinstance(op, Put):
         value, content_type = encode_data(op.value, "text/plain; charset=utf-8" if isinstance(op.value, str) else "")
         key = {"bucket": op.bucket, "key": op.key, "revision": op.expected}
         return {"putKey": {**key, "value": value, "contentType": content_type, "ttl": nanoseconds(op.ttl)}}
-    if isinstance(op, Delete):
-        return {"deleteKey": {"bucket": op.bucket, "key": op.key, "revision": op.expected}}
+    if isinstance(op, (Delete, Check)):
+        key = {"bucket": op.bucket, "key": op.key, "revision": op.expected}
+        return {"deleteKey" if isinstance(op, Delete) else "compareKey": key}
+    if isinstance(op, AppendLater):
+        return {"appendLater": {"stream": op.stream, "event": encode_event(op.event, source), "at": _due(op)}}
+    if isinstance(op, CancelLater):
+        return {"cancelLater": {"source": op.source or source, "id": op.id}}
     if isinstance(op, Start):
-        return {"startRun": {"type": op.workflow, "id": op.id or str(uuid.uuid4()), "input": to_json(op.input)}}
+        return {"startRun": {**encode_start(op), "id": op.id or str(uuid.uuid4())}}
     if isinstance(op, Signal):
         return {"signalRun": {**encode_run(op.run), "signal": {"name": op.name, "input": to_json(op.input)}}}
-    raise TypeError(f"{op!r} is not an operation: use Append, Put, Delete, Start or Signal")
+    if isinstance(op, (Cancel, Terminate)):
+        return {"cancelRun" if isinstance(op, Cancel) else "terminateRun": {**encode_run(op.run), "reason": op.reason}}
+    raise TypeError(f"{op!r} is not an operation: use Append, Put, Start or another class of edri.Op")
+
+
+def encode_start(op: Start) -> Message:
+    return {
+        "type": op.workflow if isinstance(op.workflow, str) else op.workflow.name,
+        "id": op.id,
+        "input": to_json(op.input),
+        "version": op.version,
+        "reuse": op.reuse.upper(),
+        "conflict": op.conflict.upper(),
+        "delay": nanoseconds(op.delay),
+        "timeout": nanoseconds(op.timeout),
+        "attributes": to_json(op.attributes) if op.attributes else None,
+        "memo": None if op.memo is None else to_json(op.memo),
+        "correlation": op.correlation,
+        "signal": op.signal and {"name": op.signal[0], "input": to_json(op.signal[1])},
+    }
 
 
 def encode_run(run: Run | str) -> Message:
     return {"id": run} if isinstance(run, str) else {"id": run.id, "number": str(run.number)}
+
+
+def worker_effects(ops: Iterable[Op]) -> Message:
+    """Returns the fields append, put and delete of the worker protocol. The host completes the events."""
+    effects: Message = {}
+    for op in ops:
+        if isinstance(op, Append):
+            event = as_event(op.event)
+            named = {"type": event.type, "id": event.id, "source": event.source}
+            fields: Message = {**event.attributes, **{name: text for name, text in named.items() if text}}
+            if event.data is not None:
+                content_type = str(fields.get("datacontenttype", ""))
+                fields["data_base64"], fields["datacontenttype"] = encode_data(event.data, content_type)
+            kind, effect = "append", {"stream": op.stream, "event": fields, "expected": op.expected}
+        elif isinstance(op, Put):
+            put = encode_op(op, "")["putKey"]
+            kind, effect = "put", {"bucket": op.bucket, "key": op.key, "expected": op.expected}
+            effect.update(valueBase64=put["value"], contentType=put["contentType"])
+            effect["ttlMs"] = None if op.ttl is None else math.ceil(op.ttl * 1000)
+        elif isinstance(op, Delete):
+            kind, effect = "delete", {"bucket": op.bucket, "key": op.key, "expected": op.expected}
+        else:
+            raise TypeError(f"{op!r} cannot be committed here: use Append, Put or Delete")
+        effects.setdefault(kind, []).append({name: value for name, value in effect.items() if value is not None})
+    return effects
+
+
+def with_event(op: Op, change: Callable[[Event], Event]) -> Op:
+    """Returns the operation with its event changed, if it has an event."""
+    return replace(op, event=change(as_event(op.event))) if isinstance(op, (Append, AppendLater)) else op
+
+
+def digest(ops: Sequence[Op], source: str) -> str:
+    """Returns the data that an idempotency key stands for. Generated ids and the clock do not count."""
+    sha = hashlib.sha256()
+    for op in ops:
+        op = with_event(op, lambda event: replace(event, id=event.id or "-"))
+        encoded = encode_op(replace(op, id=op.id or "-") if isinstance(op, Start) else op, source)
+        if isinstance(op, AppendLater) and op.at is None:
+            encoded["appendLater"]["at"] = nanoseconds(op.delay)
+        sha.update(to_json(_filled(encoded)).encode())
+    return base64.b64encode(sha.digest()).decode()
+
+
+def _filled(message: Any) -> Any:
+    """Sorts the fields and drops absent ones, so that a digest outlasts an upgrade of the client."""
+    if not isinstance(message, dict):
+        return message
+    return {name: _filled(message[name]) for name in sorted(message) if message[name] is not None}
+
+
+def _due(op: AppendLater) -> str | None:
+    if (op.at is None) == (op.delay is None):
+        raise ValueError("a delayed event needs either at or delay")
+    return encode_time(op.at) if op.delay is None else nanoseconds(time.time() + op.delay)

@@ -8,7 +8,7 @@ import re
 import ssl
 import time
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from http.client import HTTPConnection, HTTPSConnection
@@ -47,7 +47,9 @@ class Server:
         if token and not self._secure and not _is_loopback(parts.hostname):
             raise ValueError(f"server {url!r}: a token is not sent in plain text; use https")
         self.url, self.path = url, parts.path.rstrip("/")
-        self._address = parts.hostname, parts.port or (7420 if bare else 443 if self._secure else 80)
+        self.address = parts.hostname, parts.port or (7420 if bare else 443 if self._secure else 80)
+        self.host = parts.netloc.rpartition("@")[2].encode("idna").decode()
+        """The value of the header Host."""
         self._tls, self._token = tls, token
         self._idle: Pool[tuple[HTTPConnection, float]] = Pool()
         self._last_context = _context(tls) if tls else None  # reports a wrong folder now
@@ -67,6 +69,10 @@ class Server:
             raise failure("unauthenticated", f"get the token: {error}") from error
         return {"Authorization": "Bearer " + token}
 
+    def context(self) -> ssl.SSLContext | None:
+        """Returns the settings for a new connection, or None without TLS."""
+        return self._renewed_context() if self._secure else None
+
     def connect(self, timeout: float) -> HTTPConnection:
         """Returns an open connection. Release or close it."""
         with suppress(IndexError):
@@ -76,9 +82,9 @@ class Server:
                     return connection
                 connection.close()
         if self._secure:
-            connection = HTTPSConnection(*self._address, timeout=timeout, context=self._renewed_context())
+            connection = HTTPSConnection(*self.address, timeout=timeout, context=self._renewed_context())
         else:
-            connection = HTTPConnection(*self._address, timeout=timeout)
+            connection = HTTPConnection(*self.address, timeout=timeout)
         connection.connect()
         return connection
 
@@ -98,6 +104,17 @@ class Server:
             if not self._last_context:
                 raise
         return self._last_context
+
+
+def find_servers(servers: str | Sequence[str] = (), tls: TLS | None = None, token: Token | None = None) -> list[Server]:
+    """Applies the defaults of the environment. Under `edri workflow check`, only its own node counts."""
+    if url := os.environ.get("EDRI_WORKFLOW_CHECK_URL"):
+        return [Server(url, None, None)]
+    servers = servers or os.environ.get("EDRI_URL") or "127.0.0.1:7420"
+    urls = servers.split(",") if isinstance(servers, str) else servers
+    tls = tls or os.environ.get("EDRI_TLS")
+    token = token or token_from_environment()
+    return [Server(url.strip(), tls, token) for url in urls]
 
 
 def token_from_environment() -> Token | None:

@@ -3,20 +3,33 @@
 from __future__ import annotations
 
 import base64
+import builtins
 import re
 import uuid
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
-from typing import Any, Union
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, Protocol, TypeVar, Union, cast
 
 from ._json import from_json, to_json
+from ._typed import from_plain
+from ._types import type_name, type_of
+
+T = TypeVar("T")
+if TYPE_CHECKING:
+    import typing_extensions
+
+    Result = typing_extensions.TypeVar("Result", default=Any, covariant=True)
+else:
+    Result = TypeVar("Result", covariant=True)
 
 Message = dict[str, Any]
 Attribute = Union[str, int, bool]
 
 PROBLEM_TYPE = "application/problem+json"
+
+_EPOCH = datetime.fromtimestamp(0, timezone.utc)
 
 
 @dataclass(frozen=True)
@@ -31,6 +44,23 @@ class Event:
     """By default the client's, or in a handler's effects the subscription's."""
     attributes: Mapping[str, Attribute] = field(default_factory=dict)
     """Such as subject, time (RFC 3339), datacontenttype, correlationid and your own."""
+
+    @classmethod
+    def of(cls, data: AnyEvent, *, id: str = "", source: str = "", **attributes: Attribute) -> Event:
+        """Returns the event of a dataclass or a Pydantic model, with an id, a source or attributes."""
+        return cls(type_of(type(data)).name, data, id, source, attributes)
+
+
+class _Dataclass(Protocol):
+    __dataclass_fields__: ClassVar[dict[str, Any]]
+
+
+class _Model(Protocol):
+    def model_dump(self) -> Any: ...
+
+
+AnyEvent = Union[Event, _Dataclass, _Model]
+"""An Event, or an instance of an event type."""
 
 
 @dataclass(frozen=True)
@@ -48,6 +78,10 @@ class Recorded:
     stamp: datetime
     """The time of its commit."""
 
+    def decode(self, cls: builtins.type[T]) -> T:
+        """Returns the data as an instance of a class. Raises ValueError if it does not fit."""
+        return cast(T, from_plain(self.data, cls))
+
 
 @dataclass(frozen=True)
 class Entry:
@@ -57,13 +91,35 @@ class Entry:
     value: Any
     revision: int
 
+    def decode(self, cls: type[T]) -> T:
+        """Returns the value as an instance of a class. Raises ValueError if it does not fit."""
+        return cast(T, from_plain(self.value, cls))
+
 
 @dataclass(frozen=True)
-class Run:
+class Run(Generic[Result]):
     """Names a run of a workflow. Number 0 means the last run with this id."""
 
     id: str
     number: int = 0
+
+
+def as_event(event: AnyEvent) -> Event:
+    if isinstance(event, Event):
+        return event
+    if isinstance(event, Recorded):  # a dataclass too, but not an event type
+        return Event(event.type, event.data, event.id, event.source, event.attributes)
+    return Event(type_name(type(event)), event)
+
+
+def encode_time(time: datetime | None) -> str | None:
+    if time is not None and time.utcoffset() is None:
+        raise ValueError(f"the time {time} has no zone: give it a tzinfo")
+    return None if time is None else str((time - _EPOCH) // timedelta(microseconds=1) * 1000)
+
+
+def decode_time(stamp: str | int) -> datetime:
+    return _EPOCH + timedelta(microseconds=int(stamp) // 1000)
 
 
 def nanoseconds(seconds: float | None) -> str | None:
@@ -94,7 +150,8 @@ def decode_data(data: bytes, content_type: Attribute) -> Any:
     return data
 
 
-def encode_event(event: Event, source: str) -> Message:
+def encode_event(event: AnyEvent, source: str) -> Message:
+    event = as_event(event)
     message: Message = {
         "specVersion": "1.0",
         "type": event.type,
@@ -114,10 +171,11 @@ def decode_recorded(message: Message) -> Recorded:
     event = message["event"]
     attributes = {name: value for name, typed in event.get("attributes", {}).items() for value in typed.values()}
     copied = "origin" in message or re.fullmatch(r"[0-9a-fA-F]{32}:[0-9]+", str(attributes.get("edriorigin")))
-    for name in ("actor", "cause", "origin", "route") if copied else ("actor", "cause"):
-        attributes.pop("edri" + name, None)  # only the server's word counts
+    for name in ("actor", "cause", "origin", "route"):
         if name in message:
             attributes["edri" + name] = ",".join(message[name]) if name == "route" else message[name]
+        elif "origin" in message or (copied and name in ("origin", "route")):
+            attributes.pop("edri" + name, None)  # of a link, only the server's word counts
     data = event.get("textData", "").encode() or base64.b64decode(event.get("binaryData", ""))
     has_data = "textData" in event or "binaryData" in event
     return Recorded(
@@ -129,7 +187,7 @@ def decode_recorded(message: Message) -> Recorded:
         stream=message.get("stream", ""),
         revision=int(message.get("revision", 0)),
         position=int(message.get("position", 0)),
-        stamp=datetime.fromtimestamp(0, timezone.utc) + timedelta(microseconds=int(message.get("stamp", 0)) // 1000),
+        stamp=decode_time(message.get("stamp", 0)),
     )
 
 

@@ -1,6 +1,5 @@
 import enum
 import pickle
-from datetime import datetime, timezone
 from decimal import Decimal
 
 import edri
@@ -12,7 +11,7 @@ class Values(Case):
         circle = []
         circle.append(circle)
         numbers = [float("nan"), float("-inf"), Decimal("NaN"), 1j]
-        others = [{1: "a"}, {None: 1}, {True: 1}, {1}, datetime.now(timezone.utc), "\ud800", [b"x"], circle]
+        others = [{1: "a"}, {None: 1}, {True: 1}, object(), "\ud800", [b"x"], circle]
         for i, value in enumerate(numbers + others):
             for write in (
                 lambda v: self.client.put(self.name, v),

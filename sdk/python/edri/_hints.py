@@ -1,0 +1,112 @@
+"""Takes annotations apart, for _typed.py and _schema.py."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import inspect
+import sys
+import types
+import typing
+from collections import abc
+from typing import Annotated, Any, NamedTuple, TypeVar, Union, get_args, get_origin
+
+UNIONS = (Union, getattr(types, "UnionType", Union))
+MAPPINGS = (dict, abc.Mapping, abc.MutableMapping)
+SETS = (set, frozenset, abc.Set, abc.MutableSet)
+SEQUENCES = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
+
+
+class Field(NamedTuple):
+    """A field of a dataclass, a TypedDict or a NamedTuple."""
+
+    name: str
+    hint: Any
+    required: bool
+
+
+def split(hint: Any) -> tuple[Any, tuple[Any, ...]]:
+    """Returns the class or special form of an annotation, and its arguments. Aliases are resolved."""
+    while True:
+        origin = get_origin(hint)
+        if origin is Annotated or getattr(origin, "_name", "") in ("Final", "Required", "NotRequired", "ReadOnly"):
+            hint = get_args(hint)[0]
+        elif hasattr(hint, "__supertype__"):  # NewType
+            hint = hint.__supertype__
+        elif type(origin or hint).__name__ == "TypeAliasType":
+            hint = hint.__value__
+        elif hint is object or hint is inspect.Parameter.empty or isinstance(hint, TypeVar):
+            return Any, ()
+        else:
+            return origin or (type(None) if hint is None else hint), get_args(hint)
+
+
+def has_fields(cls: Any) -> bool:
+    return isinstance(cls, type) and (dataclasses.is_dataclass(cls) or hasattr(cls, "__total__") or is_row(cls))
+
+
+def is_row(cls: type) -> bool:
+    """Recognizes a NamedTuple, whose JSON form is an array."""
+    return issubclass(cls, tuple) and hasattr(cls, "_fields")
+
+
+def fields(cls: Any, args: tuple[Any, ...]) -> list[Field]:
+    """Returns the fields that make an instance. args fill the type variables of a generic class."""
+    try:
+        names = {**getattr(sys.modules.get(cls.__module__), "__dict__", {}), cls.__name__: cls}
+        found = typing.get_type_hints(cls, localns={cls.__name__: cls}, include_extras=True)
+        found = {name: _evaluate(hint, names) for name, hint in found.items()}
+    except (NameError, TypeError) as error:
+        raise TypeError(
+            f"read the annotations of {cls.__qualname__}: {error}; define their classes at the top of a module"
+        ) from error
+    given = dict(zip(getattr(cls, "__parameters__", ()), args))
+    found = {name: _fill(hint, given) for name, hint in found.items()}
+    if dataclasses.is_dataclass(cls):
+        none = dataclasses.MISSING
+        made = [f for f in dataclasses.fields(cls) if f.init]
+        return [Field(f.name, found[f.name], f.default is none and f.default_factory is none) for f in made]
+    if is_row(cls):
+        return [Field(name, found.get(name, Any), name not in cls._field_defaults) for name in cls._fields]
+    return [Field(name, hint, _is_required(cls, name, hint)) for name, hint in found.items()]
+
+
+def hints(function: Any) -> dict[str, Any]:
+    """Returns the annotations of a function's parameters, and of "return". An unknown name gives Any."""
+    function = inspect.unwrap(function)
+    while isinstance(function, functools.partial):
+        function = inspect.unwrap(function.func)
+    if not inspect.isroutine(function):
+        function = type(function).__call__
+    found = {}
+    for name, hint in getattr(function, "__annotations__", {}).items():
+        single = types.SimpleNamespace(__annotations__={name: hint})
+        try:
+            found[name] = typing.get_type_hints(single, getattr(function, "__globals__", {}))[name]
+        except (NameError, TypeError):
+            found[name] = Any
+    return found
+
+
+def _evaluate(hint: Any, names: dict[str, Any]) -> Any:
+    """Before Python 3.11, get_type_hints leaves the string in list["Tree"]."""
+    if isinstance(hint, str):
+        return typing.get_type_hints(types.SimpleNamespace(__annotations__={"": hint}), names)[""]
+    origin, args = get_origin(hint), get_args(hint)
+    if sys.version_info >= (3, 11) or origin not in (*UNIONS, *MAPPINGS, *SETS, *SEQUENCES) or not args:
+        return hint
+    generic: Any = Union if origin in UNIONS else origin
+    return generic[tuple(_evaluate(arg, names) for arg in args)]
+
+
+def _fill(hint: Any, given: dict[Any, Any]) -> Any:
+    if isinstance(hint, TypeVar):
+        return given.get(hint, Any)
+    variables = getattr(hint, "__parameters__", ()) if given and get_origin(hint) else ()
+    return hint[tuple(given.get(v, Any) for v in variables)] if variables else hint
+
+
+def _is_required(cls: Any, name: str, hint: Any) -> bool:
+    # __required_keys__ overlooks these marks in annotations that are strings.
+    mark = getattr(get_origin(hint), "_name", "")
+    return mark == "Required" or (mark != "NotRequired" and name in cls.__required_keys__)

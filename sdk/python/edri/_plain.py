@@ -1,0 +1,79 @@
+"""Turns instances of classes into the values that JSON has. _typed.py goes the other way.
+
+Nothing here reads the clock or depends on hashes, so a workflow may use it.
+"""
+
+from __future__ import annotations
+
+import base64
+import dataclasses
+from collections.abc import Mapping
+from datetime import date, time, timedelta
+from decimal import Decimal
+from enum import Enum
+from functools import lru_cache
+from typing import Any
+from uuid import UUID
+
+_SCALARS = frozenset({str, int, float, bool, type(None)})
+
+
+def to_plain(value: Any, in_class: bool = False) -> Any:
+    """Returns dicts, lists and scalars. Raises TypeError for a value without a JSON form.
+
+    A field of a class has an annotation, which brings its value back. So only there do bytes, a Decimal
+    and the keys of a dict become strings.
+    """
+    if type(value) in _SCALARS:
+        return value
+    if isinstance(value, Enum):
+        return to_plain(value.value, in_class)
+    if isinstance(value, Mapping):
+        return {_key(key) if in_class else key: to_plain(item, in_class) for key, item in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [to_plain(item, in_class) for item in value]
+    if isinstance(value, (set, frozenset)):
+        return sorted((to_plain(item, in_class) for item in value), key=_order)
+    if is_model(type(value)):
+        return value.model_dump(mode="json", by_alias=True, round_trip=True)
+    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        kind: Any = type(value)
+        return {name: to_plain(getattr(value, name), True) for name in _field_names(kind)}
+    return _scalar(value, in_class)
+
+
+def is_model(cls: Any) -> bool:
+    """Recognizes a model of Pydantic 2, without an import."""
+    return isinstance(cls, type) and hasattr(cls, "model_validate_json")
+
+
+@lru_cache(maxsize=1024)
+def _field_names(cls: type) -> tuple[str, ...]:
+    return tuple(field.name for field in dataclasses.fields(cls))
+
+
+def _scalar(value: Any, in_class: bool) -> Any:
+    if isinstance(value, (str, int, float)):
+        return value
+    if isinstance(value, Decimal):
+        if not value.is_finite():
+            raise ValueError(f"JSON has no number {value}")
+        return str(value) if in_class else value
+    if isinstance(value, (date, time)):
+        return value.isoformat()
+    if isinstance(value, timedelta):
+        return value.total_seconds()
+    if isinstance(value, UUID):
+        return str(value)
+    if in_class and isinstance(value, (bytes, bytearray)):
+        return base64.b64encode(value).decode()
+    raise TypeError(f"JSON has no form for a value of type {type(value).__name__}: convert it first")
+
+
+def _key(key: Any) -> Any:
+    plain = to_plain(key, True)
+    return str(plain) if type(plain) is int else plain
+
+
+def _order(item: Any) -> tuple[bool, Any]:
+    return (False, item) if isinstance(item, (int, float, Decimal)) else (True, repr(item))

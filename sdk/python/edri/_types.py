@@ -1,0 +1,85 @@
+"""Classes as event types."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable, Sequence
+from typing import Any, Literal, TypeVar, Union
+
+from ._plain import is_model
+from ._schema import json_schema
+
+C = TypeVar("C", bound=type)
+
+Types = Union[str, type, Sequence[Union[str, type]]]
+"""One event type or several, by name or by class."""
+
+_MARK = "__edri_type__"
+
+
+@dataclasses.dataclass(frozen=True)
+class EventType:
+    name: str
+    kind: str = "notification"
+    response: Any = None
+    recorded: bool = True
+    kept: bool = False
+
+
+def event(
+    name: str,
+    *,
+    kind: Literal["notification", "request", "tunnel", None] = None,
+    response: Any = None,
+    recorded: bool = True,
+    kept: bool = False,
+) -> Callable[[C], C]:
+    """Names the event type of a dataclass or a Pydantic model. Without it, the name is the class's.
+
+    kind:     by default "request" with a response or without recorded, and "tunnel" with kept.
+    response: the class of a request's answer.
+    recorded: False keeps a request and its answer out of the history.
+    kept:     a tunnel's messages are events.
+
+    The cluster learns of the options from Client.apply_types.
+    """
+    if not isinstance(name, str):
+        raise TypeError('edri.event needs the name of the type, as in @edri.event("order.placed")')
+    implied = "request" if response is not None or not recorded else "tunnel" if kept else "notification"
+
+    def mark(cls: C) -> C:
+        setattr(cls, _MARK, EventType(name, kind or implied, response, recorded, kept))
+        return cls
+
+    return mark
+
+
+def is_event_class(cls: Any) -> bool:
+    return isinstance(cls, type) and (dataclasses.is_dataclass(cls) or is_model(cls))
+
+
+def type_of(cls: type) -> EventType:
+    if not is_event_class(cls):
+        raise TypeError(f"{cls!r} is no event type: use edri.Event, a dataclass or a Pydantic model")
+    return vars(cls).get(_MARK) or EventType(cls.__name__)  # a subclass is another type
+
+
+def type_name(named: str | type) -> str:
+    return named if isinstance(named, str) else type_of(named).name
+
+
+def type_names(types: Types) -> list[str]:
+    return [type_name(t) for t in ([types] if isinstance(types, (str, type)) else types)]
+
+
+def definition(cls: type) -> dict[str, Any]:
+    """Returns the entry of a class in a types file."""
+    found = type_of(cls)
+    entry: dict[str, Any] = {"kind": found.kind, "data": json_schema(cls)}
+    if found.response is not None:
+        entry["response"] = json_schema(found.response)
+    if not found.recorded:
+        entry["recorded"] = False
+    if found.kept:
+        entry["kept"] = True
+    return entry
