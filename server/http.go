@@ -51,6 +51,9 @@ func (s *Server) openHTTP(hosts []string) error {
 		return err
 	}
 	s.endStreams = endStreams
+	if s.virtual != nil {
+		handler = s.virtual.Handler(handler)
+	}
 	if s.socket, err = listenLocally(s.cfg.DataDir); err != nil {
 		s.logger.Warn("this node is not reached over a socket", "error", err)
 	}

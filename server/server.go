@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/checking"
 	"github.com/edri-io/edri/internal/machines"
+	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router/connector"
 )
@@ -50,6 +51,8 @@ type Options struct {
 	// Restart replaces the process with a new one, after damage that the next start repairs. It
 	// returns only if it cannot. Default: Exit.
 	Restart func() error
+	// Virtual is the clock of `edri workflow test-server`. Other programs leave it nil.
+	Virtual *virtual.Clock
 }
 
 // Service uses the cluster from within the process of a node, as a gateway does.
@@ -67,6 +70,7 @@ type Server struct {
 
 	node       *consensus.Node
 	machines   *machines.Set
+	virtual    *virtual.Clock // nil: time is real
 	connector  *connector.Connector
 	connected  chan struct{} // closed when connector is set
 	latencies  []prometheus.Collector
@@ -102,7 +106,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	if err := cfg.Check(); err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, opened: time.Now(), logger: opts.Logger, managers: opts.Managers, services: opts.Services, machines: machines.New(cfg.Limits, opts.Logger)}
+	s := &Server{cfg: cfg, opened: time.Now(), logger: opts.Logger, managers: opts.Managers, services: opts.Services, virtual: opts.Virtual, machines: machines.New(cfg.Limits, opts.Logger)}
 	// The port first: a second start of the same node fails here, with the data
 	// directory untouched.
 	port, err := net.Listen("tcp", cfg.Listen)
@@ -157,11 +161,19 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Timers.Run(ctx, n, s.logger) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Router.Lead(ctx, n) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Schedules.Lead(ctx, n) },
-		func(ctx context.Context, n *consensus.Node) error { return s.machines.Workflows.Lead(ctx, n) },
+		s.leadRuns,
 		s.leadLinks,
 		s.leadTunnels,
 	}
 	return nil
+}
+
+// leadRuns gives runs to workers until ctx ends.
+func (s *Server) leadRuns(ctx context.Context, n *consensus.Node) error {
+	if s.virtual != nil {
+		return s.virtual.Lead(ctx, n, s.machines)
+	}
+	return s.machines.Workflows.Lead(ctx, n)
 }
 
 func (s *Server) nodeConfig(opts Options) consensus.Config {

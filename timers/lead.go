@@ -82,6 +82,11 @@ func (l *Leader) Step(ctx context.Context) (next int64, err error) {
 func earliest(c Cluster) (int64, error) {
 	v := c.View()
 	defer v.Close()
+	return Earliest(v)
+}
+
+// Earliest returns when the first timer of a view is due, math.MaxInt64 if there is none.
+func Earliest(v *core.View) (int64, error) {
 	it := v.Scan(name, nil, nil, false)
 	defer it.Close()
 	if !it.Next() {

@@ -40,6 +40,9 @@ type host struct {
 	epoch   event.Epoch // of the cluster; zero: not known
 	defs    map[Workflow]*definition
 
+	// forgetful: machines are dropped whenever they wait, so that each input follows a replay.
+	forgetful bool
+
 	clock clock
 	turns sync.WaitGroup // of runs, and of queries
 	tasks sync.WaitGroup

@@ -69,6 +69,9 @@ type live struct {
 	refusedOnce bool
 	draining    bool // begin nothing more
 	evicted     bool
+	// replayDue: the worker is forgetful, and the machine has committed an advance. Before that, the
+	// history may lack the call for which steps are running.
+	replayDue bool
 }
 
 // mail is something to be done with a run, or where it is gone by then, instead of it.
@@ -156,6 +159,10 @@ func (r *live) goOn() {
 			r.drop()
 		case atRest && (r.draining || r.evicted && r.m.underway == 0):
 			r.give("at rest")
+		}
+		if r.replayDue && !r.gone && !r.draining && !r.m.halted() {
+			r.replayDue = false
+			r.restart(nil)
 		}
 		return
 	}

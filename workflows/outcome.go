@@ -52,7 +52,7 @@ func (r *live) advanced(a *Advanced) {
 	r.h.stats.advances.Add(1)
 	sent := r.sent
 	r.settle()
-	r.run.Advance = sent.Advance
+	r.run.Advance, r.replayDue = sent.Advance, r.h.forgetful
 	r.committed.Store(sent.Advance)
 	r.ahead += len(sent.Carry)
 	r.extend(sent, a.Revision)

@@ -193,6 +193,7 @@ func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for i, h := range hosts {
+		h.forgetful = checking.ReplaysEachTurn(ctx)
 		wg.Go(func() {
 			if errs[i] = h.work(ctx); errs[i] != nil {
 				cancel()

@@ -60,6 +60,7 @@ var layers = map[string][]string{
 	"workflows/wire":   {"event", "internal/...", "managers", "workflows", "api/edriv1/..."},
 	"workflows/engine": {"event", "store", "log", "internal/...", "core", "timers", "router", "managers", "managers/kv", "cron", "workflows"},
 	machineList:        {"event", "core", "access", "registry", "timers", "router", "router/links", "router/tunnels", "managers/kv", "cron", "workflows/engine"},
+	"internal/virtual": {"event", "log", "internal/...", machineList, "core", "consensus", "timers", "router", "cron", "workflows", "workflows/engine"},
 	// For tests of packages that implement or use the cluster of managers.
 	"core/coretest":           {"event", "core"},
 	"managers/managerstest":   {"event", "managers"},
@@ -73,16 +74,20 @@ var layers = map[string][]string{
 	"gateway":                 {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
 	"bench":                   {"event", "managers", "workflows", "client", "gateway"},
 	"server/login":            {"event", "store"},
-	"server": {"event", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
+	"server": {"event", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
-	"server/servertest":     {"internal/freeport", "server"},
-	"cmd/...":               {"event", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
-	"cmd/internal/...":      {"internal/spelling"},
-	"cmd/internal/certs":    {"internal/pki", "cmd/internal/cli"},
-	"cmd/internal/importer": {"event", "client", "cmd/internal/cli"},
-	".":                     {"event", "schema", "managers", "workflows", "client"},
-	"examples/...":          {"event", "schema", "managers", "workflows", "client", "server"},
-	"integration/...":       {"event", "internal/freeport", "schema", "managers", "workflows", "client", "server", "bench", "integration/..."},
+	"server/servertest":         {"internal/freeport", "server"},
+	"cmd/...":                   {"event", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
+	"cmd/internal/...":          {"internal/spelling"},
+	"cmd/internal/certs":        {"internal/pki", "cmd/internal/cli"},
+	"cmd/internal/testnode":     {"internal/freeport", "internal/virtual", "consensus", "server"},
+	"cmd/internal/conform":      {"event", "internal/checking", "internal/procgroup", "internal/tap", "internal/virtual", "managers", "workflows", "client", "sdk/conformance", "cmd/internal/testnode"},
+	"sdk/conformance":           {},
+	"sdk/conformance/conformer": {"workflows", "client"},
+	"cmd/internal/importer":     {"event", "client", "cmd/internal/cli"},
+	".":                         {"event", "schema", "managers", "workflows", "client"},
+	"examples/...":              {"event", "schema", "managers", "workflows", "client", "server"},
+	"integration/...":           {"event", "internal/freeport", "schema", "managers", "workflows", "client", "server", "bench", "integration/..."},
 	// A node as edri-server is one, with something about it that tests need.
 	"integration/trial": {"event", "managers", "server", "core", "consensus"},
 
@@ -406,7 +411,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/hosted" || dir == "internal/linkfields") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/linkfields") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/cmd/internal/conform"
+	"github.com/edri-io/edri/event"
+)
+
+func (a *app) workflowConformCommand() *cobra.Command {
+	cfg := conform.Config{Patience: time.Minute, Output: io.Discard}
+	var only string
+	cmd := &cobra.Command{
+		Use:   "conform -- PROGRAM [ARGUMENT...]",
+		Short: "Test an SDK with the conformance suite",
+		Long: `Play the scenarios of the conformance suite against a program. This is for authors of
+SDKs. PROGRAM is a worker with the workflows that sdk/conformance/README.md specifies. The
+command starts it beside a temporary node, and does not use your cluster.
+
+Modes:
+  plain    each scenario once
+  replay   with a replay at every turn
+  cut      once for each message, at which the connection is cut
+  kill     once for each message, at which the program gets SIGKILL
+
+The program has a minute for its start and for each play, or --timeout. --verbose shows
+its output. The exit code is 1 if a scenario fails.`,
+		Example: `  edri workflow conform -- python3 conformance.py
+  edri workflow conform --mode cut,kill --only '^saga' -- node conformance.js
+  edri workflow conform --mode plain --record histories -- python3 conformance.py`,
+		Args: cobra.ArbitraryArgs,
+	}
+	cmd.Flags().StringSliceVar(&cfg.Modes, "mode", conform.Modes, "modes to play")
+	cmd.Flags().StringVar(&only, "only", "", "only scenarios whose names match this regular expression")
+	cmd.Flags().IntVar(&cfg.Faults, "faults", 0, "maximum number of cuts or kills for each scenario; 0 for all")
+	cmd.Flags().StringVar(&cfg.Record, "record", "", "folder in which to save the histories of the mode plain")
+	cmd.RunE = a.does(func(ctx context.Context, program []string) (err error) {
+		if len(program) == 0 {
+			return usagef("give a program after --")
+		}
+		if cfg.Only, err = regexp.Compile(only); err != nil {
+			return usagef("--only: %w", err)
+		}
+		if len(cfg.Modes) == 0 || slices.ContainsFunc(cfg.Modes, func(m string) bool { return !slices.Contains(conform.Modes, m) }) {
+			return usagef("--mode %q: must be some of %s", strings.Join(cfg.Modes, ","), strings.Join(conform.Modes, ", "))
+		}
+		if cfg.Faults < 0 {
+			return usagef("--faults %d: must not be negative", cfg.Faults)
+		}
+		if a.impatient {
+			cfg.Patience = a.timeout
+		}
+		if a.verbose {
+			cfg.Output = a.stderr
+		}
+		cfg.Command, cfg.Logger = program, a.logger()
+		return a.conform(ctx, cfg)
+	})
+	return cmd
+}
+
+// conform writes a line for each scenario and mode.
+func (a *app) conform(ctx context.Context, cfg conform.Config) error {
+	results, failed := 0, 0
+	out := newListWriter(a.stdout, a.output)
+	err := conform.Run(ctx, cfg, func(r conform.Result) error {
+		verdict := "ok  "
+		if results++; r.Error != "" {
+			verdict = "FAIL"
+			failed++
+		}
+		text := func(b []byte) ([]byte, error) {
+			b = fmt.Appendf(b, "%s  %-6s  %s, %s", verdict, r.Mode, r.Scenario, event.FormatCount(r.Plays, "play"))
+			for line := range strings.Lines(r.Error) {
+				b = fmt.Appendf(b, "\n      %s", printable(strings.TrimSuffix(line, "\n")))
+			}
+			return b, nil
+		}
+		return errors.Join(out.item(text, func(b []byte) ([]byte, error) { return appendJSONLine(b, r) }), out.flush())
+	})
+	if start := (*conform.StartError)(nil); errors.As(err, &start) && start.Output != "" {
+		fmt.Fprintln(a.stderr, start.Output)
+	}
+	if err := errors.Join(err, out.close()); err != nil || failed == 0 {
+		return err
+	}
+	return fmt.Errorf("%d of %d checks failed", failed, results)
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/cmd/internal/testnode"
+)
+
+func (a *app) workflowTestServerCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "test-server",
+		Short: "Run a temporary node on virtual time, for tests of workflows",
+		Long: `Run a temporary node for tests, in which a month passes at once. The test helpers of the
+Python and TypeScript SDKs start it for you.
+
+The command prints the node's URL as a line of JSON. It stops, and deletes all data, when
+its standard input ends. The node replays each run at every turn, so code that is not
+deterministic pauses its run at once.
+
+The node's clock jumps only during POST /v1/test/time, and only while no step or handler
+runs. The body {"ms":86400000} lets a day pass. The body {"run":"ID"} lets time pass until
+that run has ended.`,
+		Example: `  edri workflow test-server`,
+		Args:    cobra.NoArgs,
+		RunE: a.does(func(ctx context.Context, _ []string) error {
+			node, err := testnode.Start(ctx, testnode.Config{Replay: true, Logger: a.logger()})
+			if err != nil {
+				return err
+			}
+			if err := json.NewEncoder(a.stdout).Encode(map[string]string{"url": node.URL}); err != nil {
+				return errors.Join(wrapWrite(err), node.Close())
+			}
+			closed := make(chan struct{})
+			go func() { // it ends with the input, or with the process
+				defer close(closed)
+				_, _ = io.Copy(io.Discard, a.stdin)
+			}()
+			select {
+			case <-closed:
+			case <-ctx.Done():
+			}
+			return node.Close()
+		}),
+	}
+}

@@ -1,0 +1,112 @@
+package integration
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// quickScenarios are played with cuts and kills in every test run. They have effects, a step that
+// runs at most once, an update, a cancel and compensations.
+const quickScenarios = "^(once|effects|queries-and-updates|canceled-step-succeeds)$"
+
+// verdict is a line of `edri workflow conform -o jsonl`.
+type verdict struct {
+	Mode, Scenario, Error string
+	Plays                 int
+}
+
+// playSuite runs `edri workflow conform`. env has further variables, as NAME=value.
+func playSuite(t *testing.T, env, flags []string, program ...string) (verdicts []verdict, stderr string, err error) {
+	t.Helper()
+	args := slices.Concat([]string{"workflow", "conform", "-o", "jsonl"}, flags, []string{"--"}, program)
+	cmd := exec.CommandContext(within(t, time.Hour), filepath.Join(binaries, "edri"), args...)
+	var errors strings.Builder
+	cmd.Env, cmd.Stderr = append(os.Environ(), env...), &errors
+	out, err := cmd.Output()
+	for line := range strings.Lines(string(out)) {
+		var v verdict
+		must(t, json.Unmarshal([]byte(line), &v))
+		verdicts = append(verdicts, v)
+	}
+	return verdicts, errors.String(), err
+}
+
+// conform holds a program to the conformance suite: all of it in a soak, else all scenarios without
+// faults and a few with them.
+func conform(t *testing.T, env []string, program ...string) {
+	t.Helper()
+	shares := [][]string{{"--mode", "plain,replay"}, {"--mode", "cut,kill", "--only", quickScenarios, "--faults", "2"}}
+	if soak() {
+		shares = [][]string{nil}
+	}
+	for _, flags := range shares {
+		verdicts, stderr, err := playSuite(t, env, flags, program...)
+		for _, v := range verdicts {
+			if v.Error != "" {
+				t.Errorf("%s, %s: %s", v.Mode, v.Scenario, v.Error)
+			} else if faulty := v.Mode == "cut" || v.Mode == "kill"; faulty != (v.Plays > 1) {
+				t.Errorf("%s, %s: %d plays", v.Mode, v.Scenario, v.Plays)
+			}
+		}
+		if err != nil || len(verdicts) < 8 {
+			t.Fatalf("conform %v: %d verdicts, %v\n%s", flags, len(verdicts), err, stderr)
+		}
+	}
+}
+
+// checkHistories runs `edri workflow check` over a copy of a folder, beside an empty cluster.
+func checkHistories(t *testing.T, folder string, env []string, program ...string) (output string, err error) {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(folder)))
+	args := append([]string{"--server", startTestServer(t), "workflow", "check", "--dir", dir, "--"}, program...)
+	cmd := exec.CommandContext(within(t, 3*time.Minute), filepath.Join(binaries, "edri"), args...)
+	cmd.Env = append(os.Environ(), env...)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// replayRecorded replays the recorded histories of an SDK with its program.
+func replayRecorded(t *testing.T, sdk string, env []string, program ...string) {
+	t.Helper()
+	out, err := checkHistories(t, filepath.Join("..", "sdk", "conformance", "histories", sdk), env, program...)
+	if err != nil || !strings.Contains(out, " runs can go on") || strings.Contains("\n"+out, "\n0 runs") {
+		t.Errorf("%v: %v\n%s", program, err, out)
+	}
+}
+
+func TestGoConforms(t *testing.T) {
+	t.Parallel()
+	conform(t, nil, filepath.Join(binaries, "conformer"))
+	replayRecorded(t, "go", nil, filepath.Join(binaries, "conformer"))
+}
+
+// The suite itself must bite. Each program here is the right one, made wrong by a script around it.
+func TestTheSuiteFindsWrongPrograms(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, mode, only, script, want string }{
+		{"ends at once", "plain", "^echo$", `echo no luck; exit 3`, "no luck\nedri: the program ended with exit status 3"},
+		{"writes no trace", "plain", "^steps$", `EDRI_CONFORM_TRACE= exec "$0"`, "has a result, but no line in the trace"},
+		{
+			"runs a step twice", "kill", "^once$",
+			`echo once-1/1/1 once 1 >>"$EDRI_CONFORM_TRACE"; exec "$0"`, "the step runs at most once, and began twice",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			verdicts, stderr, err := playSuite(t, nil, []string{"--mode", c.mode, "--only", c.only}, "sh", "-c", c.script, filepath.Join(binaries, "conformer"))
+			for _, v := range verdicts {
+				stderr += v.Error
+			}
+			if err == nil || !strings.Contains(stderr, c.want) {
+				t.Errorf("got %v, %q; want a failure with %q", err, stderr, c.want)
+			}
+		})
+	}
+}
