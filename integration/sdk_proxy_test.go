@@ -3,7 +3,9 @@ package integration
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"net/http"
@@ -17,6 +19,8 @@ import (
 //
 //	/servers                 returns the nodes' URLs, the leader's first
 //	/kill-leader             kills the leader, the first time only
+//	/freeze-leader           stops the leader's process
+//	/thaw                    lets all stopped processes go on
 //	/faults?path=P&plan=A,B  plans faults for the next requests whose path ends in P, and returns
 //	                         the unused faults of the last plan
 //
@@ -33,6 +37,7 @@ import (
 //	expire      the commit's session has ended
 //	cut-event   a read breaks after its first event
 //	cut-cursor  a read breaks after its first cursor
+//	cut-change  a watch breaks after its first changes
 type sdkProxy struct {
 	cluster *cluster.Cluster
 	nodes   http.RoundTripper
@@ -48,8 +53,14 @@ func (p *sdkProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
 	case "/faults":
 		_, err = io.WriteString(w, p.replan(r.FormValue("path"), r.FormValue("plan")))
-	case "/servers", "/kill-leader":
+	case "/servers", "/kill-leader", "/freeze-leader":
 		err = p.serveLeader(w, r)
+	case "/thaw":
+		for _, n := range p.cluster.Nodes() {
+			if n.Paused() {
+				err = errors.Join(err, n.Resume())
+			}
+		}
 	default:
 		err = p.forward(w, r, p.nextFault(r.URL.Path))
 	}
@@ -66,6 +77,9 @@ func (p *sdkProxy) serveLeader(w io.Writer, r *http.Request) error {
 	if r.URL.Path == "/kill-leader" {
 		p.kill.Do(func() { err = leader.Kill() })
 		return err
+	}
+	if r.URL.Path == "/freeze-leader" {
+		return leader.Pause()
 	}
 	urls := leader.URL()
 	for _, n := range p.cluster.Followers(leader) {
@@ -130,11 +144,21 @@ func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string)
 		cutAfter(w, response.Body, `"specversion"`)
 	case "cut-cursor":
 		cutAfter(w, response.Body, `"cursor"`)
+	case "cut-change":
+		cutAfterMessage(w, response.Body, `"changes"`)
 	}
 	maps.Copy(w.Header(), response.Header)
 	w.WriteHeader(response.StatusCode)
-	_, err = io.Copy(w, response.Body)
+	_, err = io.Copy(sdkFlusher{w}, response.Body)
 	return err
+}
+
+// sdkFlusher passes an endless answer on as it comes.
+type sdkFlusher struct{ w http.ResponseWriter }
+
+func (f sdkFlusher) Write(p []byte) (int, error) {
+	n, err := f.w.Write(p)
+	return n, errors.Join(err, http.NewResponseController(f.w).Flush())
 }
 
 // endSession closes the session of a commit, whether the commit has used its sequence or not.
@@ -183,6 +207,18 @@ func cutAfter(w http.ResponseWriter, body io.Reader, text string) {
 		_, _ = io.WriteString(w, line) // the connection breaks anyway
 		if err != nil || strings.Contains(line, text) {
 			_ = http.NewResponseController(w).Flush()
+			panic(http.ErrAbortHandler)
+		}
+	}
+}
+
+// cutAfterMessage is cutAfter for the messages of a streaming procedure.
+func cutAfterMessage(w http.ResponseWriter, body io.Reader, text string) {
+	for body = io.TeeReader(body, sdkFlusher{w}); ; {
+		var head [5]byte
+		_, _ = io.ReadFull(body, head[:]) // then the message is empty
+		message, _ := io.ReadAll(io.LimitReader(body, int64(binary.BigEndian.Uint32(head[1:]))))
+		if len(message) == 0 || bytes.Contains(message, []byte(text)) {
 			panic(http.ErrAbortHandler)
 		}
 	}

@@ -164,10 +164,19 @@ func startWithTLS(t *testing.T, ctx context.Context, certs string) *cluster.Clus
 	return c
 }
 
-// serveDivide runs a workflow that divides its input by the signal "by", until the test ends.
+// serveDivide runs a workflow that divides its input by the signal "by", until the test ends. It
+// has the query "number" and the update "add".
 func serveDivide(t *testing.T, ctx context.Context, c *cluster.Cluster) {
 	t.Helper()
 	divide := workflows.Define("divide", 1, func(ctx workflows.Context, n int) (int, error) {
+		workflows.HandleQuery(ctx, "number", func(any) (int, error) { return n, nil })
+		workflows.HandleUpdate(ctx, "add", func(_ workflows.Context, more int) (int, error) {
+			if more == 0 {
+				return 0, workflows.NewError("zero", "there is nothing to add", nil)
+			}
+			n += more
+			return n, nil
+		}, nil)
 		by, err := workflows.Signals[int](ctx, "by").Receive(ctx)
 		if err != nil {
 			return 0, err

@@ -1,11 +1,16 @@
 """The Python client of edri. docs/python.md is its manual.
 
-Begin with Client. All durations are in seconds.
+Begin with Client or AsyncClient. All durations are in seconds.
 """
 
+from ._async_client import AsyncClient
+from ._blocking import Tunnel
+from ._caller import AsyncTunnel
+from ._calls_keys import Change
+from ._calls_runs import RunInfo
 from ._client import Client
-from ._consumer import Delivery, Handler, Reject, Retry
-from ._errors import Error, OutcomeUnknown, Problem, RunFailed
+from ._effects import Delivery, Handler, Reject, Retry
+from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
 from ._json import ExactFloat
 from ._ops import (
     Append,
@@ -24,6 +29,7 @@ from ._ops import (
 )
 from ._schema import json_schema
 from ._subscribe import Target
+from ._tunnel import File
 from ._types import event
 from ._values import Entry, Event, Recorded, Run
 
@@ -31,8 +37,11 @@ __all__ = [
     "Append",
     "AppendLater",
     "Appended",
+    "AsyncClient",
+    "AsyncTunnel",
     "Cancel",
     "CancelLater",
+    "Change",
     "Check",
     "Client",
     "Delete",
@@ -41,6 +50,8 @@ __all__ = [
     "Error",
     "Event",
     "ExactFloat",
+    "Failure",
+    "File",
     "Handler",
     "Op",
     "OutcomeUnknown",
@@ -52,10 +63,12 @@ __all__ = [
     "Retry",
     "Run",
     "RunFailed",
+    "RunInfo",
     "Signal",
     "Start",
     "Target",
     "Terminate",
+    "Tunnel",
     "event",
     "json_schema",
 ]

@@ -1,4 +1,7 @@
-"""A member of a subscription: fetch a delivery, call the handler, commit its effects.
+"""A member of a subscription that needs no host: fetch deliveries, call the handler, commit its effects.
+
+One fetch asks for as many events as there are free slots, and one commit has all acknowledgements
+that are ready. A slot is free only after its commit, so a handler reads what its predecessor wrote.
 
 Settlements need no session. The cluster accepts one acknowledgement of each event, and refuses
 any other together with its effects.
@@ -6,162 +9,146 @@ any other together with its effects.
 
 from __future__ import annotations
 
-import inspect
+import asyncio
 import math
-import threading
 import time
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field, replace
-from queue import SimpleQueue
-from typing import Optional, Union
-from urllib.parse import quote
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
 
-from ._errors import Error, NoToken, Problem
-from ._ops import Op, Respond, encode_op, with_event
-from ._transport import Transport, Tries, logger
-from ._values import PROBLEM_TYPE, Event, Message, Recorded, decode_recorded, encode_event, nanoseconds
+from ._batch import Batcher
+from ._effects import Delivery, encode_failure
+from ._errors import Error, NoToken
+from ._runners import Runner
+from ._transport import Transport, Tries, encode, logger, with_ops
+from ._values import Message, decode_recorded, nanoseconds
 
 # A fetch is never aborted, because its delivery would wait for the lease. So this bounds the time to stop.
 _FETCH_SECONDS = 1
 # A new leader waits two seconds to hear of leases.
 _RENEW_SECONDS = 1
-_MAX_REASON_BYTES = 8 << 10
-_MAX_CAUSES = 10
-
-
-@dataclass(frozen=True)
-class Delivery:
-    """An event that a handler is given."""
-
-    event: Recorded
-    attempt: int
-    """Counts from 1."""
-    effect_id: str
-    """The same in every attempt: the idempotency key for other systems."""
-    lost: threading.Event = field(default_factory=threading.Event)
-    """Set when the lease is lost or the handler's time is over. The handler should then stop."""
-
-
-class Reject(Exception):
-    """Raised by a handler: a retry cannot help, so the event goes to the dead letters."""
-
-
-class Retry(Exception):
-    """Raised by a handler: deliver the event again after this delay, instead of the backoff."""
-
-    def __init__(self, reason: str, delay: float) -> None:
-        super().__init__(reason)
-        self.delay = delay
-
-
-class _AsyncHandler(TypeError):
-    def __init__(self) -> None:
-        super().__init__("the handler is async, but consume calls it on a thread: pass a plain function")
-
-
-Handler = Callable[[Delivery], Optional[Iterable[Union[Op, Respond]]]]
+_MAX_DELIVERIES = 1000  # in one call
 
 
 @dataclass
+class _Lease:
+    held: Message
+    delivery: Delivery
+    deadline: float
+    handling: asyncio.Task[None] | None = None  # while the handler runs
+
+
 class Consumer:
-    transport: Transport
-    subscription: str
-    handler: Handler
-    timeout: float
-    stop: threading.Event
-    ended: bool = False  # by an exception; stop belongs to the caller
+    """Belongs to one loop."""
 
-    def run(self, concurrency: int) -> None:
-        if concurrency < 1:
-            raise ValueError(f"concurrency {concurrency}: must be at least 1")
-        for function in (self.handler, type(self.handler).__call__):
-            if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
-                raise _AsyncHandler
-        ends: SimpleQueue[BaseException | None] = SimpleQueue()
+    def __init__(
+        self,
+        transport: Transport,
+        runner: Runner,
+        concurrency: int,
+        timeout: float,
+        stopped: Callable[[], bool],
+        version: int = 0,
+    ) -> None:
+        self._transport, self._runner, self._subscription = transport, runner, runner.code.subscription
+        self._concurrency, self._timeout, self._stopped, self._version = concurrency, timeout, stopped, version
+        self._leases: dict[asyncio.Task[None], _Lease] = {}
+        self._acks = Batcher(self._commit)
+        self._freed = asyncio.Event()
+        self._renewer: asyncio.Task[None] | None = None
+        self._interval: float = _RENEW_SECONDS
+        self._ended = False
+        self._fatal: BaseException | None = None
 
-        def work() -> None:
-            try:
-                self._loop()
-                ends.put(None)
-            except BaseException as error:
-                ends.put(error)
-
-        # No ThreadPoolExecutor: a process that multiprocessing forks on one of its threads exits with an error.
-        threads = []
+    async def run(self) -> None:
+        """Returns once it is stopped and running handlers have finished. A cancel stops it, and a second aborts it."""
+        working = asyncio.create_task(self._work())
         try:
-            for i in range(concurrency):
-                thread = threading.Thread(target=work, name=f"edri-{self.subscription}_{i}")
-                thread.start()
-                threads.append(thread)
-            for _ in threads:
-                if (error := ends.get()) is not None:
-                    raise error
-        finally:
-            self.ended = True
-            for thread in threads:
-                thread.join()
+            await asyncio.shield(working)
+        except asyncio.CancelledError:
+            self._ended = True
+            await working
+            raise
+        if self._fatal:
+            raise self._fatal
 
     def _stopping(self) -> bool:
-        return self.ended or self.stop.is_set()
+        return self._ended or self._stopped()
 
-    def _tries(self) -> Tries:
-        return Tries(math.inf, self._stopping)
+    def _end(self, error: BaseException) -> None:
+        self._fatal, self._ended = self._fatal or error, True
 
-    def _loop(self) -> None:
-        request = {"subscription": self.subscription, "wait": nanoseconds(_FETCH_SECONDS)}
-        while not self._stopping():
-            try:
-                answer = self.transport.call("Subscriptions/Fetch", request, self._tries(), _FETCH_SECONDS)
-            except Error:
-                if self._stopping():
-                    return
-                raise
-            for message in answer.get("deliveries", []):
-                self._deliver(message)
-
-    def _deliver(self, message: Message) -> None:
-        event = decode_recorded(message["event"])
-        id = f"{message['generation']}/{event.position}"
-        delivery = Delivery(event, message["attempt"], f"{self.subscription}/{id}")
-        held = {"position": event.position, "token": message["token"]}
-        handled = threading.Event()
-        with self._renewing(held, int(message.get("lease", 0)) / 1e9, delivery, handled):
-            try:
-                try:
-                    effects = self._handle(delivery, id)
-                finally:
-                    handled.set()
-                self._settle(held, effects)
-            except _AsyncHandler:
-                with suppress(Error):  # the event is not to blame, so no attempt is counted
-                    self.transport.call("Subscriptions/Extend", {"subscription": self.subscription, "giveBack": [held]})
-                raise
-            except Exception as error:
-                logger.warning("delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=True)
-                with suppress(Error):  # then the end of the lease counts the attempt
-                    self._settle({**held, **_failure(error)}, [])
-
-    def _handle(self, delivery: Delivery, id: str) -> list[Message]:
-        effects = _Effects(delivery.event, id, "/subscriptions/" + quote(self.subscription, safe=""))
+    async def _work(self) -> None:
         try:
-            returned = self.handler(delivery)
-            if inspect.isawaitable(returned) or inspect.isasyncgen(returned):  # by a plain function around an async one
-                if inspect.iscoroutine(returned):
-                    returned.close()
-                raise _AsyncHandler
-            return [effects.encode(i, effect) for i, effect in enumerate(returned or ())]
-        except Problem as problem:
-            if not effects.may_respond():
-                raise
-            return [effects.respond(Event("", vars(problem), attributes={"datacontenttype": PROBLEM_TYPE}))]
+            while not self._stopping():
+                try:
+                    await self._fetch()
+                except Exception as error:
+                    if not self._stopping():
+                        self._end(error)
+            if self._leases:
+                await asyncio.wait(self._leases)
+        finally:
+            for task, lease in self._leases.items():
+                lease.delivery.lost.set()
+                task.cancel()
+            if self._renewer:
+                self._renewer.cancel()
 
-    def _settle(self, settle: Message, effects: list[Message]) -> None:
+    async def _fetch(self) -> None:
+        free = min(self._concurrency - len(self._leases), _MAX_DELIVERIES)
+        if not free:
+            self._freed.clear()
+            await self._freed.wait()
+            return
+        wait = nanoseconds(_FETCH_SECONDS)
+        request = {"subscription": self._subscription, "limit": free, "wait": wait, "version": self._version}
+        tries = Tries(math.inf, self._stopping)
+        answer = await self._transport.call("Subscriptions/Fetch", request, tries, _FETCH_SECONDS)
+        for message in answer.get("deliveries", []):
+            event = decode_recorded(message["event"])
+            delivery = Delivery(
+                event, message["attempt"], f"{self._subscription}/{message['generation']}/{event.position}"
+            )
+            held = {"position": event.position, "token": message["token"]}
+            lease = _Lease(held, delivery, time.monotonic() + self._timeout)
+            self._leases[asyncio.create_task(self._deliver(lease))] = lease
+            self._interval = min(int(message.get("lease", 0)) / 3e9, _RENEW_SECONDS)
+        if self._leases and not self._renewer:
+            self._renewer = asyncio.create_task(self._renew())
+
+    async def _deliver(self, lease: _Lease) -> None:
+        task, delivery = asyncio.current_task(), lease.delivery
+        assert task
+        try:
+            await self._settle(lease, {}, await self._handle(lease, task))
+        except Exception as error:
+            logger.warning("delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=True)
+            with suppress(Error):  # then the end of the lease counts the attempt
+                await self._settle(lease, encode_failure(error), [])
+        except (SystemExit, KeyboardInterrupt) as error:
+            self._end(error)
+        finally:
+            del self._leases[task]
+            self._freed.set()
+
+    async def _handle(self, lease: _Lease, task: asyncio.Task[None]) -> list[Message]:
+        lease.handling = task
+        try:
+            return await self._runner.run(lease.delivery)
+        except asyncio.CancelledError as error:
+            if self._ended and lease.delivery.lost.is_set():
+                raise
+            raise TimeoutError("the handler was canceled") from error
+        finally:
+            lease.handling = None
+
+    async def _settle(self, lease: _Lease, failure: Message, effects: list[Message]) -> None:
         """Raises Error if the cluster refuses the effects."""
-        ops = [{"settle": {"subscription": self.subscription, **settle}}, *effects]
+        ops = [encode({"settle": {"subscription": self._subscription, **lease.held, **failure}}), *map(encode, effects)]
         while True:
             try:
-                self.transport.call("Events/Commit", {"ops": ops})
+                await (self._commit([ops]) if failure else self._acks.write(ops))  # a failure must be alone
                 return
             except Error as error:
                 code = error.violations.get(0, error).code
@@ -169,95 +156,38 @@ class Consumer:
                     return  # an earlier attempt of this commit has won, or another member
                 if code not in ("stale_token", "unavailable", "no_space") and not isinstance(error, NoToken):
                     raise
-                logger.warning("subscription %s: settle position %d: %s", self.subscription, settle["position"], error)
+                position = lease.held["position"]
+                logger.warning("subscription %s: settle position %d: %s", self._subscription, position, error)
                 if code == "stale_token":
                     return  # another member has the event
             if self._stopping():
                 return
-            self.stop.wait(1)
+            await asyncio.sleep(1)
 
-    @contextmanager
-    def _renewing(self, held: Message, lease: float, delivery: Delivery, handled: threading.Event) -> Iterator[None]:
-        done = threading.Event()
-        deadline = time.monotonic() + self.timeout
-        request = {"subscription": self.subscription, "held": [held]}
+    async def _commit(self, settlements: list[list[bytes]]) -> list[Message]:
+        await self._transport.call("Events/Commit", with_ops({}, [op for ops in settlements for op in ops]))
+        return [{}] * len(settlements)
 
-        def extend() -> Message:
-            return self.transport.call("Subscriptions/Extend", request, Tries(2 * _RENEW_SECONDS, done.is_set))
-
-        def lose(why: str) -> None:
-            if not handled.is_set():  # afterwards the settlement ends the lease, and reports its own failure
-                logger.warning("delivery %s: attempt %d: %s", delivery.effect_id, delivery.attempt, why)
-            delivery.lost.set()
-
-        def renew() -> None:
-            while not delivery.lost.is_set() and not done.wait(min(lease / 3, _RENEW_SECONDS)):
+    async def _renew(self) -> None:
+        while True:
+            await asyncio.sleep(self._interval)
+            for lease in self._leases.values():
+                if lease.handling and time.monotonic() > lease.deadline:
+                    why = f"the handler runs longer than its timeout of {self._timeout} s; its lease is not renewed"
+                    self._lose(lease, why)
+            leases = [lease for lease in self._leases.values() if not lease.delivery.lost.is_set()]
+            for i in range(0, len(leases), _MAX_DELIVERIES):
+                by_token = {lease.held["token"]: lease for lease in leases[i : i + _MAX_DELIVERIES]}
+                request = {"subscription": self._subscription, "held": [lease.held for lease in by_token.values()]}
                 with suppress(Error):  # the next round tries again
-                    if time.monotonic() > deadline:
-                        lose(f"the handler runs longer than its timeout of {self.timeout} s; its lease is not renewed")
-                    elif extend().get("lost"):
-                        lose("the lease is lost")
+                    answer = await self._transport.call("Subscriptions/Extend", request, Tries(2 * _RENEW_SECONDS))
+                    for lost in answer.get("lost", []):
+                        self._lose(by_token[lost["token"]], "the lease is lost")
 
-        thread = threading.Thread(target=renew, name="edri-lease")
-        thread.start()
-        try:
-            yield
-        finally:
-            done.set()
-            thread.join()
-
-
-@dataclass
-class _Effects:
-    """Encodes the effects of one delivery. Their events get stable ids, and name their cause."""
-
-    cause: Recorded
-    id: str
-    source: str
-
-    def encode(self, index: int, effect: Op | Respond) -> Message:
-        if isinstance(effect, Respond):
-            return self.respond(Event(effect.type, effect.data))
-        return encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self.source)
-
-    def may_respond(self) -> bool:
-        return self.cause.attributes.get("edrikind") == "request"
-
-    def respond(self, event: Event) -> Message:
-        if not self.may_respond():
-            raise Reject("the handler responded, but the event is not a request")
-        event = Event(
-            event.type or self.cause.type + ".response",
-            event.data,
-            attributes={**event.attributes, "edrikind": "response"},
-        )
-        encoded = encode_event(self._complete(event, "response"), self.source)
-        return {"respond": {"request": self.cause.position, "event": encoded}}
-
-    def _complete(self, event: Event, index: str) -> Event:
-        names = ["correlationid"] + ([] if "traceparent" in event.attributes else ["traceparent", "tracestate"])
-        inherited = {name: value for name, value in self.cause.attributes.items() if name in names}
-        attributes = {"correlationid": self.cause.id, "causationid": self.cause.id, **inherited, **event.attributes}
-        return replace(event, id=event.id or f"{self.id}/{index}", attributes=attributes)
-
-
-def _failure(error: Exception) -> Message:
-    reason = "; caused by ".join(_describe(error)).encode(errors="replace")[:_MAX_REASON_BYTES]
-    delay = None
-    if isinstance(error, Retry):
-        with suppress(TypeError, ValueError, OverflowError):  # it is no finite number: the backoff applies
-            delay = nanoseconds(max(error.delay, 0))
-    verb = "PARK" if isinstance(error, Reject) else "NAK"
-    return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": delay}
-
-
-def _describe(error: BaseException | None) -> Iterator[str]:
-    """Yields the texts of an exception and of its causes."""
-    for _ in range(_MAX_CAUSES):
-        if error is None:
-            return
-        text = type(error).__name__
-        with suppress(Exception):  # its __str__ is broken
-            text += f": {error}"
-        yield text
-        error = error.__cause__
+    def _lose(self, lease: _Lease, why: str) -> None:
+        delivery = lease.delivery
+        if lease.handling and not delivery.lost.is_set():  # afterwards the settlement reports its own failure
+            logger.warning("delivery %s: attempt %d: %s", delivery.effect_id, delivery.attempt, why)
+            if self._runner.interruptible:
+                lease.handling.cancel()
+        delivery.lost.set()

@@ -8,6 +8,9 @@ from typing import Any
 class Error(Exception):
     """A call failed. If it was a commit, it had no effect and never will."""
 
+    position = 0
+    """For "id_conflict", and for "exists" of an idempotency key: where the first event is."""
+
     def __init__(self, code: str, message: str, violations: dict[int, Error] | None = None) -> None:
         super().__init__(code, message)
         self.code = code
@@ -54,3 +57,17 @@ class RunFailed(Exception):
 
     def __str__(self) -> str:
         return f"run {self.status}: {self.message}"
+
+
+class Failure(Exception):
+    """The error of a step, a child or a request. If a workflow raises it, the run fails.
+
+    type names the kind of error, for callers and for RetryPolicy. A final failure is not retried.
+    """
+
+    def __init__(self, type: str, message: str = "", details: Any = None, final: bool = False) -> None:
+        super().__init__(type, message, details, final)
+        self.type, self.message, self.details, self.final = type, message, details, final
+
+    def __str__(self) -> str:
+        return f"{self.type}: {self.message}" if self.message else self.type

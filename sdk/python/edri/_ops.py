@@ -13,7 +13,18 @@ from datetime import datetime
 from typing import Any, Literal, Protocol, Union
 
 from ._json import to_json
-from ._values import AnyEvent, Event, Message, Run, as_event, encode_data, encode_event, encode_time, nanoseconds
+from ._values import (
+    AnyEvent,
+    Event,
+    Expected,
+    Message,
+    Run,
+    as_event,
+    encode_data,
+    encode_event,
+    encode_time,
+    nanoseconds,
+)
 
 Reuse = Literal["always", "if_failed", "never"]
 Conflict = Literal["fail", "use", "terminate"]
@@ -32,7 +43,7 @@ class Append:
 
     stream: str
     event: AnyEvent
-    expected: int | Literal["exists"] | None = None
+    expected: Expected = None
 
 
 @dataclass(frozen=True)

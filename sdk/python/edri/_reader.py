@@ -9,15 +9,14 @@ from __future__ import annotations
 
 import base64
 import math
-from collections.abc import Generator, Iterator
+from collections.abc import AsyncGenerator
 from datetime import datetime
-from http.client import HTTPResponse, IncompleteRead
 from urllib.parse import urlencode
 
 from ._errors import Error
+from ._http import Response
 from ._json import from_json
-from ._process import this_process
-from ._transport import Transport, Tries
+from ._transport import Attempt, Transport, Tries
 from ._values import Message, Recorded
 
 # A node sends a cursor this often, even without events.
@@ -27,17 +26,19 @@ _LINES = {"Edri-Mark-End": "true"}
 _BATCH = {"Accept": "application/cloudevents-batch+json"}
 
 
-def read_events(transport: Transport, query: Message, limit: int | None) -> Generator[Recorded, None, None]:
+async def read_events(transport: Transport, query: Message, limit: int | None) -> AsyncGenerator[Recorded, None]:
     timeout = math.inf if query.get("follow") else transport.timeout
     tries, cursor = Tries(timeout), ""
     reached, goal = -math.inf, math.inf  # see _place
     while limit != 0 and reached < goal:
         path = _path({**query, "cursors": True, "cursor": cursor, "limit": limit})
         try:
-            with transport.attempt(path, None, _LINES, tries, _PROGRESS_SECONDS) as response:
-                for i, (events, mark) in enumerate(_batches(response)):
-                    if i == 0 and "end" not in mark and not query.get("follow"):
-                        goal = min(goal, _last_place(transport, query, tries))
+            with Attempt(transport, tries) as attempt:
+                first = True
+                async for events, mark in _batches(await attempt.send(path, None, _LINES, _PROGRESS_SECONDS)):
+                    if first and "end" not in mark and not query.get("follow"):
+                        goal = min(goal, await _last_place(transport, query, tries))
+                    first = False
                     for event in events:
                         reached = _place(query, event.position)
                         if reached > goal:
@@ -50,7 +51,7 @@ def read_events(transport: Transport, query: Message, limit: int | None) -> Gene
             raise Error("unavailable", "the answer was cut")
         except Error as error:
             if limit != 0 and reached < goal:
-                tries.back_off(error)
+                await transport.back_off(tries, error)
 
 
 def _path(parameters: Message) -> str:
@@ -62,32 +63,30 @@ def _place(query: Message, position: int) -> float:
     return -position if query.get("reverse") else position
 
 
-def _last_place(transport: Transport, query: Message, tries: Tries) -> float:
+async def _last_place(transport: Transport, query: Message, tries: Tries) -> float:
     """Asks for the last event of a read. The answer is one JSON array, so a cut is noticed."""
     path = _path({**query, "reverse": not query.get("reverse"), "limit": 1})
-    with transport.attempt(path, None, _BATCH, tries, transport.timeout) as response:
-        events = from_json(response.read())
+    with Attempt(transport, tries) as attempt:
+        events = from_json(await (await attempt.send(path, None, _BATCH, transport.timeout)).read())
     return _place(query, int(events[0]["edriposition"])) if events else -math.inf
 
 
-def _batches(response: HTTPResponse) -> Iterator[tuple[list[Recorded], Message]]:
+async def _batches(response: Response) -> AsyncGenerator[tuple[list[Recorded], Message], None]:
     """Holds events back until the line of their cursor has come: a retry would bring them again."""
-    events, rest, process = [], b"", this_process()
-    while piece := response.read1(1 << 16):  # readline would take a broken connection for the end
+    events, rest = [], b""
+    while piece := await response.read_some():
         *lines, rest = (rest + piece).split(b"\n")
         for line in map(from_json, lines):
             if line.pop("specversion", None):
-                events.append(_decode(line))
+                events.append(decode_structured(line))
             else:
                 yield events, line
                 events = []
-        if process != this_process():
-            raise ConnectionError("the connection belongs to the parent process")
-    if events or rest or response.length:
-        raise IncompleteRead(rest)
+    if events or rest:
+        raise ConnectionError("the answer was cut")
 
 
-def _decode(event: Message) -> Recorded:
+def decode_structured(event: Message) -> Recorded:
     seconds, _, fraction = event.pop("edristamp").rstrip("Z").partition(".")
     return Recorded(
         type=event.pop("type"),

@@ -1,4 +1,4 @@
-"""The addresses of the nodes, the credentials, and connections that are kept open."""
+"""The addresses of the nodes, and the credentials."""
 
 from __future__ import annotations
 
@@ -6,27 +6,20 @@ import ipaddress
 import os
 import re
 import ssl
-import time
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from functools import partial
-from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
-from typing import Union
+from typing import Any, Union
 from urllib.parse import urlsplit
 
 from ._errors import Error, NoToken
-from ._process import Pool
 
 TLS = Union[str, "os.PathLike[str]", ssl.SSLContext]
 Token = Union[str, Callable[[], str]]
 
 # A token of edri or of an OpenID issuer. The error of a missing file would repeat it.
 _TOKEN_FORM = r"\s*(edri_[\w-]{43}|eyJ[\w-]+\.[\w-]+\.[\w-]*)\s*"
-
-# Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
-_MAX_IDLE_SECONDS = 15
 
 # ssl.VERIFY_X509_PARTIAL_CHAIN, which Python 3.9 lacks: an authority in ca.crt need not be a root.
 _PARTIAL_CHAIN = 0x80000
@@ -36,22 +29,21 @@ _CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE---
 
 
 class Server:
-    """One node. It keeps as many connections as were in use at one time."""
+    """One node."""
 
     def __init__(self, url: str, tls: TLS | None, token: Token | None) -> None:
         bare = "://" not in url
         parts = urlsplit(("https://" if tls else "http://") + url if bare else url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise ValueError(f"server {url!r}: use HOST:PORT, or a URL with http or https")
-        self._secure = parts.scheme == "https"
-        if token and not self._secure and not _is_loopback(parts.hostname):
+        self.secure = parts.scheme == "https"
+        if token and not self.secure and not _is_loopback(parts.hostname):
             raise ValueError(f"server {url!r}: a token is not sent in plain text; use https")
         self.url, self.path = url, parts.path.rstrip("/")
-        self.address = parts.hostname, parts.port or (7420 if bare else 443 if self._secure else 80)
+        self.address = parts.hostname, parts.port or (7420 if bare else 443 if self.secure else 80)
         self.host = parts.netloc.rpartition("@")[2].encode("idna").decode()
         """The value of the header Host."""
         self._tls, self._token = tls, token
-        self._idle: Pool[tuple[HTTPConnection, float]] = Pool()
         self._last_context = _context(tls) if tls else None  # reports a wrong folder now
 
     def __getstate__(self) -> dict[str, object]:
@@ -69,41 +61,47 @@ class Server:
             raise failure("unauthenticated", f"get the token: {error}") from error
         return {"Authorization": "Bearer " + token}
 
-    def context(self) -> ssl.SSLContext | None:
+    def context(self, http2: bool = False) -> ssl.SSLContext | None:
         """Returns the settings for a new connection, or None without TLS."""
-        return self._renewed_context() if self._secure else None
-
-    def connect(self, timeout: float) -> HTTPConnection:
-        """Returns an open connection. Release or close it."""
-        with suppress(IndexError):
-            while True:
-                connection, since = self._idle.own().pop()
-                if connection.sock and time.monotonic() - since < _MAX_IDLE_SECONDS:
-                    return connection
-                connection.close()
-        if self._secure:
-            connection = HTTPSConnection(*self.address, timeout=timeout, context=self._renewed_context())
-        else:
-            connection = HTTPConnection(*self.address, timeout=timeout)
-        connection.connect()
-        return connection
-
-    def release(self, connection: HTTPConnection) -> None:
-        self._idle.own().append((connection, time.monotonic()))
-
-    def close_idle(self) -> None:
-        with suppress(IndexError):
-            while True:
-                self._idle.own().pop()[0].close()
+        if not self.secure:
+            return None
+        if not http2:
+            return self._renewed_context()
+        if isinstance(self._tls, ssl.SSLContext):
+            return _OffersHTTP2.around(self._tls)
+        context = _context(self._tls)
+        context.set_alpn_protocols(["h2"])
+        return context
 
     def _renewed_context(self) -> ssl.SSLContext:
         """Reads the folder for each connection, so renewed certificates need no restart."""
+        if self._last_context and not self._tls:
+            return self._last_context  # the system's authorities take long to load
         try:
             self._last_context = _context(self._tls)
         except OSError:  # during a renewal, the files may not match each other
             if not self._last_context:
                 raise
         return self._last_context
+
+
+class _OffersHTTP2(ssl.SSLContext):
+    """Lends a program's own context to HTTP/2. A context cannot be copied, and its other connections use HTTP/1.1."""
+
+    _inner: ssl.SSLContext
+
+    @classmethod
+    def around(cls, inner: ssl.SSLContext) -> ssl.SSLContext:
+        outer = cls(ssl.PROTOCOL_TLS_CLIENT)
+        outer._inner = inner
+        return outer
+
+    def wrap_bio(self, *args: Any, **options: Any) -> ssl.SSLObject:
+        self._inner.set_alpn_protocols(["h2"])  # a connection copies the list when it is made
+        try:
+            return self._inner.wrap_bio(*args, **options)
+        finally:
+            self._inner.set_alpn_protocols(["http/1.1"])
 
 
 def find_servers(servers: str | Sequence[str] = (), tls: TLS | None = None, token: Token | None = None) -> list[Server]:

@@ -16,8 +16,11 @@ from dataclasses import dataclass
 
 from ._errors import Error, OutcomeUnknown
 from ._process import Pool
-from ._transport import Transport, Tries
+from ._transport import Transport, Tries, with_ops
 from ._values import Message
+
+# For the commits that tasks make at the same time.
+_MAX_SESSIONS = 32
 
 _SESSION_ENDED = {"session_expired", "epoch_changed"}
 
@@ -49,30 +52,34 @@ class Sessions:
         self._transport = transport
         self._idle: Pool[_Session] = Pool()
 
-    def commit(self, ops: list[Message]) -> Message:
-        """Returns the edri.v1.CommitResult of one or more operations."""
+    async def commit(self, ops: list[bytes], each: bool = False) -> Message:
+        """Returns the edri.v1.CommitResult of one or more operations. each lets them fail one by one."""
+        async with self._transport.io.limit("sessions", _MAX_SESSIONS):
+            return await self._commit(ops, each)
+
+    async def _commit(self, ops: list[bytes], each: bool) -> Message:
         tries = Tries(self._transport.timeout)
         while True:
-            session = self._take(tries)
+            session = await self._take(tries)
             try:
-                result = self._send(session, ops, tries)
+                result = await self._send(session, ops, tries, each)
             except Error as error:
                 if error.code in _SESSION_ENDED and not tries.in_doubt and tries.left() > 0:
                     continue
-                return self._fence(session, error, tries)
+                return await self._fence(session, error, tries)
             self._release(session)
             return result
 
-    def close(self) -> None:
+    async def close(self) -> None:
         tries = Tries(1)
         with suppress(Error, IndexError):  # the remaining sessions expire
             while True:
-                self._send(self._idle.own().pop(), [{"closeSession": {}}], tries)
+                await self._send(self._idle.own().pop(), [b'{"closeSession":{}}'], tries)
 
-    def _fence(self, session: _Session, error: Error, tries: Tries) -> Message:
+    async def _fence(self, session: _Session, error: Error, tries: Tries) -> Message:
         in_doubt = tries.in_doubt  # a lost answer to the fence adds no doubt about the commit
         try:
-            result = self._send(session, [], tries)
+            result = await self._send(session, [], tries)
         except Error as answer:
             if answer.code in _RESULTS:
                 self._release(session)
@@ -85,20 +92,21 @@ class Sessions:
             raise error
         return result
 
-    def _take(self, tries: Tries) -> _Session:
+    async def _take(self, tries: Tries) -> _Session:
         with suppress(IndexError):
             return self._idle.own().pop()
         opening = Tries(tries.left())  # an unused session does no harm, so its doubt does not count
         # The epoch comes first: a session must never be paired with a later epoch than its own.
-        while not (epoch := self._transport.call("Cluster/Status", {}, opening).get("epoch")):
-            self._transport.fail_over()
-            opening.back_off(Error("unavailable", "the node has not joined a cluster"))
-        result = self._transport.call("Events/Commit", {"epoch": epoch, "ops": [{"openSession": {}}]}, opening)
+        while not (epoch := (await self._transport.call("Cluster/Status", {}, opening)).get("epoch")):
+            self._transport.fail_over(self._transport.current)
+            await self._transport.back_off(opening, Error("unavailable", "the node has not joined a cluster"))
+        result = await self._transport.call("Events/Commit", {"epoch": epoch, "ops": [{"openSession": {}}]}, opening)
         return _Session(epoch, result["results"][0]["sessionOpened"]["session"])
 
-    def _send(self, session: _Session, ops: list[Message], tries: Tries) -> Message:
+    async def _send(self, session: _Session, ops: list[bytes], tries: Tries, each: bool = False) -> Message:
         turn = {"session": session.id, "sequence": session.done + 1, "ackedThrough": session.done}
-        return self._transport.call("Events/Commit", {"epoch": session.epoch, **turn, "ops": ops}, tries)
+        commit = with_ops({"epoch": session.epoch, **turn, "each": each}, ops)
+        return await self._transport.call("Events/Commit", commit, tries)
 
     def _release(self, session: _Session) -> None:
         session.done += 1

@@ -7,14 +7,16 @@ It writes only if a named setting differs: a restart cannot undo a change made a
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+import math
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
+from typing import Any
 
 from ._errors import Error
 from ._json import to_json
 from ._sessions import Sessions
-from ._transport import Transport, Tries, logger
+from ._transport import Transport, Tries, encode, logger
 from ._values import Message, nanoseconds
 
 # The cluster shows these in the place of missing settings. If they were wrong, each call would write.
@@ -33,6 +35,15 @@ class Target:
     run_id: str = ""
 
 
+@dataclass(frozen=True)
+class Selection:
+    """The events of a subscription. Without a filter, the stored filter keeps its conditions on other attributes."""
+
+    types: list[str]
+    prefixes: list[str]
+    filter: Mapping[str, Any] | None
+
+
 def target_settings(target: Target, ordering_key: str) -> Message:
     """Returns the settings that a target stands for, as the cluster shows them."""
     fields = {
@@ -49,61 +60,69 @@ def target_settings(target: Target, ordering_key: str) -> Message:
     }
 
 
-def subscribe(
-    transport: Transport, sessions: Sessions, name: str, types: list[str], named: Message, start: Message
+async def subscribe(
+    transport: Transport, sessions: Sessions, name: str, selection: Selection, named: Message, start: Message
 ) -> None:
-    def get() -> Message:
-        return transport.call("Subscriptions/Get", {"name": name, "consistency": "CONSISTENCY_LINEARIZABLE"})
+    async def get() -> Message:
+        return await transport.call("Subscriptions/Get", {"name": name, "consistency": "CONSISTENCY_LINEARIZABLE"})
 
     tries = Tries(transport.timeout)
     while True:
         found: Message = {}
         hidden = False
         try:
-            found = get()
+            found = await get()
         except Error as error:
             hidden = error.code == "denied"
             if not hidden and error.code != "not_found":
                 raise
         was = found.get("config", {})
+        if was.get("version", 0) > named.get("version", math.inf):
+            raise Error("exists", f"subscription {name} has the newer version {was['version']}")
         was.get("target", {}).pop("maker", None)
         kept = {k: v for k, v in was.items() if k != "target"}  # the cluster keeps the target, and its maker
-        config = {**kept, **named, "filter": _with_types(was.get("filter", ""), types)}
+        config = {**kept, **named, "filter": _with_types(was.get("filter", ""), selection)}
         if found and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter")):
             break
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
         try:
-            sessions.commit([{"createSubscription": create}])
+            if "time" in start:  # a commit takes no time
+                await transport.call("Subscriptions/Create", create)
+            else:
+                await sessions.commit([encode({"createSubscription": create})])
         except Error as error:
             if error.code != "exists":
                 raise
             if hidden:
                 logger.warning("subscription %s keeps its settings: the caller needs the right to read them", name)
                 return
-            tries.back_off(Error("unavailable", f"subscription {name} was changed at the same time"))
+            await transport.back_off(tries, Error("unavailable", f"subscription {name} was changed at the same time"))
             continue
         found = {}
         with suppress(Error):  # the write has taken effect
-            found = get()
+            found = await get()
         break
     for warning in found.get("warnings", []):
         logger.warning("subscription %s may select nothing: %s", name, warning)
 
 
-def _with_types(filter: str, types: list[str]) -> str:
+def _with_types(stored: str, selection: Selection) -> str:
     """Returns a filter that selects these types, and keeps its other conditions."""
-    kept, replaced = [], []
-    for condition in _conditions(json.loads(filter or "{}")):
-        listed = _listed_types(condition)
-        by_pattern = "type" in {**condition.get("prefix", {}), **condition.get("suffix", {})}
-        if listed or (types and by_pattern):
-            replaced.append(listed)
-        else:
-            kept.append(condition)
-    if replaced == ([set(types)] if types else []):
-        return filter
-    if types:
-        kept.append({"any": [{"exact": {"type": t}} for t in types]})
+    wanted = [("exact", t) for t in selection.types] + [("prefix", p) for p in selection.prefixes]
+    if selection.filter is not None:
+        kept = [dict(selection.filter)] if selection.filter else []
+    else:
+        kept, replaced = [], []
+        for condition in _conditions(json.loads(stored or "{}")):
+            listed = _listed_types(condition)
+            if listed and (wanted or all(dialect == "exact" for dialect, _ in listed)):
+                replaced.append(listed)
+            else:
+                kept.append(condition)
+        if replaced == ([set(wanted)] if wanted else []):
+            return stored
+    if wanted:
+        kept.append({"any": [{dialect: {"type": text}} for dialect, text in wanted]})
     return to_json({"all": kept} if len(kept) > 1 else kept[0]) if kept else ""
 
 
@@ -119,9 +138,9 @@ def _conditions(filter: Message) -> Iterator[Message]:
             yield {dialect: operand}
 
 
-def _listed_types(condition: Message) -> set[str]:
-    """Returns the types of a condition that is only a list of types. Otherwise the set is empty."""
-    choices = condition.get("any", [condition])
-    if all(list(c) == ["exact"] and list(c["exact"]) == ["type"] for c in choices):
-        return {c["exact"]["type"] for c in choices}
+def _listed_types(condition: Message) -> set[tuple[str, str]]:
+    """Returns the dialects and texts of a condition that is only about the type. Otherwise the set is empty."""
+    choices = [item for choice in condition.get("any", [condition]) for item in choice.items()]
+    if all(dialect in ("exact", "prefix", "suffix") and list(operand) == ["type"] for dialect, operand in choices):
+        return {(dialect, operand["type"]) for dialect, operand in choices}
     return set()

@@ -4,22 +4,33 @@ from __future__ import annotations
 
 import json
 import logging
+import math
 import random
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
-from http.client import HTTPException, HTTPResponse
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from typing import TypeVar
 
-from ._errors import Error, NoToken
-from ._json import to_json
+from ._errors import Error, NoToken, OutcomeUnknown
+from ._http import Response, request
+from ._io import IO, UNLIMITED, Connection
+from ._plain import to_plain
 from ._process import this_process
 from ._servers import Server
 from ._values import Message
+
+T = TypeVar("T")
 
 logger = logging.getLogger("edri")
 
 # How long a node may take to answer before the next one is asked.
 _PATIENCE_SECONDS = 5.0
+# After so much silence the client finds out whether the node is frozen. The second time is for calls that may wait.
+_GLANCE_SECONDS, _LONG_GLANCE_SECONDS = 0.2, 1.2
+# Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
+_MAX_IDLE_SECONDS = 15
+# Each call needs a connection. Calls that may wait do not count, so they delay no others.
+_MAX_SHORT_CALLS = 64
 # No node reads a larger request, and its refusal could be lost while the client still writes.
 _MAX_REQUEST_BYTES = (8 << 20) + (64 << 10)
 
@@ -30,6 +41,18 @@ _DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}
 
 # For answers without edri's code, which come from a proxy or from a node that lacks the call.
 _CODE_OF_STATUS = {400: "internal", 401: "unauthenticated", 403: "denied", 404: "internal", 413: "too_large"}
+
+_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=to_plain).encode
+
+
+def encode(message: Message) -> bytes:
+    """For the messages of the API. A program's values are already inside as text."""
+    return _encode(message).encode()
+
+
+def with_ops(commit: Message, ops: list[bytes]) -> bytes:
+    """Encodes an edri.v1.Commit whose operations are already encoded."""
+    return b'{"ops":[' + b",".join(ops) + (b"]," + encode(commit)[1:] if commit else b"]}")
 
 
 class Tries:
@@ -49,12 +72,12 @@ class Tries:
     def left(self) -> float:
         return self._deadline - time.monotonic()
 
-    def back_off(self, error: Error) -> None:
-        """Waits before the next attempt, or raises if there is none."""
+    def pause(self, error: Error) -> float:
+        """Returns the time to wait before the next attempt, or raises if there is none."""
         if error.code not in _RETRYABLE and not isinstance(error, NoToken):
             raise error
         self._failures += 1
-        pause = 0.015 * 2 ** min(self._failures, 6) * random.uniform(0.5, 1)
+        pause: float = 0.015 * 2 ** min(self._failures, 6) * random.uniform(0.5, 1)
         if pause >= self.left() or self._stopping():
             if isinstance(error, NoToken):
                 raise error
@@ -64,107 +87,197 @@ class Tries:
             logger.warning("still retrying after %d attempts: %s", self._failures, error)
         elif self._failures == 1 and isinstance(error, NoToken):
             logger.warning("retrying: %s", error)
-        time.sleep(pause)
+        return pause
 
 
 class Transport:
     """Stays with one node until that one fails."""
 
-    def __init__(self, servers: list[Server], timeout: float) -> None:
-        self.timeout = timeout
-        self._servers = servers
-        self._current = 0
+    def __init__(self, servers: list[Server], timeout: float, io: IO) -> None:
+        self.servers, self.timeout, self.io = servers, timeout, io
+        self.current = servers[0]
+        self._checked: dict[Server, float] = {}  # when the last check of each node began
+        self._frozen: dict[Server, float] = {}  # when a check last found it frozen
 
-    def call(self, procedure: str, request: Message, tries: Tries | None = None, wait: float = 0) -> Message:
+    async def call(
+        self, procedure: str, request: Message | bytes, tries: Tries | None = None, wait: float = 0
+    ) -> Message:
         """Calls a procedure that is safe to repeat. wait is how long the node may hold back its answer."""
-        tries = tries or Tries(self.timeout + wait)
-        body = to_json(request).encode()
+        body = request if isinstance(request, bytes) else encode(request)
         if len(body) > _MAX_REQUEST_BYTES:
             raise Error("too_large", f"the request has {len(body)} bytes, and the limit is {_MAX_REQUEST_BYTES}")
+        tries = tries or Tries(self.timeout + wait)
         while True:
             try:
-                with self.attempt("/edri.v1." + procedure, body, _JSON, tries, wait) as response:
-                    answer: Message = json.loads(response.read())
-                    return answer
+                async with UNLIMITED if wait else self.io.limit("calls", _MAX_SHORT_CALLS):
+                    with Attempt(self, tries) as attempt:
+                        response = await attempt.send("/edri.v1." + procedure, body, _JSON, wait)
+                        answer: Message = json.loads(await response.read())
+                        return answer
             except Error as error:
-                tries.back_off(error)
+                await self.back_off(tries, error)
 
-    @contextmanager
-    def attempt(
-        self, path: str, body: bytes | None, headers: dict[str, str], tries: Tries, wait: float
-    ) -> Iterator[HTTPResponse]:
-        """Sends one request. Every failure becomes an Error, also while the response is read."""
-        index = self._current
+    async def ask(self, procedure: str, request: Message, tries: Tries, wait: float = 0) -> Message:
+        """Like call, for a write without a session. The request has an id, so a repeat joins the first."""
         try:
-            with _exchange(self._servers[index], path, body, headers, tries, wait) as response:
-                yield response
+            return await self.call(procedure, request, tries, wait)
         except Error as error:
-            tries.reasons[self._servers[index]] = error.message
-            if error.code in _RETRYABLE and index == self._current:
-                self.fail_over()
+            if tries.in_doubt:
+                raise OutcomeUnknown(f"the request was sent and may be handled: {error}") from error
             raise
 
-    def fail_over(self) -> None:
-        self._current = (self._current + 1) % len(self._servers)
+    async def find(self, procedure: str, request: Message) -> Message:
+        """Like call, but returns an empty message for "not_found"."""
+        try:
+            return await self.call(procedure, request)
+        except Error as error:
+            if error.code != "not_found":
+                raise
+            return {}
 
-    def close(self) -> None:
-        for server in self._servers:
-            server.close_idle()
+    async def back_off(self, tries: Tries, error: Error) -> None:
+        await self.io.sleep(tries.pause(error))
+
+    def fail_over(self, server: Server) -> None:
+        if server is self.current:
+            self.current = self.servers[(self.servers.index(server) + 1) % len(self.servers)]
+
+    def close(self, *servers: Server) -> None:
+        """Closes the idle connections, by default to all nodes."""
+        for server in servers or self.servers:
+            with suppress(IndexError):
+                while True:
+                    self.io.idle(server).pop()[0].close()
+
+    async def is_frozen(self, server: Server, since: float, glance: float) -> bool:
+        """Reports that a silent node does not even tell its status, while another node leads.
+
+        A slow node tells its status, and a repeat would only add to its load. Concurrent calls share one check.
+        """
+        if time.monotonic() - self._checked.get(server, -math.inf) >= glance:
+            self._checked[server] = time.monotonic()
+            if await self._role(server, _GLANCE_SECONDS) is None:
+                for other in self.servers:
+                    if other is not server and await self._role(other, 2 * _GLANCE_SECONDS) == "leader":
+                        self.current, self._frozen[server] = other, time.monotonic()
+                        break
+        return self._frozen.get(server, -math.inf) > since
+
+    async def _role(self, server: Server, patience: float) -> str | None:
+        """Returns None if the node does not answer."""
+        tries = Tries(0)
+        try:
+            with Attempt(self, tries, (server, patience)) as attempt:
+                response = await attempt.send("/edri.v1.Cluster/Status", b"{}", _JSON, 0)
+                return str(json.loads(await response.read()).get("role", ""))
+        except Error as error:
+            return None if error.code == "unavailable" else ""
 
 
-@contextmanager
-def _exchange(
-    server: Server, path: str, body: bytes | None, headers: dict[str, str], tries: Tries, wait: float
-) -> Iterator[HTTPResponse]:
-    # A silent node must leave time for another.
-    patience = max(0.1, min(_PATIENCE_SECONDS, tries.left() / 2))
-    credentials = server.headers()
-    headers = {**headers, **credentials}
-    process = this_process()  # a reader may be forked before its response ends
-    try:
-        connection = server.connect(patience)
-    except OSError as error:
-        raise Error("unavailable", f"{server.url}: {error}") from error
-    response = None
-    try:
-        connection.sock.settimeout(patience + min(wait, max(0, tries.left())))
+class Attempt:
+    """One request. In its with block every failure becomes an Error, also while the response is read."""
+
+    def __init__(self, transport: Transport, tries: Tries, check: tuple[Server, float] | None = None) -> None:
+        self._transport, self._tries, self._is_check = transport, tries, check is not None
+        # A silent node must leave time for another.
+        self._server, self._patience = check or (transport.current, max(0.1, min(_PATIENCE_SECONDS, tries.left() / 2)))
+        self._process = this_process()  # a reader may be forked before its response ends
+        self._connection: Connection | None = None
+        self._response: Response | None = None
+
+    def __enter__(self) -> Attempt:
+        return self
+
+    def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        server, transport = self._server, self._transport
+        broken = isinstance(error, (OSError, ValueError))
+        if self._connection:
+            usable = self._response and self._response.leaves_connection_usable()
+            if usable and not broken and self._process == this_process():
+                transport.io.idle(server).append((self._connection, time.monotonic()))
+            else:
+                self._connection.close()
+        if broken and self._response:
+            self._tries.in_doubt = True
+            transport.close(server)
+        failure = Error("unavailable", f"{server.url}: {str(error) or repr(error)}") if broken else error
+        if isinstance(failure, Error):
+            self._tries.reasons[server] = failure.message
+            if failure.code in _RETRYABLE and not self._is_check:
+                transport.fail_over(server)
+            if broken:
+                raise failure from error
+
+    async def send(self, path: str, body: bytes | None, headers: dict[str, str], wait: float) -> Response:
+        server, tries = self._server, self._tries
+        credentials = server.headers()
+        connection = await self._connect()
+        limit = self._patience + min(wait, max(0, tries.left()))
+        glance = _LONG_GLANCE_SECONDS if wait else _GLANCE_SECONDS
+
+        async def receive() -> bytes:
+            if self._process != this_process():
+                raise ConnectionError("the connection belongs to the parent process")
+            return await self._await(connection.receive, limit, glance)
+
+        response = self._response = Response(receive)
         with suppress(OSError):  # a node may refuse a request before it has read all of it
-            connection.request("GET" if body is None else "POST", server.path + path, body, headers)
-        response = connection.getresponse()
-        if response.status != 200:
-            refusal = _refusal(response, tries)
-            if refusal.code == "unauthenticated" and not tries.renewed and server.headers() != credentials:
-                tries.renewed = True  # a call may wait for longer than its token lasts
-                raise Error("unavailable", refusal.message)
-            raise refusal
-        yield response
-    except (OSError, HTTPException, ValueError) as error:
-        tries.in_doubt = True
-        connection.close()
-        server.close_idle()
-        raise Error("unavailable", f"{server.url}: {error!r}") from error
-    finally:
-        if response and response.isclosed() and process == this_process():
-            server.release(connection)
-        else:
-            connection.close()
+            await connection.send(request(server, path, body, {**headers, **credentials}), limit)
+        await response.begin()
+        if response.status == 200:
+            return response
+        refusal = _refusal(response, await response.read(), tries)
+        if refusal.code == "unauthenticated" and not tries.renewed and server.headers() != credentials:
+            tries.renewed = True  # a call may wait for longer than its token lasts
+            raise Error("unavailable", refusal.message)
+        raise refusal
+
+    async def _connect(self) -> Connection:
+        idle = self._transport.io.idle(self._server)
+        with suppress(IndexError):
+            while True:
+                self._connection, since = idle.pop()
+                if self._connection.is_open() and time.monotonic() - since < _MAX_IDLE_SECONDS:
+                    return self._connection
+                self._connection.close()
+        self._connection = self._transport.io.connection(self._server)
+        await self._await(self._connection.open, self._patience, _GLANCE_SECONDS)
+        return self._connection
+
+    async def _await(self, step: Callable[[float], Awaitable[T | None]], limit: float, glance: float) -> T:
+        began = time.monotonic()
+        if self._is_check or len(self._transport.servers) == 1:
+            glance = limit
+        while (left := began + limit - time.monotonic()) > 0:
+            if (result := await step(min(glance, left))) is not None:
+                return result
+            if glance < left and await self._transport.is_frozen(self._server, began, glance):
+                break
+        if (result := await step(0.001)) is not None:  # it may have come during the check
+            return result
+        raise TimeoutError(f"no answer for {time.monotonic() - began:.1f} s")
 
 
-def _refusal(response: HTTPResponse, tries: Tries) -> Error:
-    body = response.read()
-    code = response.getheader("Edri-Error-Code")
+def _refusal(response: Response, body: bytes, tries: Tries) -> Error:
+    code = response.headers.get("edri-error-code")
     if not code or code in _DOUBTFUL:
         tries.in_doubt = True
     if not code:
         text = body[:200].decode(errors="replace").strip()
         return Error(_CODE_OF_STATUS.get(response.status, "unavailable"), f"HTTP {response.status}: {text}")
-    answer = json.loads(body)
+    return error_in(json.loads(body), code)
+
+
+def error_in(answer: Message, code: str) -> Error:
+    """Decodes the error of a procedure or a route. code applies if the answer has no details."""
     for detail in answer.get("details", []):
         if detail["type"] == "edri.v1.Error" and "debug" in detail:
-            return _decode_error(detail["debug"])
+            return decode_error(detail["debug"])
     return Error(code, answer.get("detail") or answer.get("message", ""))
 
 
-def _decode_error(message: Message) -> Error:
-    violations = {v.get("op", 0): _decode_error(v["error"]) for v in message.get("violations", [])}
-    return Error(message["code"], message.get("message", ""), violations)
+def decode_error(message: Message) -> Error:
+    violations = {v.get("op", 0): decode_error(v["error"]) for v in message.get("violations", [])}
+    error = Error(message["code"], message.get("message", ""), violations)
+    error.position = int(message.get("position", 0))
+    return error

@@ -29,7 +29,7 @@ class EventType:
 def event(
     name: str,
     *,
-    kind: Literal["notification", "request", "tunnel", None] = None,
+    kind: Literal["notification", "request", "tunnel"] | None = None,
     response: Any = None,
     recorded: bool = True,
     kept: bool = False,

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, Protocol, TypeVar, Union, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, Literal, Protocol, TypeVar, Union, cast
 
 from ._json import from_json, to_json
 from ._typed import from_plain
@@ -26,6 +26,7 @@ else:
 
 Message = dict[str, Any]
 Attribute = Union[str, int, bool]
+Expected = Union[int, Literal["exists"], None]
 
 PROBLEM_TYPE = "application/problem+json"
 

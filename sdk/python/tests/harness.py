@@ -1,16 +1,18 @@
 """The tests need the cluster of integration/sdk_test.go: go test ./integration -run TestSDK/python"""
 
+import asyncio
 import logging
 import os
 import threading
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from http.client import HTTPConnection
 from itertools import islice
 
 import edri
+from edri._io import finish
 
 PROXY = os.environ["EDRI_TEST_PROXY"]
 
@@ -45,6 +47,11 @@ class Case(unittest.TestCase):
         self.addCleanup(lambda: self.assertEqual(control("/faults"), "", "unused faults"))
         return client
 
+    def stored(self, procedure):
+        """Returns the cluster's own description of the thing that has this test's name."""
+        request = {"name": self.name, "consistency": "CONSISTENCY_LINEARIZABLE"}
+        return finish(self.client._transport.call(procedure, request))
+
     def event(self, data=None, **options):
         return edri.Event(self.name, data, **options)
 
@@ -65,3 +72,39 @@ class Case(unittest.TestCase):
         running = ThreadPoolExecutor().submit((client or self.client).consume, self.name, handler, stop=stop, **options)
         self.addCleanup(running.result)
         self.addCleanup(stop.set)
+
+
+class AsyncCase(Case, unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().set_debug(False)
+        self.aio = self.connect_async()
+
+    def connect_async(self, *servers, **options):
+        client = edri.AsyncClient(servers, **options)
+        self.addAsyncCleanup(client.close)
+        return client
+
+    async def faulty_async(self, path, plan):
+        client = self.connect_async("http://" + PROXY)
+        await client.put("opens-a-session", 1)
+        control(f"/faults?path={path}&plan={plan}")
+        self.addCleanup(lambda: self.assertEqual(control("/faults"), "", "unused faults"))
+        return client
+
+    async def take(self, n, items):
+        try:
+            return [await asyncio.wait_for(items.__anext__(), 60) for _ in range(n)]
+        finally:
+            await items.aclose()
+
+    def background(self, work):
+        """Runs a coroutine until the test ends."""
+
+        async def end():
+            task.cancel()
+            with suppress(asyncio.CancelledError):
+                await task
+
+        task = asyncio.ensure_future(work)
+        self.addAsyncCleanup(end)
+        return task

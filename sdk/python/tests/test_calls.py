@@ -9,13 +9,12 @@ import edri
 
 class Targets(Case):
     def config(self):
-        request = {"name": self.name, "consistency": "CONSISTENCY_LINEARIZABLE"}
-        return self.client._transport.call("Subscriptions/Get", request)["config"]
+        return self.stored("Subscriptions/Get")["config"]
 
     def test_a_target_is_set_kept_and_removed(self):
         target = edri.Target(start_workflow="w", signal="s", run_id="subject")
         self.client.subscribe(self.name, types=self.name, target=target)
-        with patch.object(self.client._sessions, "commit") as commit:
+        with patch.object(self.client._calls._sessions, "commit") as commit:
             self.client.subscribe(self.name, types=self.name, target=target)
         commit.assert_not_called()
         self.client.subscribe(self.name, types=self.name, max_deliver=3)

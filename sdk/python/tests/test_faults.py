@@ -1,9 +1,12 @@
 """integration/sdk_proxy_test.go explains the faults."""
 
+import asyncio
+import inspect
 import os
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from itertools import islice
+from unittest.mock import patch
 
 from harness import PROXY, Case, control
 
@@ -52,6 +55,30 @@ class Faults(Case):
         events = self.faulty("events", "cut-event,cut-cursor,cut-event").read(self.name, limit=19)
         self.assertEqual([e.revision for e in events], list(range(1, 20)))
         self.assertEqual(next(self.faulty("events", "empty,cut-cursor").follow(self.name)).revision, 1)
+
+    def test_a_frozen_leader_is_left_without_waiting_for_it(self):
+        def put(client):
+            outcome = client.put(self.name + str(id(client)), 1, expected=0)  # a double would conflict
+            return asyncio.run(closed_after(client, outcome)) if inspect.isawaitable(outcome) else outcome
+
+        async def closed_after(client, outcome):
+            async with client:
+                return await outcome
+
+        servers = control("/servers").split(",")
+        clients = [self.connect(*servers), edri.AsyncClient(servers), self.connect(*reversed(servers))]
+        clients[0].put(self.name, "leaves a session and a connection")
+        self.addCleanup(control, "/thaw")
+        control("/freeze-leader")
+        with patch("edri._transport._PATIENCE_SECONDS", 3600), ThreadPoolExecutor() as threads:
+            for client in clients:
+                client._transport.timeout = 7200
+            puts = [threads.submit(put, client) for client in clients]
+            try:
+                revisions = [done.result(60) for done in puts]
+            finally:
+                control("/thaw")
+        self.assertEqual([self.client.get(self.name + str(id(client))).revision for client in clients], revisions)
 
     def test_the_leader_is_killed(self):
         def handle(d):

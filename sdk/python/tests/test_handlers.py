@@ -1,5 +1,6 @@
 import itertools
 import os
+import sys
 import threading
 from functools import partial
 from pathlib import Path
@@ -18,23 +19,30 @@ class Handlers(Case):
         self.client.subscribe(self.name, types=self.name, max_deliver=1, ack_wait=1)
         self.client.append(self.name, self.event())
 
-    def test_an_async_handler_is_refused_and_costs_no_attempt(self):
+    def test_a_handler_may_be_async(self):
+        stop = threading.Event()
+
         async def coroutine(d):
-            return []
+            stop.set()
+            return [edri.Append(self.name + "/out", edri.Event("done", d.attempt))]
 
         async def generator(d):
-            yield
+            yield (await coroutine(d))[0]
 
         class Callable:
             async def __call__(self, d):
-                return []
+                return await coroutine(d)
 
+        self.handle_one(lambda d: [])
         for handler in (coroutine, generator, Callable(), partial(coroutine), lambda d: coroutine(d)):
-            with self.assertRaisesRegex(TypeError, "async"):
-                self.client.consume(self.name, handler)
-        self.assertEqual(list(self.client.read("dead/" + self.name)), [])
-        self.handle_one(lambda d: [edri.Put(self.name, d.attempt)])
-        self.assertEqual(self.client.get(self.name).value, 1)
+            stop.clear()
+            self.client.append(self.name, self.event())
+            self.client.consume(self.name, handler, stop=stop)
+        self.assertEqual([e.data for e in self.client.read(self.name + "/out")], [1] * 5)
+
+    def test_an_exit_in_a_handler_ends_the_consumer(self):
+        with self.assertRaises(SystemExit):
+            self.client.consume(self.name, lambda d: sys.exit(3))
 
     def test_a_timeout_is_logged(self):
         with self.assertLogs("edri") as logs:

@@ -1,5 +1,7 @@
 """Classes as values. These tests need no cluster."""
 
+from __future__ import annotations
+
 import enum
 import unittest
 import uuid
@@ -48,7 +50,7 @@ class GiftCard:
 
 @dataclass
 class Tree:
-    children: list["Tree"] = field(default_factory=list)
+    children: list[Tree] = field(default_factory=list)
 
 
 @dataclass
@@ -66,10 +68,10 @@ class Everything:
     point: Point
     note: Note
     box: Box[date]
-    pay: Union[Card, GiftCard]
+    pay: Union[Card, GiftCard]  # noqa: UP007 (Python 3.9 cannot evaluate |)
     tree: Tree
     state: Literal["new", "paid"] = "new"
-    comment: Optional[str] = None
+    comment: Optional[str] = None  # noqa: UP045
 
 
 DAY = date(2026, 1, 2)

@@ -1,0 +1,112 @@
+"""The client for asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import os
+import secrets
+import threading
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ._asyncio import OnLoop, PerLoop
+from ._batch import Batcher
+from ._caller import AsyncTunnel
+from ._calls import EventCalls
+from ._calls_define import DefiningCalls
+from ._calls_keys import KeyCalls
+from ._calls_runs import RunCalls
+from ._consumer import Consumer
+from ._effects import Handler
+from ._errors import Error
+from ._runners import Code, is_async, runner_for
+from ._servers import TLS, Token, find_servers
+from ._transport import Transport, Tries, decode_error
+from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
+
+
+class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls):
+    """The calls that both clients share."""
+
+
+class AsyncClient(Calls):
+    """Client for asyncio, with the same options and calls. It may be created before a loop runs.
+
+    Writes that tasks make at the same time share a commit, and succeed or fail one by one.
+    A write that is canceled may still take effect.
+    """
+
+    def __init__(
+        self,
+        servers: str | Sequence[str] = (),
+        *,
+        tls: TLS | None = None,
+        token: Token | None = None,
+        source: str = "/python",
+        timeout: float = 30,
+    ) -> None:
+        super().__init__(Transport(find_servers(servers, tls, token), timeout, OnLoop()), source)
+        self._batcher = PerLoop(self._new_batcher)
+
+    async def __aenter__(self) -> AsyncClient:  # noqa: PYI034 (Python 3.9 lacks Self)
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def consume(
+        self,
+        subscription: str,
+        handler: Handler,
+        *,
+        concurrency: int = 1,
+        timeout: float = 30,
+        stop: asyncio.Event | threading.Event | None = None,
+    ) -> None:
+        """Calls the handler for up to concurrency events at a time, until stop is set or the call is canceled.
+
+        Running handlers finish first, unless it is canceled again. See Client.consume.
+        """
+        runner = runner_for(Code(subscription, handler), is_async(handler), concurrency, daemon=True)
+        try:
+            runner.start()
+            await Consumer(self._transport, runner, concurrency, timeout, (stop or threading.Event()).is_set).run()
+        finally:
+            runner.close()
+
+    async def open_tunnel(
+        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: float = 30
+    ) -> AsyncTunnel:
+        """Opens a tunnel with an event. It returns before a handler attaches, which must be within timeout.
+
+        key is a secret of 16 to 256 bytes. If a tunnel has the key already, this caller takes that tunnel over.
+        A registered type decides by itself whether its tunnels are kept.
+        """
+        return await open_tunnel(self._transport, opening(event, self._source, stream, kept, timeout), key, 0)
+
+    async def attach_tunnel(self, key: str, *, after: int = 0) -> AsyncTunnel:
+        """Takes the place of a tunnel's caller, and leaves out the handler's messages up to the number after."""
+        return await open_tunnel(self._transport, {}, key, after)
+
+    async def _write(self, op: bytes) -> Message:
+        return await self._batcher.own().write([op])
+
+    def _new_batcher(self) -> Batcher:
+        return Batcher(self._commit_each)
+
+    async def _commit_each(self, writes: list[list[bytes]]) -> list[Message | Error]:
+        done = await self._sessions.commit([op for [op] in writes], each=len(writes) > 1)
+        return [decode_error(result["error"]) if "error" in result else result for result in done["results"]]
+
+
+def opening(event: AnyEvent, source: str, stream: str, kept: bool, timeout: float) -> Message:
+    first = as_event(event)
+    first = replace(first, attributes={**first.attributes, "edrikind": "tunnel"})
+    return {"event": encode_event(first, source), "stream": stream, "kept": kept, "timeout": nanoseconds(timeout)}
+
+
+async def open_tunnel(transport: Transport, request: Message, key: str, after: int) -> AsyncTunnel:
+    key, ticket = key or secrets.token_hex(16), base64.b64encode(os.urandom(16)).decode()
+    opened = await transport.ask("Tunnels/Open", {**request, "key": key, "ticket": ticket}, Tries(transport.timeout))
+    return AsyncTunnel(transport, opened, key, ticket, after)

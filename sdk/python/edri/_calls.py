@@ -1,0 +1,178 @@
+"""The calls about events and requests, and the base of all others. _io.py says how both clients use them."""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import AsyncGenerator, Sequence
+from dataclasses import replace
+from datetime import datetime
+
+from ._errors import Error, Problem
+from ._json import to_json
+from ._ops import Append, Appended, AppendLater, CancelLater, Op, digest, encode_op
+from ._reader import read_events
+from ._sessions import Sessions
+from ._transport import Transport, Tries, encode
+from ._types import Types, definition, type_name, type_names
+from ._values import (
+    PROBLEM_TYPE,
+    AnyEvent,
+    Expected,
+    Message,
+    Recorded,
+    as_event,
+    decode_recorded,
+    encode_data,
+    encode_event,
+    media_type,
+    nanoseconds,
+)
+
+
+class Base:
+    def __init__(self, transport: Transport, source: str) -> None:
+        self._transport = transport
+        self._sessions = Sessions(transport)
+        self._source = source
+
+    async def close(self) -> None:
+        """Ends sessions and connections. Call it after all other calls have returned."""
+        await self._sessions.close()
+        self._transport.close()
+
+    async def _write(self, op: bytes) -> Message:
+        """Commits one operation, and returns its edri.v1.OpResult."""
+        result: Message = (await self._sessions.commit([op]))["results"][0]
+        return result
+
+    async def _execute(self, op: Op | Message) -> Message:
+        return await self._write(encode(op if isinstance(op, dict) else encode_op(op, self._source)))
+
+    async def _remove(self, op: Op | Message) -> bool:
+        """Executes an operation that deletes something, and reports whether it existed."""
+        try:
+            await self._execute(op)
+        except Error as error:
+            if error.code != "not_found":
+                raise
+            return False
+        return True
+
+
+class EventCalls(Base):
+    async def commit(self, op: Op, *more: Op, idempotency_key: str = "") -> int:
+        """Executes all operations or none. Returns the history's last position after them.
+
+        A repeat with the same idempotency key does nothing, and returns the position of the first commit's first event.
+        """
+        return int((await self._commit([op, *more], idempotency_key)).get("position", 0))
+
+    async def append(
+        self, stream: str, event: AnyEvent, *, expected: Expected = None, idempotency_key: str = ""
+    ) -> Appended:
+        """Appends an event. expected is the revision that the stream must have; 0 for a new stream."""
+        op = Append(stream, event, expected)
+        if idempotency_key:
+            result = await self._commit([op], idempotency_key)
+            done = result["results"][1]["appended"] if "results" in result else {**result, "duplicate": True}
+        else:
+            done = (await self._execute(op))["appended"]
+        return Appended(int(done["position"]), int(done.get("revision", 0)), done.get("duplicate", False))
+
+    async def append_later(
+        self, stream: str, event: AnyEvent, *, at: datetime | None = None, delay: float | None = None
+    ) -> str:
+        """Appends an event at a time, or after a delay. Returns the event's id, for cancel_later."""
+        named = as_event(event)
+        named = replace(named, id=named.id or str(uuid.uuid4()))
+        await self._execute(AppendLater(stream, named, at, delay))
+        return named.id
+
+    async def cancel_later(self, id: str, *, source: str = "") -> bool:
+        """Takes back a delayed event, and reports whether it was still waiting."""
+        return await self._remove(CancelLater(id, source))
+
+    def read(
+        self,
+        stream: str = "",
+        *,
+        stream_prefix: str = "",
+        types: Types = (),
+        type_prefix: str = "",
+        subject: str = "",
+        correlation: str = "",
+        start: int = 0,
+        reverse: bool = False,
+        limit: int | None = None,
+    ) -> AsyncGenerator[Recorded, None]:
+        """Yields the matching events from position start on, including all that were acknowledged before."""
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        return read_events(self._transport, {**query, "reverse": reverse, "consistency": "linearizable"}, limit)
+
+    def follow(
+        self,
+        stream: str = "",
+        *,
+        stream_prefix: str = "",
+        types: Types = (),
+        type_prefix: str = "",
+        subject: str = "",
+        correlation: str = "",
+        start: int = 0,
+    ) -> AsyncGenerator[Recorded, None]:
+        """Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable."""
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        return read_events(self._transport, {**query, "follow": True}, None)
+
+    async def call(
+        self, event: AnyEvent, *, stream: str = "", timeout: float = 30, idempotency_key: str = ""
+    ) -> Recorded:
+        """Sends a request and returns its response. Raises Problem for a negative answer.
+
+        Raises TimeoutError if nobody answered in time. A handler may still act on the request.
+        """
+        encoded = encode_event(event, self._source)
+        once = {"key": idempotency_key} if idempotency_key else None
+        request = {"stream": stream, "event": encoded, "timeout": nanoseconds(timeout), "once": once}
+        outcome = await self._transport.ask("Requests/Call", request, Tries(timeout + self._transport.timeout), timeout)
+        if not outcome.get("responses"):
+            raise TimeoutError(f"request {encoded['type']} had no response within {timeout} s")
+        response = decode_recorded(outcome["responses"][0])
+        if media_type(response.attributes.get("datacontenttype", "")) == PROBLEM_TYPE:
+            raise decode_problem(response.data)
+        return response
+
+    async def apply_types(
+        self, set: str, classes: Sequence[type], *, closed: Sequence[str] = (), break_reason: str = ""
+    ) -> None:
+        """Makes these classes the event types of a set. The cluster then refuses events that do not fit them.
+
+        closed:       prefixes under which unregistered types are refused.
+        break_reason: allows a change that refuses events which were accepted before.
+        """
+        types = {type_name(cls): definition(cls) for cls in classes}
+        file, _ = encode_data(to_json({"set": set, "types": types, "closed": closed}).encode(), "")
+        request = {"file": file, "name": set + ".json", "breakReason": break_reason}
+        await self._transport.ask("Types/Apply", request, Tries(self._transport.timeout))
+
+    async def _commit(self, ops: list[Op], key: str) -> Message:
+        once = [{"once": {"key": key, "digest": digest(ops, self._source)}}] if key else []
+        try:
+            return await self._sessions.commit([encode(m) for m in (*once, *(encode_op(o, self._source) for o in ops))])
+        except Error as error:
+            if key and error.code == "exists":
+                return {"position": error.position}
+            error.violations = {i - len(once): e for i, e in error.violations.items()}
+            raise
+
+
+def decode_problem(data: object) -> Problem:
+    p = data if isinstance(data, dict) else {}
+    return Problem(p.get("status", 0), p.get("title", ""), p.get("detail", ""), p.get("type", "about:blank"))
+
+
+def _query(
+    stream: str, stream_prefix: str, types: Types, type_prefix: str, subject: str, correlation: str, start: int
+) -> Message:
+    named = {"stream": stream, "stream_prefix": stream_prefix, "type": type_names(types), "type_prefix": type_prefix}
+    return {**named, "subject": subject, "correlation": correlation, "from": start}

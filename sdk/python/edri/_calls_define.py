@@ -1,0 +1,183 @@
+"""The calls about subscriptions and schedules. A program may define them at each start."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import Any, Literal
+
+from ._calls import Base
+from ._errors import Error
+from ._ops import Append, Delete, Put, Start, encode_op, encode_start
+from ._subscribe import Selection, Target, subscribe, target_settings
+from ._transport import Tries
+from ._types import Types, type_names, type_of
+from ._values import Event, Message, encode_event, encode_time, nanoseconds
+
+_LINEARIZABLE = {"consistency": "CONSISTENCY_LINEARIZABLE"}
+
+# A long wait is made of several calls, so that a silent node is noticed.
+_WAIT_SECONDS = 10
+
+
+class DefiningCalls(Base):
+    async def subscribe(
+        self,
+        name: str,
+        *,
+        types: Types = (),
+        type_prefix: str | Sequence[str] = (),
+        stream_prefix: str = "",
+        start: Literal["first", "now"] | int | datetime = "first",
+        ordering_key: str = "",
+        ack_wait: float | None = None,
+        max_deliver: int | None = None,
+        backoff: Sequence[float] = (),
+        target: Target | None = None,
+        filter: Mapping[str, Any] | None = None,
+        stream: str | None = None,
+        max_in_flight: int | None = None,
+        max_pending: int | None = None,
+        priority: int | None = None,
+        on_dead: Literal["continue", "hold"] | None = None,
+        dead_letter_stream: str | None = None,
+        max_hold_age: float | None = None,
+        max_hold_bytes: int | None = None,
+        description: str | None = None,
+        version: int | None = None,
+    ) -> None:
+        """Creates a subscription, or sets these settings of it. start applies only to a new one.
+
+        Up to backoff, an option that is left out gets its default. From target on, it stays as it is.
+        """
+        optional = {
+            "stream": stream,
+            "maxInFlight": max_in_flight,
+            "maxPending": max_pending,
+            "priority": priority,
+            "onDead": on_dead,
+            "deadLetterStream": dead_letter_stream,
+            "maxHoldAge": nanoseconds(max_hold_age),
+            "maxHoldBytes": None if max_hold_bytes is None else str(max_hold_bytes),
+            "description": description,
+            "version": version,
+        }
+        named = {
+            "streamPrefix": stream_prefix,
+            "orderingKey": ordering_key,
+            "ackWait": nanoseconds(ack_wait),
+            "maxDeliver": max_deliver,
+            "backoff": [nanoseconds(wait) for wait in backoff],
+            **{setting: value for setting, value in optional.items() if value is not None},
+        }
+        if target is not None:
+            named.update(target_settings(target, ordering_key))
+        first: Message
+        if isinstance(start, datetime):
+            first = {"time": encode_time(start)}
+        else:
+            first = {start: True} if isinstance(start, str) else {"position": start}
+        selection = Selection(type_names(types), [prefix for prefix in type_names(type_prefix) if prefix], filter)
+        await subscribe(self._transport, self._sessions, name, selection, named, first)
+
+    async def unsubscribe(self, name: str) -> bool:
+        """Deletes a subscription with its progress and dead letters, and reports whether it existed."""
+        return await self._remove({"deleteSubscription": {"name": name}})
+
+    async def wait_handled(self, subscription: str, position: int = 0, *, timeout: float = 30) -> list[int]:
+        """Waits until a subscription has handled its events up to a position, by default all so far.
+
+        Returns the positions of dead letters among them, and of events that these hold back; at most 100 of each.
+        """
+        tries = Tries(timeout)
+        while True:
+            wait = max(0.001, min(_WAIT_SECONDS, tries.left()))
+            request = {"name": subscription, "position": position, "wait": nanoseconds(wait)}
+            answer = await self._transport.call("Subscriptions/Wait", request, wait=wait)
+            position = int(answer.get("position", 0))
+            if answer.get("handled"):
+                return sorted(map(int, answer.get("dead", []) + answer.get("held", [])))
+            if tries.left() <= 0:
+                raise TimeoutError(
+                    f"subscription {subscription} has not handled position {position} within {timeout} s"
+                )
+
+    async def schedule(
+        self,
+        name: str,
+        action: Append | Start | Put | Delete,
+        *,
+        cron: str = "",
+        every: float | None = None,
+        at: datetime | None = None,
+        zone: str | None = None,
+        exclude_dates: Sequence[str] | None = None,
+        exclude_cron: Sequence[str] | None = None,
+        jitter: float | None = None,
+        start: datetime | None = None,
+        end: datetime | None = None,
+        limit: int | None = None,
+        overlap: Literal["skip", "buffer_one", "buffer_all", "cancel_other", "allow"] | None = None,
+        catch_up: Literal["none", "last", "all"] | None = None,
+        catch_up_cap: int | None = None,
+        catch_up_window: float | None = None,
+        description: str | None = None,
+    ) -> None:
+        """Creates a schedule, or changes it. Give one of cron, every and at. An option that is left out stays."""
+        optional = {
+            "zone": zone,
+            "excludeDates": exclude_dates,
+            "excludeCron": exclude_cron,
+            "jitter": nanoseconds(jitter),
+            "start": encode_time(start),
+            "end": encode_time(end),
+            "limit": limit,
+            "overlap": overlap and overlap.upper(),
+            "catchUp": catch_up and catch_up.upper(),
+            "catchUpCap": catch_up_cap,
+            "catchUpWindow": nanoseconds(catch_up_window),
+            "description": description,
+        }
+        named: Message = {setting: value for setting, value in optional.items() if value is not None}
+        named.update(cron=cron, every=nanoseconds(every), at=encode_time(at))
+        tries = Tries(self._transport.timeout)
+        while True:
+            found = await self._transport.find("Schedules/Get", {"name": name, **_LINEARIZABLE})
+            was = found.get("spec", {})
+            spec = {**was, **named, "action": _encode_action(action, self._source, was.get("action", {}))}
+            try:
+                if found:
+                    await self._execute({"updateSchedule": {"name": name, "spec": spec, "revision": found["revision"]}})
+                else:
+                    await self._execute({"createSchedule": {"name": name, "spec": spec}})
+                return
+            except Error as error:
+                if error.code not in ("exists", "revision_conflict"):
+                    raise
+            await self._transport.back_off(tries, Error("unavailable", f"schedule {name} was changed at the same time"))
+
+    async def pause_schedule(self, name: str, paused: bool = True, *, note: str = "") -> None:
+        """Stops a schedule, or lets it go on with the times after now."""
+        await self._execute({"pauseSchedule": {"name": name, "paused": paused, "note": note}})
+
+    async def trigger_schedule(self, name: str) -> None:
+        """Fires a schedule now, also a paused one."""
+        await self._execute({"triggerSchedule": {"name": name}})
+
+    async def delete_schedule(self, name: str) -> bool:
+        """Deletes a schedule, and reports whether it existed."""
+        return await self._remove({"deleteSchedule": {"name": name}})
+
+
+def _encode_action(action: Append | Start | Put | Delete, source: str, was: Message) -> Message:
+    if isinstance(action, Start):
+        return {"start": {**was.get("start", {}), **encode_start(action)}}
+    if isinstance(action, (Put, Delete)):
+        [change] = encode_op(action, source).values()
+        return {"keys": {"then": [{"put" if isinstance(action, Put) else "delete": change}]}}
+    if not isinstance(action, Append) or action.expected is not None:
+        raise TypeError(f"{action!r} is no action of a schedule: use Start, Put, Delete, or Append without expected")
+    event = action.event
+    kind = event.attributes.get("edrikind") if isinstance(event, Event) else type_of(type(event)).kind
+    name = "request" if kind == "request" else "append"
+    return {name: {**was.get(name, {}), "stream": action.stream, "event": {**encode_event(event, source), "id": ""}}}

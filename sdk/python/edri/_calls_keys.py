@@ -1,0 +1,128 @@
+"""The calls about keys and buckets."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import AsyncGenerator
+from dataclasses import dataclass
+from typing import Any, Literal
+
+from ._calls import Base
+from ._errors import Error
+from ._http import envelope, take_envelope
+from ._ops import Delete, Put
+from ._transport import Attempt, Tries, encode, error_in
+from ._values import Entry, Message, decode_entry, nanoseconds
+
+# A node tells a watch its position at least this often.
+_PROGRESS_SECONDS = 5
+
+_STREAM = {"Content-Type": "application/connect+json"}
+
+
+@dataclass(frozen=True)
+class Change(Entry):
+    """A change of a key. Only a "put" has a value."""
+
+    kind: Literal["put", "deleted", "expired", "bucket_deleted"]
+
+
+class KeyCalls(Base):
+    async def get(self, key: str, *, bucket: str = "default") -> Entry | None:
+        """Returns a key, or None if the key or its bucket does not exist."""
+        message = await self._transport.find("Keys/Get", {"bucket": bucket, "key": key})
+        return decode_entry(message) if message else None
+
+    async def entries(self, prefix: str = "", *, bucket: str = "default") -> AsyncGenerator[Entry, None]:
+        """Yields the keys with a prefix, in order. It reads them in pages, so they are not one snapshot."""
+        request = {"bucket": bucket, "prefix": prefix}
+        while True:
+            page = await self._transport.find("Keys/List", request)
+            for message in page.get("keys", []):
+                yield decode_entry(message)
+            if not page.get("more"):
+                return
+            request["after"] = page["keys"][-1]["key"]
+
+    async def put(
+        self, key: str, value: Any, *, bucket: str = "default", expected: int | None = None, ttl: float | None = None
+    ) -> int:
+        """Sets a key and returns its new revision. See Put."""
+        return int((await self._execute(Put(key, value, bucket, expected, ttl)))["keyChanged"]["revision"])
+
+    async def delete(self, key: str, *, bucket: str = "default", expected: int | None = None) -> bool:
+        """Deletes a key and reports whether it existed."""
+        return "revision" in (await self._execute(Delete(key, bucket, expected)))["keyChanged"]
+
+    async def watch(
+        self, prefix: str = "", *, key: str = "", bucket: str = "default", start: int = 0
+    ) -> AsyncGenerator[Change, None]:
+        """Yields the changes of a key or of the keys with a prefix, from revision start on.
+
+        Without start, it begins when you first ask for a change. It reconnects without gaps or repeats.
+        """
+        keys = {"bucket": bucket, "key": key, "prefix": prefix}
+        place: Message = {"from": start}
+        tries = Tries(math.inf)
+        while True:
+            try:
+                with Attempt(self._transport, tries) as attempt:
+                    body = envelope(encode({**keys, **place}))
+                    response = await attempt.send("/edri.v1.Keys/Watch", body, _STREAM, _PROGRESS_SECONDS)
+                    unread = bytearray()
+                    while piece := await response.read_some():
+                        unread += piece
+                        while (message := take_message(unread)) is not None:
+                            for change in message.get("changes", []):
+                                yield _decode_change(change)
+                            place, tries = {"cursor": message["cursor"]}, Tries(math.inf)
+                    raise Error("unavailable", "the watch was cut")
+            except Error as error:
+                await self._transport.back_off(tries, error)
+
+    async def create_bucket(
+        self,
+        name: str,
+        *,
+        history: int | None = None,
+        ttl: float | None = None,
+        max_value_bytes: int | None = None,
+        max_keys: int | None = None,
+        keep_deleted: float | None = None,
+    ) -> None:
+        """Creates a bucket, or changes these settings of it. A setting that is left out stays."""
+        named = {
+            "history": history,
+            "ttl": nanoseconds(ttl),
+            "maxValueBytes": max_value_bytes,
+            "maxKeys": max_keys,
+            "keepDeleted": nanoseconds(keep_deleted),
+        }
+        found = await self._transport.find("Keys/GetBucket", {"name": name})
+        was = found.get("config", {})
+        changed = {k: v for k, v in named.items() if v is not None and str(v) != str(was.get(k, 0))}
+        if changed or not found:
+            await self._execute({"createBucket": {"name": name, "config": {**was, **changed}, "ensure": True}})
+
+    async def delete_bucket(self, name: str) -> bool:
+        """Deletes a bucket with all its keys, and reports whether it existed."""
+        return await self._remove({"deleteBucket": {"name": name}})
+
+
+def take_message(unread: bytearray) -> Message | None:
+    """Removes the next whole message of a stream that is not meant to end. Its end raises Error."""
+    if (taken := take_envelope(unread)) is None:
+        return None
+    last, text = taken
+    message: Message = json.loads(text)
+    if last:
+        error = message.get("error", {"message": "the node ended the stream"})
+        raise error_in(error, "invalid" if error.get("code") == "invalid_argument" else "unavailable")
+    return message
+
+
+def _decode_change(message: Message) -> Change:
+    kind = message.get("kind", "PUT").lower()
+    value = decode_entry(message).value if kind == "put" else None
+    return Change(message.get("key", ""), value, int(message["revision"]), kind)

@@ -1,0 +1,154 @@
+"""The calls about the runs of workflows."""
+
+from __future__ import annotations
+
+import math
+import time
+import uuid
+from collections.abc import AsyncGenerator, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, cast
+
+from ._calls import Base
+from ._errors import Failure, RunFailed
+from ._json import from_json, to_json
+from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
+from ._transport import Tries
+from ._typed import from_plain
+from ._values import Message, Result, Run, decode_time, nanoseconds
+
+if TYPE_CHECKING:
+    from ._define import Workflow
+
+# A long wait for a run is made of several calls, so that a silent node is noticed.
+_WAIT_SECONDS = 10
+
+
+@dataclass(frozen=True)
+class RunInfo:
+    """A run as it stands."""
+
+    run: Run
+    workflow: str
+    version: int
+    status: str
+    """One of "running", "completed", "failed", "canceled", "terminated", "timed_out" and "continued"."""
+    paused: bool
+    note: str
+    """Why the run is paused, or how it was ended from outside."""
+    started: datetime
+    ended: datetime | None
+    attributes: Mapping[str, Any]
+    memo: Any
+
+
+class RunCalls(Base):
+    async def start(
+        self,
+        workflow: str | Workflow[Any, Result],
+        input: Any = None,
+        *,
+        id: str = "",
+        version: int = 0,
+        reuse: Reuse = "always",
+        conflict: Conflict = "fail",
+        delay: float | None = None,
+        timeout: float | None = None,
+        attributes: Mapping[str, Any] | None = None,
+        memo: Any = None,
+        correlation: str = "",
+        signal: tuple[str, Any] | None = None,
+    ) -> Run[Result]:
+        """Starts a run of a workflow that a worker has defined. See Start."""
+        start = Start(
+            workflow, input, id, version, reuse, conflict, delay, timeout, attributes, memo, correlation, signal
+        )
+        op = encode_op(start, self._source)
+        run: Run[Result] = Run(op["startRun"]["id"], int((await self._execute(op))["runStarted"]["number"]))
+        if not isinstance(workflow, str):  # no field, so that a run stays plain data
+            object.__setattr__(run, "_result_type", workflow.result_type)
+        return run
+
+    async def signal(self, run: Run | str, name: str, input: Any = None) -> None:
+        """Sends a signal to a run, or to the last run with an id."""
+        await self._execute(Signal(run, name, input))
+
+    async def wait(self, run: Run[Result] | str, *, timeout: float | None = None) -> Result:
+        """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on."""
+        deadline = math.inf if timeout is None else time.monotonic() + timeout
+        request = encode_run(run)
+        while True:
+            wait = max(0.001, min(_WAIT_SECONDS, deadline - time.monotonic()))
+            outcome = await self._transport.call("Workflows/Wait", {**request, "wait": nanoseconds(wait)}, wait=wait)
+            if outcome["status"] == "COMPLETED":
+                result = from_json(outcome.get("result", "null"))
+                return cast(Result, from_plain(result, getattr(run, "_result_type", Any)))
+            if outcome["status"] != "RUNNING":
+                e = from_json(outcome.get("error", "{}"))
+                raise RunFailed(outcome["status"].lower(), e.get("type", ""), e.get("message", ""), e.get("details"))
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"run {request['id']} has not ended within {timeout} s")
+            request["number"] = outcome["number"]  # a later run may reuse the id
+
+    async def query(self, run: Run | str, name: str, input: Any = None, *, returns: Any = Any) -> Any:
+        """Asks a run's code, without changing the run. Raises Failure if the code fails or has no such query."""
+        request = {**encode_run(run), "name": name, "input": to_json(input)}
+        tries = Tries(self._transport.timeout)
+        return _answer(await self._transport.call("Workflows/Query", request, tries, _WAIT_SECONDS), returns)
+
+    async def update(self, run: Run | str, name: str, input: Any = None, *, id: str = "", returns: Any = Any) -> Any:
+        """Lets a run's code change something, and returns its answer. Raises Failure if it refuses or fails.
+
+        An update with the same id gets the first answer. After the client's timeout it raises OutcomeUnknown.
+        """
+        request = {**encode_run(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": to_json(input)}
+        tries = Tries(self._transport.timeout)
+        return _answer(await self._transport.ask("Workflows/Update", request, tries, _WAIT_SECONDS), returns)
+
+    async def cancel(self, run: Run | str, reason: str = "") -> None:
+        """Asks a run to clean up and end."""
+        await self._execute(Cancel(run, reason))
+
+    async def terminate(self, run: Run | str, reason: str = "") -> None:
+        """Ends a run at once, without its code."""
+        await self._execute(Terminate(run, reason))
+
+    async def describe(self, run: Run | str) -> RunInfo | None:
+        """Returns a run as it stands, or None if it is not known."""
+        request = {**encode_run(run), "consistency": "CONSISTENCY_LINEARIZABLE"}
+        message = await self._transport.find("Workflows/Get", request)
+        return _decode_run(message) if message else None
+
+    async def runs(self, filter: str = "") -> AsyncGenerator[RunInfo, None]:
+        """Yields the runs that match a filter, such as 'status = "running"', the newest first."""
+        request = {"filter": filter, "consistency": "CONSISTENCY_LINEARIZABLE"}
+        while True:
+            page = await self._transport.call("Workflows/List", request)
+            for message in page.get("runs", []):
+                yield _decode_run(message)
+            if not page.get("cursor"):
+                return
+            request["cursor"] = page["cursor"]
+
+
+def _answer(outcome: Message, returns: Any) -> Any:
+    if "error" in outcome:
+        e = from_json(outcome["error"])
+        raise Failure(e.get("type", ""), e.get("message", ""), e.get("details"))
+    return from_plain(from_json(outcome.get("result", "null")), returns)
+
+
+def _decode_run(message: Message) -> RunInfo:
+    return RunInfo(
+        run=Run(message["id"], int(message["number"])),
+        workflow=message["type"],
+        version=message.get("version", 0),
+        status=message["status"].lower(),
+        paused=message.get("paused", False),
+        note=message.get("note", ""),
+        started=decode_time(message.get("started", 0)),
+        ended=decode_time(message["ended"]) if "ended" in message else None,
+        attributes=from_json(message.get("attributes", "{}")),
+        memo=from_json(message.get("memo", "null")),
+    )

@@ -1,0 +1,139 @@
+"""What a handler is given, and how its result or exception becomes the operations of a commit."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from typing import Any, Optional, Union, get_args
+from urllib.parse import quote
+
+from ._errors import Problem
+from ._json import to_json
+from ._ops import Op, Respond, encode_op, with_event
+from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
+
+_MAX_REASON_BYTES = 8 << 10
+_MAX_CAUSES = 10
+_EFFECTS = (*get_args(Op), Respond)
+
+
+@dataclass(frozen=True)
+class Delivery:
+    """An event that a handler is given."""
+
+    event: Recorded
+    attempt: int
+    """Counts from 1."""
+    effect_id: str
+    """The same in every attempt: the idempotency key for other systems."""
+    lost: threading.Event = field(default_factory=threading.Event)
+    """Set when the lease is lost or the handler's time is over. The handler should then stop."""
+
+
+class Reject(Exception):
+    """Raised by a handler: a retry cannot help, so the event goes to the dead letters."""
+
+
+class Retry(Exception):
+    """Raised by a handler: deliver the event again after this delay, instead of the backoff."""
+
+    def __init__(self, reason: str, delay: float) -> None:
+        super().__init__(reason)
+        self.delay = delay
+
+
+_Returned = Optional[Iterable[Union[Op, Respond]]]
+Handler = Callable[[Delivery], Union[_Returned, Awaitable[_Returned]]]
+
+
+class Effects:
+    """Encodes the effects of one delivery. Their events get stable ids, and name their cause."""
+
+    def __init__(self, subscription: str, delivery: Delivery, takes_data: bool = False) -> None:
+        self._takes_data = takes_data
+        self._cause = delivery.event
+        self._id = delivery.effect_id[len(subscription) + 1 :]
+        self._source = "/subscriptions/" + quote(subscription, safe="")
+
+    def encode(self, returned: Any) -> list[Message]:
+        """Takes nothing, one effect or several. An App's handler may also return the data of its response."""
+        if self._takes_data and self._may_respond() and _is_data(returned):
+            returned = Respond(returned)
+        effects = [returned] if isinstance(returned, _EFFECTS) else returned or ()
+        if not isinstance(effects, Iterable):
+            raise TypeError(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
+        return [self._encode(i, effect) for i, effect in enumerate(effects)]
+
+    def refuse(self, problem: Problem) -> list[Message]:
+        """Answers a request with a problem. For any other event the problem is a failure."""
+        if not self._may_respond():
+            raise problem
+        return [self._respond(Respond(vars(problem), content_type=PROBLEM_TYPE))]
+
+    def _encode(self, index: int, effect: Op | Respond) -> Message:
+        if isinstance(effect, Respond):
+            return self._respond(effect)
+        return encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self._source)
+
+    def _may_respond(self) -> bool:
+        return self._cause.attributes.get("edrikind") == "request"
+
+    def _respond(self, response: Respond) -> Message:
+        if not self._may_respond():
+            raise Reject("the handler responded, but the event is not a request")
+        attributes = {"edrikind": "response"}
+        if response.content_type:
+            attributes["datacontenttype"] = response.content_type
+        http = {"status": response.status, "headers": response.headers, "cookies": response.cookies}
+        if any(http.values()):
+            attributes["edrihttp"] = to_json({name: value for name, value in http.items() if value})
+        event = Event(response.type or self._cause.type + ".response", response.data, attributes=attributes)
+        encoded = encode_event(self._complete(event, "response"), self._source)
+        return {"respond": {"request": str(self._cause.position), "event": encoded}}
+
+    def _complete(self, event: Event, index: str) -> Event:
+        names = ["correlationid"] + ([] if "traceparent" in event.attributes else ["traceparent", "tracestate"])
+        inherited = {name: value for name, value in self._cause.attributes.items() if name in names}
+        attributes = {"correlationid": self._cause.id, "causationid": self._cause.id, **inherited, **event.attributes}
+        return replace(event, id=event.id or f"{self._id}/{index}", attributes=attributes)
+
+
+class Failed(Exception):
+    """Carries the settlement of a handler that has failed in another process. Its text is the traceback."""
+
+    def __init__(self, traceback: str, settlement: Message) -> None:
+        super().__init__(traceback)
+        self.settlement = settlement
+
+
+def encode_failure(error: BaseException) -> Message:
+    """Returns the verb, reason and delay of an edri.v1.Settle."""
+    if isinstance(error, Failed):
+        return error.settlement
+    reason = "; caused by ".join(_describe(error)).encode(errors="replace")[:_MAX_REASON_BYTES]
+    delay = None
+    if isinstance(error, Retry):
+        with suppress(TypeError, ValueError, OverflowError):  # it is no finite number: the backoff applies
+            delay = nanoseconds(max(error.delay, 0))
+    verb = "PARK" if isinstance(error, Reject) else "NAK"
+    return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": delay}
+
+
+def _is_data(returned: Any) -> bool:
+    if isinstance(returned, (list, tuple)):
+        return not any(isinstance(item, _EFFECTS) for item in returned)
+    return returned is not None and not isinstance(returned, (*_EFFECTS, Iterator))
+
+
+def _describe(error: BaseException | None) -> Iterator[str]:
+    """Yields the texts of an exception and of its causes."""
+    for _ in range(_MAX_CAUSES):
+        if error is None:
+            return
+        text = type(error).__name__
+        with suppress(Exception):  # its __str__ is broken
+            text += f": {error}"
+        yield text
+        error = error.__cause__

@@ -1,0 +1,114 @@
+"""Calls a handler on the loop or on a thread. _processes.py calls it in another process."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import threading
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from queue import SimpleQueue
+from typing import Any
+
+from ._asyncio import complete
+from ._effects import Delivery, Effects
+from ._errors import Problem
+from ._values import Message
+
+
+def is_async(function: Any) -> bool:
+    while isinstance(function, partial):
+        function = function.func
+    candidates = function, type(function).__call__
+    return any(inspect.iscoroutinefunction(f) or inspect.isasyncgenfunction(f) for f in candidates)
+
+
+@dataclass(frozen=True)
+class Code:
+    """A handler. Its methods return the operations to commit, or raise why the attempt has failed."""
+
+    subscription: str
+    function: Callable[[Delivery], Any]
+    returns_data: bool = False
+
+    def begin(self, delivery: Delivery) -> Any:
+        """Returns the operations, or something for `end` to await. A plain function may wrap an async one."""
+        effects = Effects(self.subscription, delivery, self.returns_data)
+        try:
+            returned = self.function(delivery)
+            return (
+                returned if inspect.isawaitable(returned) or inspect.isasyncgen(returned) else effects.encode(returned)
+            )
+        except Problem as problem:
+            return effects.refuse(problem)
+
+    async def end(self, delivery: Delivery, begun: Any) -> list[Message]:
+        if isinstance(begun, list):
+            return begun
+        effects = Effects(self.subscription, delivery, self.returns_data)
+        try:
+            return effects.encode(iter([e async for e in begun]) if inspect.isasyncgen(begun) else await begun)
+        except Problem as problem:
+            return effects.refuse(problem)
+
+
+class Runner:
+    """Runs a handler on the loop. All methods but start and close belong to that loop."""
+
+    interruptible = True
+    """Whether canceling run stops the handler."""
+
+    def __init__(self, code: Code) -> None:
+        self.code = code
+
+    def start(self) -> None:
+        """Gets ready, and may block."""
+
+    async def run(self, delivery: Delivery) -> list[Message]:
+        return await self.code.end(delivery, self.code.begin(delivery))
+
+    def close(self) -> None:
+        """Does not wait for a handler."""
+
+
+class OnThreads(Runner):
+    """No ThreadPoolExecutor: a process that multiprocessing forks on one of its threads exits with an error."""
+
+    interruptible = False
+
+    def __init__(self, code: Code, count: int, daemon: bool) -> None:
+        super().__init__(code)
+        self._count, self._daemon = count, daemon
+        self._jobs: SimpleQueue[Callable[[], None] | None] = SimpleQueue()
+
+    def start(self) -> None:
+        for i in range(self._count):
+            threading.Thread(target=self._work, name=f"edri-{self.code.subscription}_{i}", daemon=self._daemon).start()
+
+    async def run(self, delivery: Delivery) -> list[Message]:
+        return await self.code.end(delivery, await self._submit(delivery, lambda: self.code.begin(delivery)))
+
+    def close(self) -> None:
+        for _ in range(self._count):
+            self._jobs.put(None)
+
+    async def _submit(self, delivery: Delivery, job: Callable[[], Any]) -> Any:
+        def unless_lost() -> Any:
+            if delivery.lost.is_set():
+                raise TimeoutError("all threads of the handler were busy with events whose time is over")
+            return job()
+
+        outcome: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+        self._jobs.put(partial(complete, outcome, unless_lost))
+        return await outcome
+
+    def _work(self) -> None:
+        while job := self._jobs.get():
+            job()
+
+
+def runner_for(code: Code, asynchronous: bool, concurrency: int, daemon: bool) -> Runner:
+    if concurrency < 1:
+        raise ValueError(f"concurrency {concurrency}: must be at least 1")
+    return Runner(code) if asynchronous else OnThreads(code, concurrency, daemon)
