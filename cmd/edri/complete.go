@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 const (
@@ -129,7 +130,7 @@ func subscriptionNames(ctx context.Context, c *client.Client, prefix string) []s
 func runNames(ctx context.Context, c *client.Client, prefix string) []string {
 	filter := ""
 	if prefix != "" {
-		filter = "id prefix " + filterText(prefix)
+		filter = "id prefix " + explain.FilterText(prefix)
 	}
 	return firstNames(c.ListRuns(ctx, filter, client.ListOptions{}), func(r client.Run) string { return r.ID })
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/linkfields"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) linksListCommand() *cobra.Command {
@@ -104,13 +104,8 @@ func (a *app) writeLink(l client.Link) error {
 	row("name", l.Name)
 	row("state", fmt.Sprintf("%s since %s", l.State, formatTime(l.Since)))
 	row("reason", l.Reason)
-	row("dialled by", map[bool]string{false: "this side", true: "the other side"}[l.Accepted])
-	row("actor", l.Actor)
-	row("this cluster", l.Cluster)
-	row("other cluster", l.Peer)
-	row("name there", l.PeerName)
-	for _, f := range linkfields.Of(&l.Config) {
-		row(strings.ReplaceAll(f.Name, "-", " "), f.Text())
+	for _, f := range explain.LinkSettings(l) {
+		row(f.Name, f.Value)
 	}
 	flow := func(name string, f client.LinkFlow) {
 		row(name, fmt.Sprintf("up to position %d of %d", f.Cursor, f.End))

@@ -94,23 +94,6 @@ func appendEventLine(b []byte, e *event.Recorded) []byte {
 		printable(about), printable(e.ID), preview(e.Data))
 }
 
-const previewRunes = 100
-
-// preview is the beginning of an event's data on one line.
-func preview(data []byte) string {
-	switch {
-	case data == nil:
-		return "-"
-	case !utf8.Valid(data):
-		return fmt.Sprintf("(%d bytes)", len(data))
-	}
-	s := string(data[:min(len(data), utf8.UTFMax*previewRunes)])
-	if runes := []rune(s); len(runes) > previewRunes || len(s) < len(data) {
-		s = string(runes[:min(len(runes), previewRunes)]) + "…"
-	}
-	return printable(s)
-}
-
 // writeEvent writes all of one event for people.
 func writeEvent(w io.Writer, e *event.Recorded) error {
 	var out bytes.Buffer

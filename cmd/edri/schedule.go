@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) scheduleCommand() *cobra.Command {
@@ -89,14 +89,14 @@ type actionJSON struct {
 
 func newActionJSON(a client.ScheduleAction) actionJSON {
 	if s := a.Start; s != nil {
-		return actionJSON{Do: actionText(a), Workflow: s.Type, Run: s.ID, Data: string(s.Input), Timeout: durationText(s.Timeout)}
+		return actionJSON{Do: explain.ScheduleAction(a), Workflow: s.Type, Run: s.ID, Data: string(s.Input), Timeout: durationText(s.Timeout)}
 	}
 	if t := a.Keys; t != nil {
-		return actionJSON{Do: actionText(a), If: texts(t.If), Then: texts(t.Then), Else: texts(t.Otherwise)}
+		return actionJSON{Do: explain.ScheduleAction(a), If: texts(t.If), Then: texts(t.Then), Else: texts(t.Otherwise)}
 	}
 	e := a.Event
 	return actionJSON{
-		Do: actionText(a), Type: e.Type, Stream: a.Stream, Source: e.Source, Subject: e.Subject,
+		Do: explain.ScheduleAction(a), Type: e.Type, Stream: a.Stream, Source: e.Source, Subject: e.Subject,
 		Data: string(e.Data), Timeout: durationText(a.Timeout),
 	}
 }
@@ -109,7 +109,7 @@ func newScheduleJSON(s client.Schedule) scheduleJSON {
 	}
 	return scheduleJSON{
 		Backfills: backfills,
-		Name:      s.Name, State: scheduleState(s), Note: s.Note, Actor: s.Actor,
+		Name:      s.Name, State: explain.ScheduleState(s), Note: s.Note, Actor: s.Actor,
 		Cron: spec.Cron, Every: durationText(spec.Every), At: timeOrNil(spec.At), Zone: spec.Zone,
 		ExcludeDates: spec.ExcludeDates, ExcludeCron: spec.ExcludeCron, Jitter: durationText(spec.Jitter),
 		Start: timeOrNil(spec.Start), End: timeOrNil(spec.End), Limit: spec.Limit,
@@ -128,42 +128,6 @@ func durationText(d time.Duration) string {
 		return ""
 	}
 	return d.String()
-}
-
-func actionText(a client.ScheduleAction) string {
-	switch {
-	case a.Start != nil:
-		return "start"
-	case a.Keys != nil:
-		return "keys"
-	case a.Request:
-		return "request"
-	}
-	return "append"
-}
-
-// scheduleState is how a schedule is in one word.
-func scheduleState(s client.Schedule) string {
-	switch {
-	case s.Ended:
-		return "ended"
-	case s.Paused:
-		return "paused"
-	}
-	return "active"
-}
-
-// timesText says in short when a schedule fires.
-func timesText(s client.ScheduleSpec) string {
-	switch {
-	case s.Every != 0:
-		return "every " + event.FormatDays(s.Every)
-	case !s.At.IsZero():
-		return "at " + formatTime(s.At)
-	case s.Zone != "":
-		return s.Cron + " " + s.Zone
-	}
-	return s.Cron
 }
 
 // nextText is the next time of a schedule.

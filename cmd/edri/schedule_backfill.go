@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) scheduleBackfillCommand() *cobra.Command {
@@ -86,26 +86,12 @@ func (a *app) stopBackfill(ctx context.Context, name string, batch uint64) error
 	})
 }
 
-// mostCounted is how many times of a backfill are counted.
-const mostCounted = 1000
-
 // writeBackfilled writes for how many times a schedule is made up for: there may be none.
 func (a *app) writeBackfilled(ctx context.Context, c *client.Client, name string, from, to time.Time) error {
-	times, err := c.PreviewSchedule(ctx, name, from.Add(-time.Nanosecond), mostCounted)
+	_, text, err := explain.BackfillTimes(ctx, c, name, from, to)
 	if err != nil {
 		a.note("cannot count the times in this range: " + err.Error())
 		return nil
-	}
-	n := 0
-	for n < len(times) && !times[n].After(to) {
-		n++
-	}
-	text := "the schedule has no time in this range"
-	switch {
-	case n == mostCounted:
-		text = fmt.Sprintf("at least %d times, the first %s", n, formatTime(times[0]))
-	case n > 0:
-		text = fmt.Sprintf("%s, the first %s, the last %s", event.FormatCount(uint64(n), "time"), formatTime(times[0]), formatTime(times[n-1]))
 	}
 	_, err = fmt.Fprintln(a.stdout, text)
 	return wrapWrite(err)

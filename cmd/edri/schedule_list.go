@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) scheduleListCommand() *cobra.Command {
@@ -34,7 +35,7 @@ func (a *app) listSchedules(ctx context.Context, prefix, actor string, limit uin
 		fmt.Sprintf("%-7s  %-24s  %8s  %8s  %8s  %8s  %-28s  %s", "STATE", "NEXT", "FIRED", "SKIPPED", "MISSED", "FAILED", "WHEN", "NAME"),
 		func(b []byte, s client.Schedule) []byte {
 			return fmt.Appendf(b, "%-7s  %-24s  %8d  %8d  %8d  %8d  %-28s  %s",
-				scheduleState(s), nextText(s), s.Fired, s.Skipped, s.Missed, s.Failed, printable(timesText(s.Spec)), printable(s.Name))
+				explain.ScheduleState(s), nextText(s), s.Fired, s.Skipped, s.Missed, s.Failed, printable(explain.ScheduleTimes(s.Spec)), printable(s.Name))
 		},
 		func(s client.Schedule) any { return newScheduleJSON(s) },
 	)

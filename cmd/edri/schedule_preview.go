@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) schedulePreviewCommand() *cobra.Command {
@@ -60,21 +61,10 @@ func (a *app) writeNextTimes(ctx context.Context, c *client.Client, s client.Sch
 	if a.output != outputText || s.Paused {
 		return nil
 	}
-	count := 3
-	if s.Spec.Limit > 0 {
-		count = int(min(s.Left, uint64(count)))
-	}
-	var times []time.Time
-	var err error
-	if count > 0 {
-		times, err = c.PreviewSchedule(ctx, s.Name, time.Time{}, count)
-	}
+	times, err := explain.NextTimes(ctx, c, s, 3)
 	if err != nil {
 		a.note("cannot show the next times: " + err.Error())
 		return nil
-	}
-	if now := time.Now(); !s.Next.IsZero() && s.Next.Before(now) {
-		times = append([]time.Time{s.Next}, times[:min(len(times), 2)]...) // its jitter is not over
 	}
 	if len(times) == 0 {
 		_, err := fmt.Fprintln(a.stdout, "it has no times left")

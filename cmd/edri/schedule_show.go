@@ -1,16 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) scheduleShowCommand() *cobra.Command {
@@ -34,9 +32,6 @@ func (a *app) scheduleShowCommand() *cobra.Command {
 	}
 }
 
-// overlapText is the policy that holds for actions with an end.
-func overlapText(o client.Overlap) string { return cmp.Or(o, client.OverlapSkip).String() }
-
 func (a *app) writeSchedule(s client.Schedule) error {
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	row := func(name string, value any) {
@@ -44,42 +39,15 @@ func (a *app) writeSchedule(s client.Schedule) error {
 			fmt.Fprintf(table, "%s\t%s\n", name, printable(fmt.Sprint(value)))
 		}
 	}
-	spec, e := s.Spec, s.Spec.Action.Event
+	spec := s.Spec
 	row("name", s.Name)
 	row("description", spec.Description)
-	row("state", scheduleState(s))
+	row("state", explain.ScheduleState(s))
 	row("note", s.Note)
 	row("actor", s.Actor)
-	row("when", timesText(spec))
-	row("not on", strings.Join(spec.ExcludeDates, ", "))
-	row("not at", strings.Join(spec.ExcludeCron, ", "))
-	row("jitter", unlessNone(spec.Jitter))
-	if !spec.Start.IsZero() {
-		row("start", formatTime(spec.Start))
+	for _, f := range explain.ScheduleSettings(spec) {
+		row(f.Name, f.Value)
 	}
-	if !spec.End.IsZero() {
-		row("end", formatTime(spec.End))
-	}
-	row("does", strings.TrimSpace(actionText(spec.Action)+" "+e.Type))
-	row("stream", spec.Action.Stream)
-	if r := spec.Action.Start; r != nil {
-		row("workflow", r.Type)
-		row("run", r.ID)
-		row("input", string(r.Input))
-	}
-	if t := spec.Action.Keys; t != nil {
-		row("if", strings.Join(texts(t.If), ", "))
-		row("then", strings.Join(texts(t.Then), ", "))
-		row("else", strings.Join(texts(t.Otherwise), ", "))
-	}
-	if spec.Action.Request {
-		row("within", event.FormatDays(spec.Action.Timeout))
-	}
-	if spec.Action.Request || spec.Action.Start != nil {
-		row("overlap", overlapText(spec.Overlap))
-	}
-	row("catch-up", spec.CatchUp)
-	row("catch-up window", unlessNone(spec.CatchUpWindow))
 	row("next", nextText(s))
 	if !s.Due.Equal(s.Next) {
 		row("due", formatTime(s.Due))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) scheduleTriggerCommand() *cobra.Command {
@@ -47,17 +48,9 @@ func (a *app) writeFired(f client.Fired) error {
 			Reason   string         `json:"reason,omitempty"`
 		}{f.ID, f.Position, f.Reason})
 	}
-	text := fmt.Sprintf("position %d", f.Position)
-	switch {
-	case f.Failed():
+	if f.Failed() {
 		return nil
-	case f.Reason == client.ReasonConditions && f.Position == 0:
-		text = "the " + f.Reason
-	case f.Reason == client.ReasonConditions:
-		text = fmt.Sprintf("position %d: the %s", f.Position, f.Reason)
-	case f.Reason != "":
-		text = "not fired: " + f.Reason
 	}
-	_, err := fmt.Fprintln(a.stdout, text)
+	_, err := fmt.Fprintln(a.stdout, explain.Fired(f))
 	return wrapWrite(err)
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -39,23 +38,6 @@ func fieldVar(flags *pflag.FlagSet, f event.SubscriptionField) {
 	default:
 		panic(fmt.Sprintf("field %s: no flag for a %T", f.Name, v))
 	}
-}
-
-// fieldText returns a field's value for people. It is empty if there is nothing to show.
-func fieldText(f event.SubscriptionField) string {
-	switch v := f.Value.(type) {
-	case *uint32:
-		if *v == 0 {
-			return ""
-		}
-	case *int64:
-		return event.FormatSize(*v)
-	case *time.Duration:
-		return event.FormatDays(*v)
-	case *[]time.Duration:
-		return joinDurations(*v, ", ")
-	}
-	return fmt.Sprint(reflect.ValueOf(f.Value).Elem())
 }
 
 // fieldJSON returns a field's value as encoding/json takes it.

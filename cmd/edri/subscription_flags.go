@@ -2,13 +2,12 @@ package main
 
 import (
 	"reflect"
-	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -128,17 +127,9 @@ func registerStart(cmd *cobra.Command, start *string, flag, standard, usage stri
 }
 
 func parseStart(flag, s string) (managers.Start, error) {
-	switch s {
-	case "first":
-		return managers.Start{First: true}, nil
-	case "now":
-		return managers.Start{}, nil
+	start, err := explain.ParseStart(s)
+	if err != nil {
+		return start, flagError(flag, err)
 	}
-	if p, err := strconv.ParseUint(s, 10, 64); err == nil && p > 0 {
-		return managers.Start{Position: event.Position(p)}, nil
-	}
-	if t, err := event.ParsePast(s, time.Now()); err == nil && t.After(time.Unix(0, 0)) {
-		return managers.Start{Time: t}, nil
-	}
-	return managers.Start{}, usagef("--%s %q: must be first, now, a position, a time since 1970 such as 2026-12-18 10:00, or how long ago, such as 1d", flag, s)
+	return start, nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 // subscriptionJSON is a subscription as JSON: its name and filter, its fields, and where it
@@ -19,7 +20,7 @@ func (s subscriptionJSON) MarshalJSON() ([]byte, error) {
 		Target *event.Target `json:"target,omitempty"`
 	}{s.Name, s.Filter, s.Target}}
 	for _, f := range s.Fields() {
-		if fieldText(f) != "" {
+		if explain.FieldText(f) != "" {
 			parts = append(parts, map[string]any{f.Name: fieldJSON(f)})
 		}
 	}

@@ -51,18 +51,3 @@ func mergeTarget(flags *pflag.FlagSet, given event.Target, s *event.Subscription
 	}
 	return changed
 }
-
-// targetText returns a target in a few words, empty for none.
-func targetText(t *event.Target) string {
-	switch {
-	case t.IsZero():
-		return ""
-	case t.Push != "":
-		return "push " + t.Push
-	case t.Signal == "":
-		return "start " + t.StartWorkflow
-	case t.StartWorkflow == "":
-		return "signal " + t.Signal
-	}
-	return "start " + t.StartWorkflow + " and signal " + t.Signal
-}

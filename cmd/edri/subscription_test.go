@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -92,7 +93,7 @@ func TestEveryFieldOfASubscriptionIsSetByItsFlagAndShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range want.Fields() {
-		if value := fieldText(f); !regexp.MustCompile(`(?m)^[a-z ]+  (.+, )?` + regexp.QuoteMeta(value) + `(, .+)?$`).MatchString(text) {
+		if value := explain.FieldText(f); !regexp.MustCompile(`(?m)^[a-z ]+  (.+, )?` + regexp.QuoteMeta(value) + `(, .+)?$`).MatchString(text) {
 			t.Errorf("%s %s is not shown in\n%s", f.Name, value, text)
 		}
 		if want, err := json.Marshal(fieldJSON(f)); err != nil || !bytes.Equal(members[f.Name], want) {
@@ -137,7 +138,7 @@ func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 	s := event.Subscription{Name: "NAME"}.WithDefaults()
 	table := "| key and flag | default | is |\n|---|---|---|\n"
 	for _, f := range s.Fields() {
-		value := fieldText(f)
+		value := explain.FieldText(f)
 		if value == "" {
 			value = "none"
 		}

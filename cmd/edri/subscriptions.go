@@ -1,13 +1,9 @@
 package main
 
 import (
-	"encoding/json"
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 )
 
 func (a *app) subscriptionsCommand() *cobra.Command {
@@ -33,14 +29,6 @@ func (a *app) writeChanged(s client.SubscriptionInfo, text string) error {
 	return a.writeDone(subscriptionJSON(s), "%s", text)
 }
 
-// placeText says which events are delivered after a cursor was set.
-func placeText(cursor event.Position) string {
-	if cursor == 0 {
-		return "with the first event"
-	}
-	return fmt.Sprintf("after position %d", cursor)
-}
-
 // state is how a subscription is in one word.
 func state(s client.SubscriptionInfo) string {
 	switch {
@@ -52,12 +40,4 @@ func state(s client.SubscriptionInfo) string {
 		return "blocked"
 	}
 	return "active"
-}
-
-func formatFilter(f event.Filter) string {
-	b, err := json.Marshal(f)
-	if text := string(b); err == nil && text != "{}" {
-		return text
-	}
-	return "every event"
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) subscriptionsCreateCommand() *cobra.Command {
@@ -49,7 +50,7 @@ names of the other flags, such as ack-wait.`,
 					return err
 				}
 				a.warn(made.Warnings)
-				return a.writeChanged(made, fmt.Sprintf("subscription %s begins %s", printable(made.Name), placeText(made.Cursor)))
+				return a.writeChanged(made, fmt.Sprintf("subscription %s begins %s", printable(made.Name), explain.PlaceText(made.Cursor)))
 			})
 		}),
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) subscriptionsDismissCommand() *cobra.Command {
@@ -37,7 +38,7 @@ The exit code is 3 if a position is not a dead letter. The others are dismissed.
 				return usagef("--reason is required")
 			}
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
-				count, err := eachThousand(positions, func() (int, error) { return c.Dismiss(ctx, args[0], reason, positions...) })
+				count, err := explain.EachThousand(positions, func() (int, error) { return c.Dismiss(ctx, args[0], reason, positions...) })
 				if err != nil {
 					return err
 				}
@@ -48,21 +49,6 @@ The exit code is 3 if a position is not a dead letter. The others are dismissed.
 	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
 	cmd.Flags().StringVar(&reason, "reason", "", "why the dead letters need no handling (required)")
 	return cmd
-}
-
-// eachThousand repeats a call that takes at most maxRedrive dead letters until none is left, where
-// no positions are named.
-func eachThousand(positions []event.Position, call func() (int, error)) (count int, err error) {
-	for {
-		n, err := call()
-		count += n
-		if err != nil && count > 0 {
-			err = fmt.Errorf("after %d dead letters: %w", count, err)
-		}
-		if err != nil || len(positions) > 0 || n < maxRedrive {
-			return count, err
-		}
-	}
 }
 
 // notDead is the error of a command that took only count of the positions, nil if it took all.

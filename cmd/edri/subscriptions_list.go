@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) subscriptionsListCommand() *cobra.Command {
@@ -47,7 +48,7 @@ func (a *app) listSubscriptions(ctx context.Context, prefix, actor string, limit
 			b = fmt.Appendf(b, "%-7s  %10d  %10d  %8d  %9d  %8d  %7d  %s",
 				state(s), s.Cursor, s.Behind, s.Pending, s.InFlight, s.Dead, s.Members, printable(s.Name))
 			if s.Target != nil {
-				b = fmt.Appendf(b, "  (%s)", printable(targetText(s.Target)))
+				b = fmt.Appendf(b, "  (%s)", printable(explain.TargetText(s.Target)))
 			}
 			return b
 		},

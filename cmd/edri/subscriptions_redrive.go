@@ -8,10 +8,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
-
-// maxRedrive is how many dead letters one call takes.
-const maxRedrive = 1000
 
 func (a *app) subscriptionsRedriveCommand() *cobra.Command {
 	var all bool
@@ -36,7 +34,7 @@ after a seek. The others are redriven.`,
 				return usagef("name positions, or give --all")
 			}
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
-				count, err := eachThousand(positions, func() (int, error) { return c.Redrive(ctx, args[0], positions...) })
+				count, err := explain.EachThousand(positions, func() (int, error) { return c.Redrive(ctx, args[0], positions...) })
 				if err != nil {
 					return err
 				}

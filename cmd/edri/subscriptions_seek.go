@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) subscriptionsSeekCommand() *cobra.Command {
@@ -30,7 +31,7 @@ matching events from that position on are delivered, even if they were handled b
 				if err != nil {
 					return err
 				}
-				return a.writeChanged(s, fmt.Sprintf("subscription %s goes on %s", printable(s.Name), placeText(s.Cursor)))
+				return a.writeChanged(s, fmt.Sprintf("subscription %s goes on %s", printable(s.Name), explain.PlaceText(s.Cursor)))
 			})
 		}),
 	}

@@ -1,15 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) subscriptionsShowCommand() *cobra.Command {
@@ -51,17 +51,7 @@ func (a *app) writePending(list []client.PendingEvent) error {
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprint(table, "\nPENDING\tFAILED\tNEXT ATTEMPT\tLAST REASON\n")
 	for _, p := range list {
-		next, reason := "now", "-"
-		switch {
-		case p.Held:
-			next = fmt.Sprintf("held back by dead letter %d", p.Behind)
-		case p.InFlight:
-			next = "in flight"
-		case p.Behind != 0:
-			next = fmt.Sprintf("after %d of its key", p.Behind)
-		case !p.Next.IsZero():
-			next = formatTime(p.Next)
-		}
+		next, reason := cmp.Or(explain.PendingState(p), formatTime(p.Next)), "-"
 		if p.Attempts > 0 {
 			reason = preview([]byte(p.Last.Reason))
 		}
@@ -82,31 +72,8 @@ func (a *app) writeSubscription(s client.SubscriptionInfo) error {
 	row("state", state(s))
 	row("note", s.Note)
 	row("actor", s.Actor)
-	row("filter", formatFilter(s.Filter))
-	for _, warning := range s.Warnings {
-		row("warning", warning)
-	}
-	if t := s.Target; t != nil {
-		row("target", targetText(t))
-		row("target error", s.TargetError)
-		row("secret", t.Secret)
-		if t.Binary {
-			row("mode", "binary")
-		}
-		row("run id", t.RunID)
-		row("maker", t.Maker)
-	}
-	for _, f := range s.Fields() {
-		switch f.Name {
-		case "description": // stands above
-		case "max_hold_age":
-			row("max hold", event.FormatDays(s.MaxHoldAge)+", "+event.FormatSize(s.MaxHoldBytes))
-		case "max_hold_bytes": // stands beside the age
-		case "dead_letter_stream":
-			row("dead letters", s.DeadLetterStream)
-		default:
-			row(strings.ReplaceAll(f.Name, "_", " "), fieldText(f))
-		}
+	for _, f := range explain.SubscriptionSettings(s) {
+		row(f.Name, f.Value)
 	}
 	row("generation", s.Generation)
 	row("cursor", s.Cursor)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 // durationFlag is a duration as event.ParseDuration reads it.
@@ -58,7 +59,7 @@ func (f *durationsFlag) String() string {
 	if f.list == nil {
 		return ""
 	}
-	return joinDurations(*f.list, ",")
+	return explain.JoinDurations(*f.list, ",")
 }
 
 // Set implements pflag.Value. The first replaces the default.
@@ -137,12 +138,4 @@ func parseAge(s string) (time.Duration, error) {
 		return 0, usagef("--age %q: must be off or a duration of at least 1s, such as 30d, 36h or 90m", s)
 	}
 	return d, nil
-}
-
-func joinDurations(list []time.Duration, separator string) string {
-	texts := make([]string, len(list))
-	for i, d := range list {
-		texts[i] = event.FormatDays(d)
-	}
-	return strings.Join(texts, separator)
 }

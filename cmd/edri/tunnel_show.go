@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) tunnelListCommand() *cobra.Command {
@@ -33,7 +34,7 @@ func (a *app) tunnelListCommand() *cobra.Command {
 				},
 				fmt.Sprintf("%10s  %-4s  %-8s  %7s  %-24s  %s", "ID", "KIND", "STATE", "ATTEMPT", "OPENED", "TYPE"),
 				func(b []byte, t client.TunnelInfo) []byte {
-					return fmt.Appendf(b, "%10d  %-4s  %-8s  %7d  %-24s  %s", t.ID, tunnelKind(t), t.State, t.Attempt, formatTime(t.Opened), printable(t.Type))
+					return fmt.Appendf(b, "%10d  %-4s  %-8s  %7d  %-24s  %s", t.ID, explain.TunnelKind(t), t.State, t.Attempt, formatTime(t.Opened), printable(t.Type))
 				},
 				func(t client.TunnelInfo) any { return newTunnelJSON(t) },
 			)
@@ -81,7 +82,7 @@ func (a *app) writeTunnel(t client.TunnelInfo) error {
 	}
 	row("id", t.ID)
 	row("type", t.Type)
-	row("kind", tunnelKind(t))
+	row("kind", explain.TunnelKind(t))
 	row("stream", t.Stream)
 	row("state", t.State)
 	row("subscription", t.Subscription)
@@ -93,29 +94,14 @@ func (a *app) writeTunnel(t client.TunnelInfo) error {
 		row("ended", formatTime(t.Ended))
 	}
 	if t.Kept {
-		row("input", directionText(t.In))
+		row("input", explain.DirectionText(t.In))
 		row("read", t.Read)
-		row("output", directionText(t.Out))
+		row("output", explain.DirectionText(t.Out))
 	}
 	if t.Err != nil {
 		row("error", t.Err)
 	}
 	return wrapWrite(table.Flush())
-}
-
-func tunnelKind(t client.TunnelInfo) string {
-	if t.Kept {
-		return "kept"
-	}
-	return "live"
-}
-
-func directionText(d client.TunnelDirection) string {
-	text := fmt.Sprintf("%d frames, %d bytes", d.Frames, d.Bytes)
-	if d.Closed {
-		text += ", closed"
-	}
-	return text
 }
 
 // tunnelJSON is a tunnel as JSON.

@@ -87,9 +87,6 @@ func newRunJSON(r client.Run) runJSON {
 	return j
 }
 
-// runName is ID/NUMBER.
-func runName(r client.RunID) string { return fmt.Sprintf("%s/%d", printable(r.ID), r.Number) }
-
 // statusText is how a run stands in one word.
 func statusText(r client.Run) string {
 	if r.Paused {

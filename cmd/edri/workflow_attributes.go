@@ -1,15 +1,6 @@
 package main
 
-import (
-	"context"
-	"encoding/json"
-	"strings"
-	"time"
-
-	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
-)
+import "strings"
 
 // attributesFrom reads NAME=VALUE.
 func attributesFrom(list []string) (map[string]string, error) {
@@ -22,57 +13,4 @@ func attributesFrom(list []string) (map[string]string, error) {
 		attributes[name] = value
 	}
 	return attributes, nil
-}
-
-// declaredAttributes gives attributes the types that the workflow declares. A workflow that is
-// not known, or an attribute, the start is refused for.
-func declaredAttributes(ctx context.Context, c *client.Client, workflow string, texts map[string]string) (map[string]any, error) {
-	if len(texts) == 0 {
-		return nil, nil
-	}
-	definitions, err := c.Definitions(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var declared map[string]workflows.AttributeType
-	for _, d := range definitions {
-		if d.Name == workflow {
-			declared = d.Attributes
-		}
-	}
-	attributes := map[string]any{}
-	for _, name := range sortedKeys(texts) {
-		v, ok := attributeValue(texts[name], declared[name])
-		if !ok {
-			return nil, event.Errorf(event.CodeInvalid, "attribute %s: must have the type %s in workflow %s, got %q", name, declared[name], workflow, texts[name])
-		}
-		attributes[name] = v
-	}
-	return attributes, nil
-}
-
-// attributeValue reads a value of a type. A text may stand in quotation marks.
-func attributeValue(text string, typ workflows.AttributeType) (any, bool) {
-	var v any
-	if json.Unmarshal([]byte(text), &v) != nil {
-		v = text
-	}
-	switch typ {
-	case workflows.TypeString:
-		if quoted, ok := v.(string); ok {
-			return quoted, true
-		}
-		return text, true
-	case workflows.TypeNumber:
-		_, ok := v.(float64)
-		return v, ok || v == nil
-	case workflows.TypeBool:
-		_, ok := v.(bool)
-		return v, ok || v == nil
-	case workflows.TypeTime:
-		quoted, ok := v.(string)
-		t, err := event.ParseTime(quoted)
-		return t.Format(time.RFC3339Nano), ok && err == nil
-	}
-	return v, true
 }

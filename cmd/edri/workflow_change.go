@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -83,7 +84,7 @@ func (a *app) changeCommand(ch change) *cobra.Command {
 		if b.filter != "" {
 			return a.changeAll(ctx, b, func(ctx context.Context, c *client.Client, run client.RunID) (string, error) {
 				done, err := ch.do(ctx, c, run, reason)
-				return firstText(done, ch.done), ch.skipIfNeedless(ctx, c, run, err)
+				return firstText(done, ch.done), explain.SkipIfNeedless(ctx, c, run, err, ch.needless)
 			})
 		}
 		return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
@@ -194,12 +195,12 @@ func (a *app) batch(ctx context.Context, c *client.Client, b batchFlags, do func
 			for _, r := range page.Results {
 				j := changedJSON{ID: r.Run.ID, Number: r.Run.Number}
 				text, tried := said.take(r.Run.RunID)
-				var skip *skippedError
+				var skip *explain.SkippedError
 				switch {
 				case r.Err == nil:
 					j.Done = text
 				case errors.As(r.Err, &skip):
-					j.Skipped = skip.why
+					j.Skipped = skip.Why
 				case tried:
 					j.Error = r.Err.Error()
 				default:
@@ -292,17 +293,13 @@ compensation. Use 'edri workflow reset' instead.`,
 			cmd.Flags().StringVar(&step, "step", "", "for a failed run: retry only the steps with this name")
 		},
 		do: func(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
-			r, err := c.Run(ctx, run, client.Linearizable)
-			if err != nil {
+			next, err := explain.Retry(ctx, c, run, step, note)
+			if next.Number == 0 {
 				return "", err
 			}
-			if r.Status != workflows.Failed && step == "" {
-				return "", c.RetryRun(ctx, run, note)
-			}
-			next, err := c.RetryFailedRun(ctx, r.RunID, step, note)
 			return "goes on as " + runName(next), err
 		},
-		needless: needsNoRetry,
+		needless: explain.NeedsNoRetry,
 	})
 }
 
@@ -361,7 +358,7 @@ at-most-once steps. Later signals are delivered again, but later updates are not
 			next, err := c.ResetRun(ctx, run, point)
 			return "goes on as " + runName(next), err
 		},
-		needless: replaced,
+		needless: explain.Replaced,
 	})
 }
 

@@ -4,12 +4,11 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -49,7 +48,7 @@ run.
 			if o.Consistency, err = parseConsistency(consistency); err != nil {
 				return err
 			}
-			where := filterOf(filter, status, since)
+			where := explain.FilterOf(filter, status, since)
 			switch by {
 			case "":
 				return a.listRuns(ctx, where, limit, o)
@@ -139,19 +138,4 @@ func tookText(r client.Run) string {
 		return "-"
 	}
 	return shortDuration(r.Ended.Sub(r.Started))
-}
-
-// shortDuration is a duration with some three digits.
-func shortDuration(d time.Duration) string {
-	switch {
-	case d >= 10*time.Minute:
-		d = d.Round(time.Second)
-	case d >= 10*time.Second:
-		d = d.Round(100 * time.Millisecond)
-	case d >= time.Second:
-		d = d.Round(10 * time.Millisecond)
-	default:
-		d = d.Round(100 * time.Microsecond)
-	}
-	return event.FormatDays(d)
 }

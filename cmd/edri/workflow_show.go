@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -42,86 +42,64 @@ JSON output has the run and its pause. For the history, use 'edri workflow histo
 	}
 }
 
+// pausedRunJSON is a run as JSON, and why it is paused.
+type pausedRunJSON struct {
+	runJSON
+	Pause *explain.Pause `json:"pause,omitempty"`
+}
+
 // writeRun writes a run. Its history is read for people, and for programs where it says why
 // the run is paused.
 func (a *app) writeRun(ctx context.Context, c *client.Client, r client.Run) error {
-	t := newTimeline(r, time.Now())
+	t := explain.NewTimeline(r, time.Now())
 	if a.output == outputText || r.Paused {
-		for e, err := range c.History(ctx, r.ID, r.History) {
-			if err != nil {
-				return err
-			}
-			t.add(&e)
+		var err error
+		if t, err = explain.ReadTimeline(ctx, c, r); err != nil {
+			return err
 		}
 	}
 	if a.output != outputText {
-		return a.writeJSON(pausedRunJSON{newRunJSON(r), t.pause})
+		return a.writeJSON(pausedRunJSON{newRunJSON(r), t.Pause})
 	}
-	if lacksWorker(r) && r.Events == 1 { // its code has recorded nothing
+	var movesTo uint32
+	if explain.LacksWorker(r) && r.Events == 1 { // its code has recorded nothing
 		list, err := c.WorkflowVersions(ctx, r.Type)
 		if err != nil {
 			return err
 		}
-		t.movesTo = servedVersion(list)
+		movesTo = explain.ServedVersion(list)
 	}
-	_, err := a.stdout.Write(renderRun(r, t))
+	_, err := a.stdout.Write(renderRun(r, t, movesTo))
 	return wrapWrite(err)
-}
-
-// lacksWorker reports whether a run waits for a worker that nobody has started.
-func lacksWorker(r client.Run) bool {
-	return r.Status == workflows.Running && !r.Paused && r.Workers != nil && *r.Workers == 0
-}
-
-// servedVersion returns the version of a workflow that has workers: that of new runs, else the
-// newest; 0: no version has any.
-func servedVersion(list []client.WorkflowVersions) uint32 {
-	var served uint32
-	for _, w := range list {
-		for _, v := range w.Versions {
-			if v.Workers > 0 && (v.Version == w.NewRuns || served == 0) {
-				served = v.Version
-			}
-		}
-	}
-	return served
 }
 
 // longHistory is from how many events on a run should continue as new.
 const longHistory = 10_000
 
-// renderRun draws a run: its head, its timeline, and the things that it waits for.
-func renderRun(r client.Run, t *timeline) []byte {
+// renderRun draws a run: its head, its timeline, and the things that it waits for. movesTo is a
+// version with workers that the run can begin with, or 0.
+func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 	var out bytes.Buffer
-	writeRunHead(&out, r, t)
-	if len(t.items) > 0 {
+	writeRunHead(&out, r, t, movesTo)
+	if len(t.Items) > 0 {
 		out.WriteByte('\n')
-		t.write(&out)
+		writeTimeline(&out, t)
 	}
-	if r.Status == workflows.Running && r.Busy && !r.Paused && r.Worker != "" && !t.stepUnderway() {
+	if r.Status == workflows.Running && r.Busy && !r.Paused && r.Worker != "" && !t.StepUnderway() {
 		fmt.Fprintf(&out, "\nat work  worker %s, since %s: a step shows once something of it is recorded\n",
-			printable(r.Worker), shortDuration(t.now.Sub(t.last)))
+			printable(r.Worker), shortDuration(t.Now.Sub(t.Last)))
 	}
-	if t.pause != nil && r.Paused {
-		writePause(&out, r, t.pause)
+	if t.Pause != nil && r.Paused {
+		writePause(&out, t.Pause.Diagnose(r))
 	}
-	if r.Status == workflows.Failed && r.Next == 0 && t.stepFailed() {
+	if t.MayRetry(r) {
 		fmt.Fprintf(&out, "\nnext  run only the failed steps again: edri workflow retry %s\n", shellWord(r.ID))
 	}
-	if len(r.Open) > 0 || len(r.Signals) > 0 || waitsForInput(r) {
+	if len(r.Open) > 0 || len(r.Signals) > 0 || explain.WaitsForInput(r) {
 		out.WriteString("\nwaits for\n")
-		writeOpen(&out, r, t)
+		writeWaits(&out, r, t)
 	}
 	return untrailed(out.Bytes())
-}
-
-// waitsForInput reports whether a run is at rest until someone sends it something: that its code
-// waits for a signal is no record, but all else that would wake it is open.
-func waitsForInput(r client.Run) bool {
-	if r.Status != workflows.Running || r.Paused || r.Busy || r.Unread > 0 {
-		return false
-	}
-	return !slices.ContainsFunc(r.Open, func(o client.OpenItem) bool { return o.Kind != "timeout" })
 }
 
 // untrailed removes the blanks with which tables fill their last columns.
@@ -133,7 +111,7 @@ func untrailed(b []byte) []byte {
 	return bytes.Join(lines, []byte{'\n'})
 }
 
-func writeRunHead(out *bytes.Buffer, r client.Run, t *timeline) {
+func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo uint32) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	row := func(name, value string) {
 		if value != "" {
@@ -157,9 +135,9 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *timeline) {
 	if !r.Ended.IsZero() {
 		row("ended", formatTime(r.Ended))
 	}
-	took := shortDuration(t.end.Sub(r.Started))
-	if t.begin.Before(r.Started) {
-		took += fmt.Sprintf(", and %s before it was reset, from which the timeline counts", shortDuration(r.Started.Sub(t.begin)))
+	took := shortDuration(t.End.Sub(r.Started))
+	if t.Begin.Before(r.Started) {
+		took += fmt.Sprintf(", and %s before it was reset, from which the timeline counts", shortDuration(r.Started.Sub(t.Begin)))
 	}
 	row("took", took)
 	for _, name := range sortedKeys(r.Attributes) {
@@ -182,11 +160,11 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *timeline) {
 		row("goes on as", fmt.Sprint(r.Next))
 	}
 	row("worker", r.Worker)
-	if lacksWorker(r) {
+	if explain.LacksWorker(r) {
 		how := "the run goes on when one is started"
-		if t.movesTo != 0 {
+		if movesTo != 0 {
 			how += fmt.Sprintf("; to let it begin with version %d: edri workflow versions %s --move %d --to %d",
-				t.movesTo, shellWord(r.Type), r.Version, t.movesTo)
+				movesTo, shellWord(r.Type), r.Version, movesTo)
 		}
 		row("worker", fmt.Sprintf("none has version %d of %s: %s", r.Version, r.Type, how))
 	}
@@ -202,42 +180,35 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *timeline) {
 	}
 	if r.Err != nil {
 		row("error", r.Err.Error())
-		row("details", errorDetails(r.Err))
+		row("details", explain.ErrorDetails(r.Err))
 	}
 	_ = table.Flush() // into memory
 }
 
-// errorDetails are the details that the code added to an error, on one line. It leaves out those
-// of a timeout, which repeat its message, and those of a panic, which are a stack.
-func errorDetails(e *workflows.Error) string {
-	if len(e.Details) == 0 || e.Type == workflows.ErrorTimeout || e.Type == workflows.ErrorPanic {
-		return ""
+func writeWaits(out *bytes.Buffer, r client.Run, t *explain.Timeline) {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, w := range t.Waits(r) {
+		due := ""
+		if !w.Due.IsZero() {
+			due = fmt.Sprintf("due %s, in %s", formatTime(w.Due), shortDuration(max(w.Due.Sub(t.Now), 0)))
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\n", w.Kind, unlessZero(w.Seq), printable(w.What), due)
 	}
-	return preview(e.Details)
+	if explain.WaitsForInput(r) && len(r.Signals) == 0 {
+		fmt.Fprintln(table, "  a signal or an update")
+	}
+	_ = table.Flush() // into memory
 }
 
-func writeOpen(out *bytes.Buffer, r client.Run, t *timeline) {
+// writePause writes why a run is paused, and how it can go on.
+func writePause(out *bytes.Buffer, d explain.Diagnosis) {
+	out.WriteString("\npaused\n")
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	for _, o := range r.Open {
-		what := o.What
-		if i, ok := t.bySeq[o.Seq]; ok && o.Seq != 0 {
-			what = t.items[i].wanted(what)
-		}
-		due := ""
-		if !o.Due.IsZero() {
-			due = fmt.Sprintf("due %s, in %s", formatTime(o.Due), shortDuration(max(o.Due.Sub(t.now), 0)))
-		}
-		seq := ""
-		if o.Seq != 0 {
-			seq = fmt.Sprint(o.Seq)
-		}
-		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\n", o.Kind, seq, printable(what), due)
+	for _, f := range d.Facts {
+		fmt.Fprintf(table, "  %s\t%s\n", f.Name, printable(f.Value))
 	}
-	for _, name := range r.Signals {
-		fmt.Fprintf(table, "  signal\t\t%s\t\n", printable(name))
-	}
-	if waitsForInput(r) && len(r.Signals) == 0 {
-		fmt.Fprintln(table, "  a signal or an update")
+	for i, line := range d.Next {
+		fmt.Fprintf(table, "  %s\t%s\n", []string{"next", ""}[min(i, 1)], printable(line))
 	}
 	_ = table.Flush() // into memory
 }

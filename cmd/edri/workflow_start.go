@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -70,7 +71,7 @@ complete successfully.`,
 		defer c.Close()
 		first, cancel := context.WithTimeoutCause(ctx, a.timeout, errTookTooLong)
 		defer cancel()
-		if s.Attributes, err = declaredAttributes(first, c, s.Type, attributes); err != nil {
+		if s.Attributes, err = explain.DeclaredAttributes(first, c, s.Type, attributes); err != nil {
 			return tooLong(first, err)
 		}
 		return a.startRun(ctx, c, s, f.wait)

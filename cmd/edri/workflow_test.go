@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -209,7 +210,7 @@ func TestTimeline(t *testing.T) {
 			{Kind: "timer", Seq: 4, Due: begin.Add(2 * time.Hour)}, {Kind: "child", Seq: 6, What: "c-1/9"}, {Kind: "timeout", Due: begin.Add(24 * time.Hour)},
 		},
 	}
-	line := newTimeline(r, begin.Add(100*time.Second))
+	line := explain.NewTimeline(r, begin.Add(100*time.Second))
 	for _, e := range []struct {
 		at   int // seconds
 		kind string
@@ -242,9 +243,9 @@ func TestTimeline(t *testing.T) {
 		{90, "timer.fired", `{"seq":7}`},
 		{95, "step.heartbeat", `{"seq":8,"name":"copy","attempt":2,"started":"2026-01-01T00:01:25Z","heartbeat":{"rows":4100}}`},
 	} {
-		line.add(timelineEvent(e.at, e.kind, e.data))
+		line.Add(timelineEvent(e.at, e.kind, e.data))
 	}
-	got := string(renderRun(r, line))
+	got := string(renderRun(r, line, 0))
 	want, err := os.ReadFile(filepath.Join("testdata", "timeline.txt"))
 	if err != nil {
 		t.Fatal(err)
@@ -257,7 +258,7 @@ func TestTimeline(t *testing.T) {
 		t.Errorf("20 events are long")
 	}
 	r.Events = longHistory
-	if got := string(renderRun(r, line)); !strings.Contains(got, long) {
+	if got := string(renderRun(r, line, 0)); !strings.Contains(got, long) {
 		t.Errorf("%d events are not long:\n%s", r.Events, got)
 	}
 }
@@ -364,21 +365,21 @@ paused
 				RunID: client.RunID{ID: "o-1", Number: 7}, Status: workflows.Running, Paused: true, Started: timelineBegin,
 				History: []workflows.Range{{From: 1, To: 1}, {From: 3, To: 9}},
 			}
-			line := newTimeline(r, timelineBegin.Add(100*time.Second))
-			line.add(timelineEvent(10, "paused", `{"reason":"earlier"}`))
-			line.add(timelineEvent(20, "resumed", `{}`))
+			line := explain.NewTimeline(r, timelineBegin.Add(100*time.Second))
+			line.Add(timelineEvent(10, "paused", `{"reason":"earlier"}`))
+			line.Add(timelineEvent(20, "resumed", `{}`))
 			for revision, name := range []string{3: "approved", 5: "approved", 6: "counted"} {
 				came := timelineEvent(25, "signal.received", fmt.Sprintf(`{"name":%q}`, name))
 				came.Revision = event.Revision(revision)
-				line.add(came)
+				line.Add(came)
 			}
-			line.add(timelineEvent(30, "paused", test.data))
-			if got := string(renderRun(r, line)); !strings.HasSuffix(got, test.want) {
+			line.Add(timelineEvent(30, "paused", test.data))
+			if got := string(renderRun(r, line, 0)); !strings.HasSuffix(got, test.want) {
 				t.Errorf("it shows\n%s\nwant at its end%s", got, test.want)
 			}
-			line.add(timelineEvent(40, "resumed", `{}`))
+			line.Add(timelineEvent(40, "resumed", `{}`))
 			r.Paused = false
-			if got := string(renderRun(r, line)); strings.Contains(got, "\npaused\n") {
+			if got := string(renderRun(r, line, 0)); strings.Contains(got, "\npaused\n") {
 				t.Errorf("a run that goes on shows\n%s", got)
 			}
 		})
@@ -398,11 +399,11 @@ func timelineEvent(at int, kind, data string) *event.Recorded {
 // timeline with the rest.
 func shownAs(t *testing.T, r client.Run, history ...*event.Recorded) (head, rest string) {
 	t.Helper()
-	line := newTimeline(r, timelineBegin.Add(100*time.Second))
+	line := explain.NewTimeline(r, timelineBegin.Add(100*time.Second))
 	for _, e := range history {
-		line.add(e)
+		line.Add(e)
 	}
-	shown := string(renderRun(r, line))
+	shown := string(renderRun(r, line, 0))
 	if strings.Contains(shown, " \n") {
 		t.Errorf("a line ends with a blank:\n%s", shown)
 	}
@@ -434,7 +435,7 @@ func TestShowCountsCommits(t *testing.T) {
 	t.Parallel()
 	for advance, want := range []string{"0 commits", "1 commit", "2 commits"} {
 		r := client.Run{RunID: client.RunID{ID: "o-1", Number: 7}, Status: workflows.Running, Events: 3, Advance: uint64(advance)}
-		if got := string(renderRun(r, newTimeline(r, timelineBegin))); !strings.Contains(got, "  3 in "+want+"\n") {
+		if got := string(renderRun(r, explain.NewTimeline(r, timelineBegin), 0)); !strings.Contains(got, "  3 in "+want+"\n") {
 			t.Errorf("it shows\n%s\nwant %s", got, want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -120,7 +121,7 @@ func obstacle(r client.Run) string {
 		return "is paused: " + r.Note
 	case r.Paused:
 		return "is paused"
-	case lacksWorker(r):
+	case explain.LacksWorker(r):
 		return "has no worker"
 	}
 	return ""

@@ -34,6 +34,7 @@ var layers = map[string][]string{
 	"internal/hosted":     {"managers"},
 	"internal/linkfields": {"event", "client"},
 	"internal/sse":        {"event"},
+	"internal/explain":    {"event", "internal/linkfields", "managers", "workflows", "client"},
 	"internal/frames":     {"event", "schema", "internal/wire"},
 	"schema":              {"event"},
 	"schema/check":        {"event", "internal/...", "schema"},
@@ -77,7 +78,7 @@ var layers = map[string][]string{
 	"server": {"event", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":         {"internal/freeport", "server"},
-	"cmd/...":                   {"event", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
+	"cmd/...":                   {"event", "internal/explain", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":          {"internal/spelling"},
 	"cmd/internal/certs":        {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/testnode":     {"internal/freeport", "internal/virtual", "consensus", "server"},
@@ -411,7 +412,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/linkfields") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

@@ -1,4 +1,4 @@
-package main
+package explain
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 
 func TestFailuresAreGroupedByTheirErrors(t *testing.T) {
 	t.Parallel()
-	groups, err := groupFailures(func(yield func(client.Run, error) bool) {
+	groups, err := GroupFailures(func(yield func(client.Run, error) bool) {
 		for i, failure := range []string{"order 7 is late", "", "no truck", "order 8 is late", "order x is late"} {
 			r := client.Run{RunID: client.RunID{ID: fmt.Sprint("o-", i)}, Type: "fulfil", Ended: time.Unix(int64(i), 0)}
 			if failure != "" {
@@ -24,7 +24,7 @@ func TestFailuresAreGroupedByTheirErrors(t *testing.T) {
 	})
 	var got string
 	for _, g := range groups {
-		got += fmt.Sprintf("%d %s %s %d; ", g.Count, g.Example.ID, g.Error.Message, g.Last.Unix())
+		got += fmt.Sprintf("%d %s %s %d; ", g.Count, g.Example.ID, g.Example.Err.Message, g.Last.Unix())
 	}
 	if want := "2 o-0 order 7 is late 3; 1 o-2 no truck 2; 1 o-4 order x is late 4; "; got != want || err != nil {
 		t.Errorf("got  %s, %v\nwant %s", got, err, want)
@@ -37,7 +37,7 @@ func TestFilterOfFlags(t *testing.T) {
 		{"", "", "", ""}, {`a = 1`, "", "", `a = 1`}, {" ", "failed", "", `status = "failed"`},
 		{`a = 1 or b = 2`, "failed", `1"d`, `status = "failed" and (started >= "1\"d" or ended >= "1\"d") and (a = 1 or b = 2)`},
 	} {
-		if got := filterOf(c[0], c[1], c[2]); got != c[3] {
+		if got := FilterOf(c[0], c[1], c[2]); got != c[3] {
 			t.Errorf("got %s, want %s", got, c[3])
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package explain
 
 import (
 	"slices"
@@ -8,23 +8,23 @@ import (
 )
 
 // resolve ends a step by what a person gave it.
-func (t *timeline) resolve(d *told, at time.Time, revision event.Revision) {
+func (t *Timeline) resolve(d *told, at time.Time, revision event.Revision) {
 	by := " by a person"
 	if d.Reason != "" {
 		by += ": " + d.Reason
 	}
 	i, ok := t.bySeq[d.Seq]
 	if d.Seq == 0 {
-		i = slices.IndexFunc(t.items, func(i timelineItem) bool { return i.kind == "step" && i.name == d.Name && (i.end.IsZero() || i.blocks) })
+		i = slices.IndexFunc(t.Items, func(i Item) bool { return i.Kind == "step" && i.Name == d.Name && (i.End.IsZero() || i.Blocks) })
 		ok = i >= 0
 	}
-	if ok && !t.items[i].end.IsZero() && !t.items[i].blocks {
+	if ok && !t.Items[i].End.IsZero() && !t.Items[i].Blocks {
 		t.moment("step", d.Name, "given a result"+by+", after it had ended", at)
 		return
 	}
 	if !ok { // nothing of it was recorded before
-		i = len(t.items)
-		t.items = append(t.items, timelineItem{kind: "step", name: d.Name, seq: d.Seq, begin: at})
+		i = len(t.Items)
+		t.Items = append(t.Items, Item{Kind: "step", Name: d.Name, Seq: d.Seq, Begin: at})
 		if d.Seq != 0 {
 			t.bySeq[d.Seq] = i
 		}
@@ -34,5 +34,6 @@ func (t *timeline) resolve(d *told, at time.Time, revision event.Revision) {
 		state = failedState(d.Error, "") + ", given" + by
 	}
 	t.finish(i, at, state)
-	t.items[i].blocks, t.items[i].revision = false, revision
+	t.Items[i].keep(d)
+	t.Items[i].Blocks, t.Items[i].revision = false, revision
 }

@@ -1,34 +1,25 @@
-package main
+package explain
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
-	"unicode"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
 
-// pause is the pause that lasts, as the history has it.
-type pause struct {
+// Pause is the current pause of a run, as the history has it.
+type Pause struct {
 	At       time.Time       `json:"at"`
 	Revision event.Revision  `json:"revision"`
 	Reason   string          `json:"reason,omitempty"`
 	Details  json.RawMessage `json:"details,omitempty"`
 
 	signals map[string]event.Revision // the last of each name that came before
-}
-
-// pausedRunJSON is a run as JSON, and why it is paused.
-type pausedRunJSON struct {
-	runJSON
-	Pause *pause `json:"pause,omitempty"`
 }
 
 // pauseDetails are the fields of all kinds of pause details: workflows.Divergence, a panic
@@ -40,41 +31,41 @@ type pauseDetails struct {
 	Reason, Signal  string
 }
 
-type blockedStep struct {
+// BlockedStep is a failed step that has paused its run.
+type BlockedStep struct {
 	Seq   uint64
 	Name  string
 	Error *workflows.Error
 }
 
+const fixFirst = "fix the code, then: "
+
 // whichRevision says where the revisions of a run stand.
 const whichRevision = "to find N: edri workflow history "
 
-// shellWord is an id as a shell takes it.
-func shellWord(id string) string {
-	plain := func(r rune) bool {
-		return unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("-_./:@%+=,", r)
-	}
-	id = printable(id)
-	if id != "" && id[0] != '-' && strings.IndexFunc(id, func(r rune) bool { return !plain(r) }) < 0 {
-		return id
-	}
-	return "'" + strings.ReplaceAll(id, "'", `'\''`) + "'"
+// Diagnosis says why a run is paused, and how it can go on.
+type Diagnosis struct {
+	Facts Facts // the first is "why"
+	Next  []string
+	Steps []BlockedStep
+	// ByCode is true if the workflow's code must change before the run can go on.
+	ByCode bool
 }
 
-// writePause writes why a run is paused, and how it can go on.
-func writePause(out *bytes.Buffer, r client.Run, p *pause) {
+// Diagnose explains the pause of r.
+func (p *Pause) Diagnose(r client.Run) Diagnosis {
 	var d pauseDetails
-	var steps []blockedStep
+	var steps []BlockedStep
 	if json.Unmarshal(p.Details, &d) != nil && json.Unmarshal(p.Details, &steps) != nil {
 		d, steps = pauseDetails{}, nil // shown as they are
 	}
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	row := func(name, text string) { fmt.Fprintf(table, "  %s\t%s\n", name, printable(text)) }
+	var facts Facts
+	row := func(name, text string) { facts = append(facts, Fact{name, text}) }
 	why := func(text string) { row("why", p.Reason+": "+text) }
-	id := shellWord(r.ID)
+	id := ShellWord(r.ID)
 	next := []string{"edri workflow resume " + id}
 	mend := func(reset, point string) {
-		next[0] = "fix the code, then: " + next[0]
+		next[0] = fixFirst + next[0]
 		if point != "" {
 			next = append(next, fmt.Sprintf("or run it again from %s: edri workflow reset %s --revision %s", reset, id, point))
 			if point == "N" {
@@ -82,7 +73,6 @@ func writePause(out *bytes.Buffer, r client.Run, p *pause) {
 			}
 		}
 	}
-	out.WriteString("\npaused\n")
 	switch {
 	case len(steps) > 0:
 		row("why", p.Reason)
@@ -91,7 +81,7 @@ func writePause(out *bytes.Buffer, r client.Run, p *pause) {
 		}
 		next = []string{
 			"retry the step: edri workflow retry " + id,
-			fmt.Sprintf("or give its result yourself: edri workflow complete %s --step %s --seq %d --result JSON", id, shellWord(steps[0].Name), steps[0].Seq),
+			fmt.Sprintf("or give its result yourself: edri workflow complete %s --step %s --seq %d --result JSON", id, ShellWord(steps[0].Name), steps[0].Seq),
 			fmt.Sprintf("or restart the run from before the step: edri workflow reset %s --seq %d", id, steps[0].Seq),
 		}
 	case d.Recorded != "" || d.Asked != "":
@@ -108,7 +98,7 @@ func writePause(out *bytes.Buffer, r client.Run, p *pause) {
 		mend("an earlier point", "N")
 	case d.Signal != "":
 		why(d.Reason)
-		next[0] = "fix the code, then: " + next[0]
+		next[0] = fixFirst + next[0]
 		// As a rule that one, as the code takes them as they come.
 		if last := p.signals[d.Signal]; revisionBefore(r.History, last) != "" {
 			row("event", fmt.Sprint(last))
@@ -121,13 +111,10 @@ func writePause(out *bytes.Buffer, r client.Run, p *pause) {
 	default:
 		row("why", cmp.Or(p.Reason, "by request"))
 		if len(p.Details) > 0 {
-			row("details", preview(p.Details))
+			row("details", Preview(p.Details))
 		}
 	}
-	for i, line := range next {
-		row([]string{"next", ""}[min(i, 1)], line)
-	}
-	_ = table.Flush() // into memory
+	return Diagnosis{Facts: facts, Next: next, Steps: steps, ByCode: strings.HasPrefix(next[0], fixFirst)}
 }
 
 func failedBy(e *workflows.Error) string {

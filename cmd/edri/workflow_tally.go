@@ -1,0 +1,35 @@
+package main
+
+import (
+	"fmt"
+	"io"
+)
+
+// tally counts the results of a change of many runs.
+type tally struct{ done, skipped, failed int }
+
+func (t *tally) add(r changedJSON) {
+	switch {
+	case r.Error != "":
+		t.failed++
+	case r.Skipped != "":
+		t.skipped++
+	default:
+		t.done++
+	}
+}
+
+// report prints the counts, or returns them as an error if a change failed.
+func (t *tally) report(to io.Writer) error {
+	switch {
+	case t.failed > 0 && t.skipped > 0:
+		return fmt.Errorf("%d succeeded, %d failed, %d skipped", t.done, t.failed, t.skipped)
+	case t.failed > 0:
+		return fmt.Errorf("%d succeeded, %d failed", t.done, t.failed)
+	case t.skipped > 0:
+		fmt.Fprintf(to, "done with %d, skipped %d\n", t.done, t.skipped)
+	default:
+		fmt.Fprintf(to, "done with %d\n", t.done)
+	}
+	return nil
+}

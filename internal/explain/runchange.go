@@ -1,0 +1,75 @@
+package explain
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+// SkippedError says that a run which matches a filter needs no change. It is no failure: a filter finds
+// changed runs again, and a run can end after it was listed.
+type SkippedError struct{ Why string }
+
+// Error implements error.
+func (e *SkippedError) Error() string { return e.Why }
+
+// SkipIfNeedless returns a SkippedError if the run refused a change that it does not need. Otherwise it
+// returns refusal, which may be nil. needless says why a run does not need the change, or returns "". It
+// may be nil too.
+func SkipIfNeedless(ctx context.Context, c *client.Client, run client.RunID, refusal error, needless func(client.Run) string) error {
+	if refusal == nil {
+		return nil
+	}
+	switch event.CodeOf(refusal) {
+	case event.CodeRunEnded:
+		return &SkippedError{"it has ended"}
+	case event.CodeCheckFailed, event.CodeNotFound: // these have several causes, so ask the run
+	default:
+		return refusal
+	}
+	r, err := c.Run(ctx, run, client.Linearizable)
+	if event.CodeOf(err) == event.CodeNotFound {
+		return &SkippedError{"it is forgotten"}
+	}
+	if err == nil && needless != nil {
+		if why := needless(r); why != "" {
+			return &SkippedError{why}
+		}
+	}
+	return refusal
+}
+
+// Replaced names the run that has taken the place of r, or returns "".
+func Replaced(r client.Run) string {
+	if r.Next == 0 {
+		return ""
+	}
+	return RunName(client.RunID{ID: r.ID, Number: r.Next}) + " has replaced it"
+}
+
+// NeedsNoRetry returns why r needs no retry, or "".
+func NeedsNoRetry(r client.Run) string {
+	if r.Next == 0 && r.Status != workflows.Failed && !r.Paused {
+		return "it has not failed and is not paused"
+	}
+	return Replaced(r)
+}
+
+// RunName is ID/NUMBER.
+func RunName(r client.RunID) string { return fmt.Sprintf("%s/%d", Printable(r.ID), r.Number) }
+
+// Retry retries the failed steps of a run, or only the steps with one name. A paused run goes on. A
+// failed run is replaced, and Retry returns the new run. Otherwise it returns the zero RunID.
+func Retry(ctx context.Context, c *client.Client, run client.RunID, step, note string) (client.RunID, error) {
+	r, err := c.Run(ctx, run, client.Linearizable)
+	if err != nil {
+		return client.RunID{}, err
+	}
+	if r.Status != workflows.Failed && step == "" {
+		return client.RunID{}, c.RetryRun(ctx, run, note)
+	}
+	return c.RetryFailedRun(ctx, r.RunID, step, note)
+}
