@@ -119,8 +119,13 @@ func (c *Client) BucketInfo(ctx context.Context, name string, o KeyReadOptions) 
 // Buckets returns the buckets whose names begin with prefix, in the order of their names'
 // bytes. The sequence ends after the first error.
 func (c *Client) Buckets(ctx context.Context, prefix string, o KeyReadOptions) iter.Seq2[BucketInfo, error] {
+	return c.BucketsAfter(ctx, prefix, "", o)
+}
+
+// BucketsAfter is like Buckets, but returns only names that sort behind after.
+func (c *Client) BucketsAfter(ctx context.Context, prefix, after string, o KeyReadOptions) iter.Seq2[BucketInfo, error] {
 	return func(yield func(BucketInfo, error) bool) {
-		request := &edriv1.ListBucketsRequest{Prefix: prefix, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
+		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
 		for more := true; more; {
 			var page *edriv1.ListBucketsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {

@@ -38,8 +38,13 @@ type Attempt struct {
 // DeadLetters returns a subscription's dead letters, in the order of positions. The
 // sequence ends after the first error.
 func (c *Client) DeadLetters(ctx context.Context, subscription string, consistency Consistency) iter.Seq2[DeadLetter, error] {
+	return c.DeadLettersAfter(ctx, subscription, 0, consistency)
+}
+
+// DeadLettersAfter is like DeadLetters, but returns only positions above after.
+func (c *Client) DeadLettersAfter(ctx context.Context, subscription string, after event.Position, consistency Consistency) iter.Seq2[DeadLetter, error] {
 	return func(yield func(DeadLetter, error) bool) {
-		request := &edriv1.ListDeadRequest{Subscription: subscription, Consistency: consistency.wire()}
+		request := &edriv1.ListDeadRequest{Subscription: subscription, After: uint64(after), Consistency: consistency.wire()}
 		for more := true; more; {
 			var page *edriv1.ListDeadResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {

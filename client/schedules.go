@@ -209,8 +209,13 @@ func (c *Client) schedule(ctx context.Context, name string, consistency Consiste
 // Schedules returns the schedules whose names begin with prefix, in the order of their
 // names' bytes. The sequence ends after the first error.
 func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consistency) iter.Seq2[Schedule, error] {
+	return c.SchedulesAfter(ctx, prefix, "", consistency)
+}
+
+// SchedulesAfter is like Schedules, but returns only names that sort behind after.
+func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[Schedule, error] {
 	return func(yield func(Schedule, error) bool) {
-		request := &edriv1.ListSchedulesRequest{Prefix: prefix, Consistency: consistency.wire()}
+		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}
 		for more := true; more; {
 			var page *edriv1.ListSchedulesResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {

@@ -257,8 +257,13 @@ func (c *Client) getSubscription(ctx context.Context, request *edriv1.GetSubscri
 // Subscriptions returns the subscriptions whose names begin with prefix, in the order
 // of their names' bytes. The sequence ends after the first error.
 func (c *Client) Subscriptions(ctx context.Context, prefix string, consistency Consistency) iter.Seq2[SubscriptionInfo, error] {
+	return c.SubscriptionsAfter(ctx, prefix, "", consistency)
+}
+
+// SubscriptionsAfter is like Subscriptions, but returns only names that sort behind after.
+func (c *Client) SubscriptionsAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[SubscriptionInfo, error] {
 	return func(yield func(SubscriptionInfo, error) bool) {
-		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, Consistency: consistency.wire()}
+		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}
 		for more := true; more; {
 			var page *edriv1.ListSubscriptionsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) error {

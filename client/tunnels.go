@@ -47,8 +47,13 @@ type TunnelDirection struct {
 // Tunnels yields the open tunnels whose opening events the client may read, the oldest first. With ended,
 // it also yields the tunnels that have ended in the last hour. The sequence ends with an error.
 func (c *Client) Tunnels(ctx context.Context, ended bool) iter.Seq2[TunnelInfo, error] {
+	return c.TunnelsAfter(ctx, 0, ended)
+}
+
+// TunnelsAfter is like Tunnels, but returns only IDs above after.
+func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended bool) iter.Seq2[TunnelInfo, error] {
 	return func(yield func(TunnelInfo, error) bool) {
-		for request := (&edriv1.ListTunnelsRequest{Ended: ended}); ; {
+		for request := (&edriv1.ListTunnelsRequest{After: uint64(after), Ended: ended}); ; {
 			var page *edriv1.ListTunnelsResponse
 			err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
 				page, err = tunnelsList.call(ctx, n, request)
