@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/workflows/engine"
 )
 
 func init() {
@@ -33,7 +34,13 @@ func (s *service) listVersions(ctx context.Context, f *wire.Frame[edriv1.ListVer
 	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	list, more, err := s.cfg.Workflows.VersionsOf(v, m.Workflow)
+	var list []engine.Versions
+	var more bool
+	if m.WorkersOnly {
+		list, err = s.cfg.Workflows.WorkersOf(v, m.Workflow)
+	} else {
+		list, more, err = s.cfg.Workflows.VersionsOf(v, m.Workflow)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
 )
 
 const (
@@ -40,9 +41,23 @@ type VersionUse struct {
 
 // WorkflowVersions returns the versions of a workflow, or of all workflows if the name is empty.
 func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]WorkflowVersions, error) {
+	return c.listVersions(ctx, &edriv1.ListVersionsRequest{Workflow: workflow})
+}
+
+// WorkflowWorkers is like WorkflowVersions, but counts only the workers. So it is quick however many
+// runs are open. It may leave out versions that only runs use.
+func (c *Client) WorkflowWorkers(ctx context.Context, workflow string) ([]WorkflowVersions, error) {
+	list, err := c.listVersions(ctx, &edriv1.ListVersionsRequest{Workflow: workflow, WorkersOnly: true})
+	if event.CodeOf(err) == event.CodeInvalid { // a node of an earlier release always counts the runs
+		return c.WorkflowVersions(ctx, workflow)
+	}
+	return list, err
+}
+
+func (c *Client) listVersions(ctx context.Context, request *edriv1.ListVersionsRequest) ([]WorkflowVersions, error) {
 	var m *edriv1.ListVersionsResponse
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsListVersions.call(ctx, n, &edriv1.ListVersionsRequest{Workflow: workflow})
+		response, err := workflowsListVersions.call(ctx, n, request)
 		if err == nil {
 			m = response
 		}

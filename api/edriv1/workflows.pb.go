@@ -164,7 +164,9 @@ func (x *ListWorkflowsResponse) GetWorkflows() []*DefineWorkflow {
 type ListVersionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty: all workflows.
-	Workflow      string `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	Workflow string `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// Count no runs, so that the answer takes the same time however many there are.
+	WorkersOnly   bool `protobuf:"varint,2,opt,name=workers_only,json=workersOnly,proto3" json:"workers_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -204,6 +206,13 @@ func (x *ListVersionsRequest) GetWorkflow() string {
 		return x.Workflow
 	}
 	return ""
+}
+
+func (x *ListVersionsRequest) GetWorkersOnly() bool {
+	if x != nil {
+		return x.WorkersOnly
+	}
+	return false
 }
 
 type ListVersionsResponse struct {
@@ -2772,9 +2781,10 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x16edriv1/workflows.proto\x12\aedri.v1\x1a\x15edriv1/workflow.proto\x1a\x11edriv1/edri.proto\"\x16\n" +
 	"\x14ListWorkflowsRequest\"N\n" +
 	"\x15ListWorkflowsResponse\x125\n" +
-	"\tworkflows\x18\x01 \x03(\v2\x17.edri.v1.DefineWorkflowR\tworkflows\"1\n" +
+	"\tworkflows\x18\x01 \x03(\v2\x17.edri.v1.DefineWorkflowR\tworkflows\"T\n" +
 	"\x13ListVersionsRequest\x12\x1a\n" +
-	"\bworkflow\x18\x01 \x01(\tR\bworkflow\"c\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12!\n" +
+	"\fworkers_only\x18\x02 \x01(\bR\vworkersOnly\"c\n" +
 	"\x14ListVersionsResponse\x127\n" +
 	"\tworkflows\x18\x01 \x03(\v2\x19.edri.v1.WorkflowVersionsR\tworkflows\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\"\x84\x01\n" +

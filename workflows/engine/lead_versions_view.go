@@ -56,6 +56,16 @@ func viewNewRuns(v *core.View, typ []byte) (newRuns, error) {
 // their names. It counts the 100,000 runs under way that were started last; more says that there
 // are others. Only the leader knows of workers: elsewhere it is not_leader.
 func (e *Engine) VersionsOf(v *core.View, name string) (list []Versions, more bool, err error) {
+	return e.versionsOf(v, name, true)
+}
+
+// WorkersOf is like VersionsOf, but counts no runs. So it leaves out versions that only runs use.
+func (e *Engine) WorkersOf(v *core.View, name string) ([]Versions, error) {
+	list, _, err := e.versionsOf(v, name, false)
+	return list, err
+}
+
+func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []Versions, more bool, err error) {
 	d, err := e.leader()
 	if err != nil {
 		return nil, false, err
@@ -95,10 +105,12 @@ func (e *Engine) VersionsOf(v *core.View, name string) (list []Versions, more bo
 	if name != "" && len(list) == 0 {
 		return nil, false, unknownWorkflow([]byte(name))
 	}
-	if more, err = countRunning(v, get); err != nil {
-		return nil, false, err
+	if countRuns {
+		if more, err = countRunning(v, get); err != nil {
+			return nil, false, err
+		}
 	}
-	d.countWaiting(get)
+	d.countWaiting(get, countRuns)
 	for i := range list {
 		versions := found[list[i].Workflow]
 		for _, version := range slices.Backward(slices.Sorted(maps.Keys(versions))) {
@@ -126,14 +138,17 @@ func countRunning(v *core.View, get func(workflows.Workflow) *Version) (more boo
 	return false, it.Err()
 }
 
-// countWaiting counts workers, and the runs that have none.
-func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version) {
+// countWaiting counts workers and, with countRuns, the runs that have none.
+func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRuns bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for typ, s := range d.versions.of {
 		for version, workers := range s.workers {
 			get(workflows.Workflow{Type: typ, Version: version}).Workers = workers
 		}
+	}
+	if !countRuns {
+		return
 	}
 	for _, t := range d.tasks {
 		if d.waits(t) {
