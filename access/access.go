@@ -160,8 +160,8 @@ func (k *known) combine() {
 func (k *known) rightsOf(roles []string) *Rights {
 	r := &Rights{everything: slices.Contains(roles, Admin)}
 	for _, name := range roles {
-		if m := k.roles[name]; m != nil {
-			r.roles = append(r.roles, m)
+		if m, ok := k.roles[name]; ok {
+			r.roles, r.roleNames = append(r.roles, m), append(r.roleNames, name)
 		}
 	}
 	return r

@@ -16,7 +16,21 @@ const ownStreamPrefix = "edri/"
 type Rights struct {
 	everything bool
 	roles      []matcher
+	roleNames  []string
 	meters     []*Meter
+}
+
+// RightsOf returns the rights that some grants give.
+func RightsOf(grants []Grant) *Rights { return &Rights{roles: []matcher{compile(grants)}} }
+
+// Roles returns the roles that give the rights, in the order of their names. Nobody may change their grants.
+func (r *Rights) Roles() []Role {
+	var list []Role
+	for i, name := range r.roleNames {
+		list = append(list, Role{Name: name, Grants: r.roles[i].grants})
+	}
+	slices.SortFunc(list, byName)
+	return slices.CompactFunc(list, func(a, b Role) bool { return a.Name == b.Name })
 }
 
 // Everything reports whether all is allowed.
@@ -53,7 +67,7 @@ func (r *Rights) Allows(right core.Right) bool {
 	}
 	place, known := places[action{right.Verb, right.Object}]
 	for _, m := range r.roles {
-		if known && m[place].allow(right.Name, under) {
+		if known && m.names[place].allow(right.Name, under) {
 			return true
 		}
 	}
@@ -78,7 +92,10 @@ var places = func() map[action]int {
 }()
 
 // matcher is a role in the form in which it is asked.
-type matcher []names
+type matcher struct {
+	grants []Grant
+	names  []names // by places
+}
 
 // names are those of one verb and object.
 type names struct {
@@ -90,7 +107,7 @@ type names struct {
 
 // compile returns the matcher of a role.
 func compile(grants []Grant) matcher {
-	m := make(matcher, len(places))
+	m := matcher{grants, make([]names, len(places))}
 	for _, g := range grants {
 		for _, verb := range g.May {
 			for object, list := range g.Names {
@@ -101,8 +118,8 @@ func compile(grants []Grant) matcher {
 			}
 		}
 	}
-	for i := range m {
-		n := &m[i]
+	for i := range m.names {
+		n := &m.names[i]
 		slices.Sort(n.begin)
 		kept := n.begin[:0]
 		for _, begin := range n.begin {
@@ -120,7 +137,7 @@ func (m matcher) add(w action, list []string) {
 	if !known {
 		return
 	}
-	n := &m[place]
+	n := &m.names[place]
 	for _, name := range list {
 		if begin, any := strings.CutSuffix(name, "*"); any {
 			n.begin = append(n.begin, begin)

@@ -107,7 +107,7 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 	}
 	limit, _ := decodeLimit(o.grants) // it does not look into it either
 	note(tx, func(next *known) {
-		next.roles, next.rights = with(next.roles, o.name, m, m != nil), nil
+		next.roles, next.rights = with(next.roles, o.name, m, m.names != nil), nil
 		next.meters = with(next.meters, o.name, newMeter(o.name, limit), !o.delete && limit != Limit{})
 	})
 	return nil, auditRole(tx, o)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -206,7 +207,7 @@ func (c caller) mayCall() *event.Error {
 	switch g := c.grants(); {
 	case c.principal != Local && c.rights.Outdated():
 		return event.Errorf(event.CodeUnavailable, "this node has lost contact with the leader and cannot check rights; try another node")
-	case g == nil || !nothing(g):
+	case g == nil || !nothing(g), c.principal != Anonymous && c.path == edriv1connect.InspectWhoAmIProcedure:
 		return nil
 	case c.principal == Anonymous:
 		return event.Errorf(event.CodeUnauthenticated, "this cluster serves only callers with a token, or a certificate of an authority that this node trusts; "+

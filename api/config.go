@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/registry"
@@ -39,6 +40,8 @@ type Config struct {
 	Links Links
 	// Tunnels is the node's state machine and relay of tunnels; nil: they are not served.
 	Tunnels *tunnels.Tunnels
+	// Rates returns the node's samples of the last hour; nil: it has none.
+	Rates func() []*edriv1.RateSample
 	// Limits are the node's; they bound the size of requests. Default:
 	// event.DefaultLimits.
 	Limits event.Limits

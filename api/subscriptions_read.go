@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -39,10 +40,7 @@ func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetS
 	if err := mayGetSubscription(callerOf(ctx), request); err != nil {
 		return nil, err
 	}
-	if !request.Backlog {
-		return s.subscription(request.Name)
-	}
-	if request.Pending > router.MaxPendingListed {
+	if request.Backlog && request.Pending > router.MaxPendingListed {
 		return nil, event.Errorf(event.CodeInvalid, "pending %d: at most %d events at a time", request.Pending, router.MaxPendingListed)
 	}
 	v := s.cfg.Node.View()
@@ -51,15 +49,38 @@ func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetS
 	if err != nil {
 		return nil, err
 	}
-	backlog, err := s.cfg.Router.BacklogOf(v, request.Name, int(request.Pending))
+	m, err := s.subscriptionMessage(v, &info)
 	if err != nil {
 		return nil, err
 	}
-	m, err := s.subscriptionMessage(v, &info)
-	if err == nil {
+	if callerOf(ctx).may(core.Read, core.Subscriptions, request.Name) {
+		addLastFailure(m, &info)
+	}
+	if request.Backlog {
+		backlog, err := s.cfg.Router.BacklogOf(v, request.Name, int(request.Pending))
+		if err != nil {
+			return nil, err
+		}
 		m.Backlog = backlogMessage(&backlog)
 	}
-	return m, err
+	return m, nil
+}
+
+// addLastFailure is for callers who may read the subscription: a reason may quote an event.
+func addLastFailure(m *edriv1.Subscription, i *router.Info) {
+	if i.LastFailed != 0 {
+		m.LastFailure, m.LastFailed = shortAttempt(i.LastFailure), uint64(i.LastFailed)
+	}
+}
+
+// maxShortReason is how many bytes of a reason stand in lists.
+const maxShortReason = 512
+
+func shortAttempt(a router.Attempt) *edriv1.Attempt {
+	if len(a.Reason) > maxShortReason {
+		a.Reason = strings.ToValidUTF8(a.Reason[:maxShortReason-len("…")], "") + "…"
+	}
+	return &edriv1.Attempt{Stamp: a.Stamp, Reason: a.Reason}
 }
 
 // mayGetSubscription lets a caller who may define a subscription see it too, but for its backlog. That
@@ -114,6 +135,7 @@ func (s *service) listSubscriptions(ctx context.Context, f *wire.Frame[edriv1.Li
 		if err != nil {
 			return nil, err
 		}
+		addLastFailure(m, &infos[i])
 		response.Subscriptions = append(response.Subscriptions, m)
 	}
 	return response, nil

@@ -179,6 +179,9 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		ScheduledFor: d.Scheduled,
 	}
 	m.AwaitedSignals = r.Signals
+	if f := d.Failing; f.Seq != 0 {
+		m.Failing = &edriv1.FailingStep{Seq: f.Seq, Name: f.Name, Attempts: uint32(f.Attempts), Error: f.Error}
+	}
 	if r.First != r.Number {
 		m.First = r.First
 	}

@@ -171,17 +171,22 @@ func (r Role) message() *edriv1.Role {
 	return m
 }
 
+func grantsOf(list []*edriv1.Grant) (grants []Grant) {
+	for _, g := range list {
+		grant := Grant{May: g.May, Names: map[string][]string{}}
+		for _, n := range g.Names {
+			grant.Names[n.Object] = n.Names
+		}
+		grants = append(grants, grant)
+	}
+	return grants
+}
+
 func newAccessList(m *edriv1.ListAccessResponse) AccessList {
 	list := AccessList{Bindings: map[string][]string{}}
 	for _, r := range m.Roles {
 		role := Role{Name: r.Name, ReadyMade: r.ReadyMade, Limit: RoleLimit{r.Limit.GetRequests(), r.Limit.GetBytes()}}
-		for _, g := range r.Grants {
-			grant := Grant{May: g.May, Names: map[string][]string{}}
-			for _, n := range g.Names {
-				grant.Names[n.Object] = n.Names
-			}
-			role.Grants = append(role.Grants, grant)
-		}
+		role.Grants = grantsOf(r.Grants)
 		list.Roles = append(list.Roles, role)
 	}
 	for _, b := range m.Bindings {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ops"
 )
 
 // Backlog describes the unfinished events of a subscription.
@@ -46,6 +47,21 @@ func (c *Client) SubscriptionBacklog(ctx context.Context, name string, pending i
 	return c.getSubscription(ctx, &edriv1.GetSubscriptionRequest{
 		Name: name, Consistency: consistency.wire(), Backlog: true, Pending: uint32(pending),
 	})
+}
+
+// RetryPending ends the backoff of a pending event, so that it is delivered again at once. The error is
+// not_found if the event is not pending, and check_failed if it does not wait for a retry.
+func (c *Client) RetryPending(ctx context.Context, subscription string, p event.Position) error {
+	_, err := c.commitOne(ctx, keyOp(ops.ChangePending, &edriv1.ChangePending{Subscription: subscription, Position: uint64(p)}))
+	return err
+}
+
+// SkipPending finishes a pending event without handling it. An event in the dead-letter stream records
+// the reason. If a member has the event, its settlement fails with all its effects. The error is
+// not_found if the event is not pending.
+func (c *Client) SkipPending(ctx context.Context, subscription string, p event.Position, reason string) error {
+	_, err := c.commitOne(ctx, keyOp(ops.ChangePending, &edriv1.ChangePending{Subscription: subscription, Position: uint64(p), Skip: true, Reason: reason}))
+	return err
 }
 
 const maxPendingListed = 1000

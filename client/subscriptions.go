@@ -58,6 +58,11 @@ type SubscriptionInfo struct {
 	// TargetError says why the leader cannot hand events to the Target at present; empty: it can.
 	TargetError string
 
+	// LastFailure is the latest failed attempt at a pending event or at the last dead letter, with the
+	// beginning of its reason. LastFailed is the position of that event; 0: there is none.
+	LastFailure Attempt
+	LastFailed  event.Position
+
 	// Backlog is set only by SubscriptionBacklog.
 	Backlog *Backlog
 }

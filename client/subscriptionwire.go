@@ -68,6 +68,9 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 		Members:        int(m.Members), InFlight: int(m.InFlight), Matched: event.Position(m.Matched),
 		Blocked: m.Blocked, BlockingKey: m.BlockingKey, Warnings: m.Warnings, TargetError: m.TargetError,
 	}
+	if f := m.LastFailure; f != nil {
+		info.LastFailure, info.LastFailed = Attempt{Stamp: timeOf(f.Stamp), Reason: f.Reason}, event.Position(m.LastFailed)
+	}
 	if m.Backlog != nil {
 		info.Backlog = newBacklog(m.Backlog)
 	}

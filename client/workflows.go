@@ -114,6 +114,13 @@ func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
 	return err
 }
 
+// RetryStep ends the backoff of a failed step, so that its next attempt begins at once. With seq 0
+// it does so for all steps of the run. The error is check_failed if no such step waits.
+func (c *Client) RetryStep(ctx context.Context, run RunID, seq uint64) error {
+	_, err := c.commitOne(ctx, keyOp(ops.RetryStep, &edriv1.RetryStep{Id: run.ID, Number: run.Number, Seq: seq}))
+	return err
+}
+
 // DeleteRun deletes a run that has ended. Its history stays as long as retention keeps it.
 func (c *Client) DeleteRun(ctx context.Context, run RunID) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DeleteRun, &edriv1.DeleteRun{Id: run.ID, Number: run.Number}))

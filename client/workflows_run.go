@@ -45,6 +45,16 @@ type Run struct {
 	Signals []string
 	// Workers is how many workers have its code; nil: the leader was not asked, or does not say.
 	Workers *int
+	// Failing is the first step that is being retried or blocks the run; nil: none.
+	Failing *FailingStep
+}
+
+// FailingStep is a step whose last attempt has failed.
+type FailingStep struct {
+	Seq      uint64
+	Name     string
+	Attempts int
+	Error    string // TYPE: MESSAGE, cut after 300 bytes
 }
 
 // OpenItem is something that a run waits for.
@@ -81,6 +91,9 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		History: rangesOf(m.History), ScheduledFor: timeOf(m.ScheduledFor),
 	}
 	r.Signals = m.AwaitedSignals
+	if f := m.Failing; f != nil {
+		r.Failing = &FailingStep{Seq: f.Seq, Name: f.Name, Attempts: int(f.Attempts), Error: f.Error}
+	}
 	if m.Workers != nil {
 		n := int(*m.Workers)
 		r.Workers = &n

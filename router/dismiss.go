@@ -40,16 +40,19 @@ func decodeDismiss(b []byte) (dismissOp, error) {
 	return o, f.Err()
 }
 
-func checkDismiss(o dismissOp) error {
+func checkDismiss(o dismissOp) error { return checkExcuse(o.name, o.reason) }
+
+// checkExcuse checks an operation by which events go unhandled.
+func checkExcuse(name, reason []byte) error {
 	switch {
-	case len(bytes.TrimSpace(o.reason)) == 0:
+	case len(bytes.TrimSpace(reason)) == 0:
 		return event.Errorf(event.CodeInvalid, "reason: is missing; it says why nobody has to handle the events")
-	case len(o.reason) > maxReasonBytes:
-		return event.TooLarge("reason in bytes", int64(len(o.reason)), maxReasonBytes)
-	case !utf8.Valid(o.reason):
+	case len(reason) > maxReasonBytes:
+		return event.TooLarge("reason in bytes", int64(len(reason)), maxReasonBytes)
+	case !utf8.Valid(reason):
 		return event.Errorf(event.CodeInvalid, "reason: is not UTF-8")
 	}
-	return checkName(o.name)
+	return checkName(name)
 }
 
 // dismiss executes dismiss: dead letters go for good, and an event tells why. The events that

@@ -57,6 +57,14 @@ func (f failures) all() []failure {
 	return list
 }
 
+// last returns the last failure, zero if there is none. The reason aliases f.
+func (f failures) last() (stamp int64, reason []byte) {
+	for r := wire.ReadRow(f.list); r.More(); {
+		stamp, reason = int64(r.Uvarint()), r.Text()
+	}
+	return stamp, reason
+}
+
 // with returns the failures and one more. They do not alias f.
 func (f failures) with(stamp int64, reason []byte) failures {
 	list := append(f.all(), failure{stamp: stamp, reason: cutReason(reason)})

@@ -93,6 +93,7 @@ func (r *Router) StateMachine() core.StateMachine {
 func (r *Router) observe(index uint64, notes []any) {
 	r.waiting.wake(notes)
 	r.tellChange(notes)
+	r.counts.observe(notes)
 	if slices.ContainsFunc(notes, func(n any) bool { _, ok := n.(noteTarget); return ok }) {
 		r.tellTargets()
 	}

@@ -16,6 +16,10 @@ type Info struct {
 	Live Live
 	// BlockingKey is the ordering key of the oldest pending event.
 	BlockingKey string
+	// LastFailure is the latest failed attempt at a pending event or at the last dead letter. LastFailed is
+	// that event; 0: there is none.
+	LastFailure Attempt
+	LastFailed  event.Position
 }
 
 // Live is how a subscription is in the leader's memory.
@@ -63,16 +67,13 @@ func (r *Router) List(v *core.View, prefix, after string, limit int) (list []Inf
 
 func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 	info := Info{Subscription: s, Live: r.live(s.Config.Name)}
-	for p, err := range PendingOf(v, s.Generation) {
-		if err != nil {
-			return info, err
-		}
-		if info.Pending == 0 {
-			info.Oldest = p.Position
-		}
-		info.Pending++
+	err := info.addPending(v)
+	if err == nil {
+		err = info.addLastDead(v)
 	}
-	var err error
+	if err != nil {
+		return info, err
+	}
 	if info.Dead, err = DeadCount(v, s.ID, maxDeadCount); err != nil || info.Oldest == 0 {
 		return info, err
 	}
@@ -86,6 +87,42 @@ func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 	h, err := event.ScanHeader(rec.Event)
 	info.OldestStamp, info.BlockingKey = rec.Stamp, string(parseOrderKey(s.Config.OrderingKey).of(&rec, &h))
 	return info, err
+}
+
+func (i *Info) addPending(v *core.View) error {
+	it := v.Scan(machineName, eventKey(kindPending, i.Generation, 0), eventsEnd(kindPending, i.Generation), false)
+	defer it.Close()
+	for it.Next() {
+		if !isPending(it.Value()) {
+			continue
+		}
+		p, err := parsePending(it.Value())
+		if err != nil {
+			return err
+		}
+		if i.Pending++; i.Pending == 1 {
+			i.Oldest = positionOf(it.Key())
+		}
+		i.addFailures(positionOf(it.Key()), p.failures)
+	}
+	return it.Err()
+}
+
+func (i *Info) addLastDead(v *core.View) error {
+	it := v.Scan(machineName, eventKey(kindDead, i.ID, 0), eventsEnd(kindDead, i.ID), true)
+	defer it.Close()
+	if !it.Next() {
+		return it.Err()
+	}
+	d, err := parseDead(it.Value())
+	i.addFailures(positionOf(it.Key()), d.failures)
+	return err
+}
+
+func (i *Info) addFailures(p event.Position, f failures) {
+	if stamp, reason := f.last(); f.count > 0 && stamp >= i.LastFailure.Stamp {
+		i.LastFailure, i.LastFailed = Attempt{stamp, string(reason)}, p
+	}
 }
 
 func (r *Router) live(name string) Live {

@@ -184,9 +184,7 @@ func (d *dispatcher) lost(q *queue, from, to event.Position) {
 		if !gone(p) {
 			continue
 		}
-		if it.state == stateLeased && it.lease.member != nil {
-			it.lease.member.lose(Held{p, q.tokenOf(it).appendTo(nil)})
-		}
+		q.revoke(it)
 		q.done(p)
 	}
 	if q.position(d.live) < to {

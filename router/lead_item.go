@@ -61,6 +61,13 @@ func (q *queue) put(it *item, s state) {
 	}
 }
 
+// revoke tells the member that has an event to stop. The item may be nil.
+func (q *queue) revoke(it *item) {
+	if it != nil && it.state == stateLeased && it.lease.member != nil {
+		it.lease.member.lose(Held{it.position, q.tokenOf(it).appendTo(nil)})
+	}
+}
+
 // done forgets an event.
 func (q *queue) done(p event.Position) {
 	it := q.open[p]

@@ -25,6 +25,10 @@ func (d *dispatcher) note(notes []any) error {
 				q.done(n.position)
 				d.enqueue(q)
 			}
+		case noteSkipped:
+			if q := d.byGeneration[n.generation]; q != nil {
+				q.revoke(q.open[n.position])
+			}
 		case noteWaiting:
 			d.counts.settled(n.verb, false)
 			if q := d.byGeneration[n.generation]; q != nil {

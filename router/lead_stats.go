@@ -44,6 +44,8 @@ type counts struct {
 	verbs                    [len(Verbs)]atomic.Uint64
 	dead, ended, forgotten   atomic.Uint64
 	timers                   Timers
+	// Of the whole cluster, see Finished.
+	attempts, failed, givenUp atomic.Uint64
 }
 
 // Timers take the durations of deliveries on the leader. Each may be nil; none may block.
@@ -71,6 +73,30 @@ func (c *counts) took(it *item, verb int, now int64) {
 	if it != nil && it.delivered != 0 && c.timers.Attempt != nil {
 		c.timers.Attempt(verb, time.Duration(max(now-it.delivered, 0)))
 	}
+}
+
+// observe counts the attempts that a batch of entries has finished.
+func (c *counts) observe(notes []any) {
+	var done, failed, dead uint64
+	for _, n := range notes {
+		switch n := n.(type) {
+		case noteDone:
+			if done++; n.dead {
+				dead++
+			}
+		case noteWaiting:
+			failed++
+		}
+	}
+	c.attempts.Add(done + failed)
+	c.failed.Add(failed + dead)
+	c.givenUp.Add(dead)
+}
+
+// Finished counts the attempts whose ends this node has applied since its start, whichever node led.
+// failed are among the attempts, and dead among the failed.
+func (r *Router) Finished() (attempts, failed, dead uint64) {
+	return r.counts.attempts.Load(), r.counts.failed.Load(), r.counts.givenUp.Load()
 }
 
 func (c *counts) delivered(failedBefore int) {

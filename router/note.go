@@ -41,6 +41,12 @@ type noteDone struct {
 	barrier    uint64 // hash of the key whose later events the dead letter holds back, 0: none
 }
 
+// noteSkipped says that a person has skipped an event. Its noteDone follows.
+type noteSkipped struct {
+	generation uint64
+	position   event.Position
+}
+
 // noteWaiting says that an attempt failed, and when the next may be made; due 0: now.
 type noteWaiting struct {
 	generation uint64

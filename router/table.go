@@ -26,6 +26,8 @@ func (m *Machine) StateMachine() core.StateMachine {
 			Needs(func(o redriveOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.dismiss).Since(feature.Barriers).
 			Needs(func(o dismissOp) []core.Right { return on(core.Control, o.name) }),
+		core.Op(ops.ChangePending, "change_pending", decodeChangePending, checkChangePending, m.changePending).Since(feature.RetryNow).
+			Needs(func(o changePendingOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Settle, "settle", decodeSettle, checkSettle, m.settle).Spares().Alone(settlesAlone).
 			Needs(settles),
 		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(feature.IdempotencyKeys).Guards(m.passed),

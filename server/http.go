@@ -38,6 +38,7 @@ func (s *Server) openHTTP(hosts []string) error {
 		Types:       s.machines.Types,
 		Links:       s.connector,
 		Tunnels:     s.machines.Tunnels,
+		Rates:       s.rates.list,
 		Limits:      s.cfg.Limits,
 		Version:     ReadBuild().Version,
 		Registerer:  registry,

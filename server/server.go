@@ -90,6 +90,7 @@ type Server struct {
 	started atomic.Bool
 	failed  sync.Once
 	tasks   sync.WaitGroup
+	rates   rates
 }
 
 // New opens the ports and the data directory. Close or Run must follow.
@@ -228,6 +229,8 @@ func (s *Server) Run(ctx context.Context) error {
 		return errors.Join(err, s.stop(&runningManagers{stop: func() {}}))
 	}
 	s.tasks.Go(func() { s.watchReady(watched) })
+	s.tasks.Go(func() { s.sampleRates(watched) })
+	s.tasks.Go(func() { s.machines.Workflows.Count(watched, s.node.View) })
 	select {
 	case <-ctx.Done():
 		s.logger.Info("node stops", "reason", context.Cause(ctx))
@@ -356,6 +359,7 @@ func (s *Server) watchReady(ctx context.Context) {
 		err := s.node.Ready()
 		if ready := err == nil; ready != was {
 			was = ready
+			s.rates.begin(s.totals())
 			leader, _ := s.node.Leader()
 			if ready {
 				ticker.Reset(steadyInterval)

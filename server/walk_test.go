@@ -26,10 +26,12 @@ import (
 // are services with their procedures, operations of commits, and paths.
 var allowed = []struct{ role, follows, may string }{
 	{role: "nobody", may: `
+		Inspect: WhoAmI
 		Paths: GET/livez GET/readyz`},
 	{role: "any", follows: "nobody", may: `
 		Events: Read Tail Get ListStreams ListProducers
 		Cluster: Status
+		Inspect: Rates CountRuns Story
 		Requests: Attach
 		Subscriptions: List
 		Keys: ListBuckets
@@ -69,6 +71,7 @@ var allowed = []struct{ role, follows, may string }{
 		Schedules: Create Update Delete Pause Trigger Backfill StopBackfill
 		Workflows: Define SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription
+		Op: change_pending retry_step
 		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
 		Tunnels: Attach Close
 		Op: attach_tunnel close_tunnel
@@ -97,7 +100,7 @@ const onCall = `
 	Links: Get Pause Resume Skip
 	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
 	Tunnels: Get Close
-	Op: close_tunnel
+	Op: close_tunnel change_pending retry_step
 	Op: pause_subscription seek_subscription redrive dismiss pause_schedule trigger_schedule backfill_schedule stop_backfill
 	Op: set_workflow_version complete_step cancel_run terminate_run pause_run retry_run reset_run delete_run
 	Paths: GET/metrics`

@@ -129,7 +129,7 @@ func (x Settle_Verb) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Settle_Verb.Descriptor instead.
 func (Settle_Verb) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{19, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{20, 0}
 }
 
 type RequestOutcome_State int32
@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{104, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{105, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -376,6 +376,8 @@ type Op struct {
 	//	*Op_SendRequest
 	//	*Op_Respond
 	//	*Op_Once
+	//	*Op_ChangePending
+	//	*Op_RetryStep
 	//	*Op_CreateBucket
 	//	*Op_UpdateBucket
 	//	*Op_DeleteBucket
@@ -593,6 +595,24 @@ func (x *Op) GetOnce() *Once {
 	if x != nil {
 		if x, ok := x.Op.(*Op_Once); ok {
 			return x.Once
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetChangePending() *ChangePending {
+	if x != nil {
+		if x, ok := x.Op.(*Op_ChangePending); ok {
+			return x.ChangePending
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetRetryStep() *RetryStep {
+	if x != nil {
+		if x, ok := x.Op.(*Op_RetryStep); ok {
+			return x.RetryStep
 		}
 	}
 	return nil
@@ -992,6 +1012,14 @@ type Op_Once struct {
 	Once *Once `protobuf:"bytes,34,opt,name=once,proto3,oneof"`
 }
 
+type Op_ChangePending struct {
+	ChangePending *ChangePending `protobuf:"bytes,36,opt,name=change_pending,json=changePending,proto3,oneof"`
+}
+
+type Op_RetryStep struct {
+	RetryStep *RetryStep `protobuf:"bytes,37,opt,name=retry_step,json=retryStep,proto3,oneof"`
+}
+
 type Op_CreateBucket struct {
 	CreateBucket *CreateBucket `protobuf:"bytes,40,opt,name=create_bucket,json=createBucket,proto3,oneof"`
 }
@@ -1167,6 +1195,10 @@ func (*Op_SendRequest) isOp_Op() {}
 func (*Op_Respond) isOp_Op() {}
 
 func (*Op_Once) isOp_Op() {}
+
+func (*Op_ChangePending) isOp_Op() {}
+
+func (*Op_RetryStep) isOp_Op() {}
 
 func (*Op_CreateBucket) isOp_Op() {}
 
@@ -2468,6 +2500,80 @@ func (x *Dismiss) GetReason() string {
 	return ""
 }
 
+// ChangePending ends the backoff of a pending event, so that it is delivered again at once. It fails
+// with not_found if the event is not pending, and with check_failed if it does not wait for a retry.
+// From feature level 4 on.
+type ChangePending struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Subscription string                 `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	Position     uint64                 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	// Instead, the event is done without being handled, whether it waits or not. A member that has it
+	// can no longer settle it. An event in the dead-letter stream records the reason.
+	Skip bool `protobuf:"varint,3,opt,name=skip,proto3" json:"skip,omitempty"`
+	// Required for skip, in at most 8 KiB.
+	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangePending) Reset() {
+	*x = ChangePending{}
+	mi := &file_edriv1_edri_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangePending) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangePending) ProtoMessage() {}
+
+func (x *ChangePending) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangePending.ProtoReflect.Descriptor instead.
+func (*ChangePending) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ChangePending) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
+	}
+	return ""
+}
+
+func (x *ChangePending) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+func (x *ChangePending) GetSkip() bool {
+	if x != nil {
+		return x.Skip
+	}
+	return false
+}
+
+func (x *ChangePending) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // Redrive puts dead letters back among the pending, with no attempts, outside the
 // order of their keys.
 type Redrive struct {
@@ -2481,7 +2587,7 @@ type Redrive struct {
 
 func (x *Redrive) Reset() {
 	*x = Redrive{}
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2599,7 @@ func (x *Redrive) String() string {
 func (*Redrive) ProtoMessage() {}
 
 func (x *Redrive) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2612,7 @@ func (x *Redrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redrive.ProtoReflect.Descriptor instead.
 func (*Redrive) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Redrive) GetSubscription() string {
@@ -2541,7 +2647,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2659,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2672,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Settle) GetSubscription() string {
@@ -2637,7 +2743,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2755,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2768,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SendRequest) GetStream() string {
@@ -2740,7 +2846,7 @@ type Once struct {
 
 func (x *Once) Reset() {
 	*x = Once{}
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2752,7 +2858,7 @@ func (x *Once) String() string {
 func (*Once) ProtoMessage() {}
 
 func (x *Once) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2765,7 +2871,7 @@ func (x *Once) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Once.ProtoReflect.Descriptor instead.
 func (*Once) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Once) GetKey() string {
@@ -2804,7 +2910,7 @@ type Respond struct {
 
 func (x *Respond) Reset() {
 	*x = Respond{}
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +2922,7 @@ func (x *Respond) String() string {
 func (*Respond) ProtoMessage() {}
 
 func (x *Respond) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +2935,7 @@ func (x *Respond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Respond.ProtoReflect.Descriptor instead.
 func (*Respond) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Respond) GetRequest() uint64 {
@@ -2872,7 +2978,7 @@ type ClaimRequest struct {
 
 func (x *ClaimRequest) Reset() {
 	*x = ClaimRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2884,7 +2990,7 @@ func (x *ClaimRequest) String() string {
 func (*ClaimRequest) ProtoMessage() {}
 
 func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2897,7 +3003,7 @@ func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRequest.ProtoReflect.Descriptor instead.
 func (*ClaimRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ClaimRequest) GetSubscription() string {
@@ -2938,7 +3044,7 @@ type RequestClaimed struct {
 
 func (x *RequestClaimed) Reset() {
 	*x = RequestClaimed{}
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2950,7 +3056,7 @@ func (x *RequestClaimed) String() string {
 func (*RequestClaimed) ProtoMessage() {}
 
 func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2963,7 +3069,7 @@ func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestClaimed.ProtoReflect.Descriptor instead.
 func (*RequestClaimed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RequestClaimed) GetTimeLeft() int64 {
@@ -2989,7 +3095,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3107,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3120,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WithdrawRequest) GetKey() string {
@@ -3048,7 +3154,7 @@ type RequestWithdrawn struct {
 
 func (x *RequestWithdrawn) Reset() {
 	*x = RequestWithdrawn{}
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3060,7 +3166,7 @@ func (x *RequestWithdrawn) String() string {
 func (*RequestWithdrawn) ProtoMessage() {}
 
 func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3073,7 +3179,7 @@ func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestWithdrawn.ProtoReflect.Descriptor instead.
 func (*RequestWithdrawn) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RequestWithdrawn) GetMadeAt() uint64 {
@@ -3094,7 +3200,7 @@ type SubscriptionChanged struct {
 
 func (x *SubscriptionChanged) Reset() {
 	*x = SubscriptionChanged{}
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3106,7 +3212,7 @@ func (x *SubscriptionChanged) String() string {
 func (*SubscriptionChanged) ProtoMessage() {}
 
 func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3119,7 +3225,7 @@ func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionChanged.ProtoReflect.Descriptor instead.
 func (*SubscriptionChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SubscriptionChanged) GetGeneration() uint64 {
@@ -3145,7 +3251,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3157,7 +3263,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3170,7 +3276,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Redriven) GetCount() uint32 {
@@ -3189,7 +3295,7 @@ type Dismissed struct {
 
 func (x *Dismissed) Reset() {
 	*x = Dismissed{}
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3201,7 +3307,7 @@ func (x *Dismissed) String() string {
 func (*Dismissed) ProtoMessage() {}
 
 func (x *Dismissed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3320,7 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
 func (*Dismissed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Dismissed) GetCount() uint32 {
@@ -3236,7 +3342,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3248,7 +3354,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3261,7 +3367,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Settled) GetPosition() uint64 {
@@ -3292,7 +3398,7 @@ type RequestSent struct {
 
 func (x *RequestSent) Reset() {
 	*x = RequestSent{}
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3410,7 @@ func (x *RequestSent) String() string {
 func (*RequestSent) ProtoMessage() {}
 
 func (x *RequestSent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3423,7 @@ func (x *RequestSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestSent.ProtoReflect.Descriptor instead.
 func (*RequestSent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RequestSent) GetPosition() uint64 {
@@ -3354,7 +3460,7 @@ type Responded struct {
 
 func (x *Responded) Reset() {
 	*x = Responded{}
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3366,7 +3472,7 @@ func (x *Responded) String() string {
 func (*Responded) ProtoMessage() {}
 
 func (x *Responded) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3379,7 +3485,7 @@ func (x *Responded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Responded.ProtoReflect.Descriptor instead.
 func (*Responded) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Responded) GetPosition() uint64 {
@@ -3420,7 +3526,7 @@ type CommitResult struct {
 
 func (x *CommitResult) Reset() {
 	*x = CommitResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3432,7 +3538,7 @@ func (x *CommitResult) String() string {
 func (*CommitResult) ProtoMessage() {}
 
 func (x *CommitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3445,7 +3551,7 @@ func (x *CommitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResult.ProtoReflect.Descriptor instead.
 func (*CommitResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CommitResult) GetSession() uint64 {
@@ -3524,7 +3630,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3642,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3655,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *OpResult) GetResult() isOpResult_Result {
@@ -3921,7 +4027,7 @@ type Appended struct {
 
 func (x *Appended) Reset() {
 	*x = Appended{}
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3933,7 +4039,7 @@ func (x *Appended) String() string {
 func (*Appended) ProtoMessage() {}
 
 func (x *Appended) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3946,7 +4052,7 @@ func (x *Appended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Appended.ProtoReflect.Descriptor instead.
 func (*Appended) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Appended) GetPosition() uint64 {
@@ -3979,7 +4085,7 @@ type SessionOpened struct {
 
 func (x *SessionOpened) Reset() {
 	*x = SessionOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3991,7 +4097,7 @@ func (x *SessionOpened) String() string {
 func (*SessionOpened) ProtoMessage() {}
 
 func (x *SessionOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4004,7 +4110,7 @@ func (x *SessionOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOpened.ProtoReflect.Descriptor instead.
 func (*SessionOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SessionOpened) GetSession() uint64 {
@@ -4025,7 +4131,7 @@ type ProducerOpened struct {
 
 func (x *ProducerOpened) Reset() {
 	*x = ProducerOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4037,7 +4143,7 @@ func (x *ProducerOpened) String() string {
 func (*ProducerOpened) ProtoMessage() {}
 
 func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4050,7 +4156,7 @@ func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerOpened.ProtoReflect.Descriptor instead.
 func (*ProducerOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ProducerOpened) GetSession() uint64 {
@@ -4076,7 +4182,7 @@ type CommitFrame struct {
 
 func (x *CommitFrame) Reset() {
 	*x = CommitFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4088,7 +4194,7 @@ func (x *CommitFrame) String() string {
 func (*CommitFrame) ProtoMessage() {}
 
 func (x *CommitFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4101,7 +4207,7 @@ func (x *CommitFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFrame.ProtoReflect.Descriptor instead.
 func (*CommitFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CommitFrame) GetCommits() []*Commit {
@@ -4120,7 +4226,7 @@ type CommitResultFrame struct {
 
 func (x *CommitResultFrame) Reset() {
 	*x = CommitResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4132,7 +4238,7 @@ func (x *CommitResultFrame) String() string {
 func (*CommitResultFrame) ProtoMessage() {}
 
 func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4145,7 +4251,7 @@ func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResultFrame.ProtoReflect.Descriptor instead.
 func (*CommitResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CommitResultFrame) GetResults() []*CommitResult {
@@ -4186,7 +4292,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4198,7 +4304,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4211,7 +4317,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Error) GetCode() string {
@@ -4309,7 +4415,7 @@ type Violation struct {
 
 func (x *Violation) Reset() {
 	*x = Violation{}
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4321,7 +4427,7 @@ func (x *Violation) String() string {
 func (*Violation) ProtoMessage() {}
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4334,7 +4440,7 @@ func (x *Violation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Violation.ProtoReflect.Descriptor instead.
 func (*Violation) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Violation) GetOp() uint32 {
@@ -4393,7 +4499,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4405,7 +4511,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4418,7 +4524,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReadRequest) GetStream() string {
@@ -4587,7 +4693,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4599,7 +4705,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4612,7 +4718,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReadResponse) GetEvents() []*RecordedEvent {
@@ -4665,7 +4771,7 @@ type RecordedEvent struct {
 
 func (x *RecordedEvent) Reset() {
 	*x = RecordedEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4677,7 +4783,7 @@ func (x *RecordedEvent) String() string {
 func (*RecordedEvent) ProtoMessage() {}
 
 func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4690,7 +4796,7 @@ func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedEvent.ProtoReflect.Descriptor instead.
 func (*RecordedEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RecordedEvent) GetPosition() uint64 {
@@ -4767,7 +4873,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4779,7 +4885,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4792,7 +4898,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetRequest) GetPosition() uint64 {
@@ -4831,7 +4937,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4843,7 +4949,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4856,7 +4962,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListStreamsRequest) GetPrefix() string {
@@ -4905,7 +5011,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4917,7 +5023,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4930,7 +5036,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*Stream {
@@ -4959,7 +5065,7 @@ type Stream struct {
 
 func (x *Stream) Reset() {
 	*x = Stream{}
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4971,7 +5077,7 @@ func (x *Stream) String() string {
 func (*Stream) ProtoMessage() {}
 
 func (x *Stream) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4984,7 +5090,7 @@ func (x *Stream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stream.ProtoReflect.Descriptor instead.
 func (*Stream) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Stream) GetName() string {
@@ -5022,7 +5128,7 @@ type ListProducersRequest struct {
 
 func (x *ListProducersRequest) Reset() {
 	*x = ListProducersRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5034,7 +5140,7 @@ func (x *ListProducersRequest) String() string {
 func (*ListProducersRequest) ProtoMessage() {}
 
 func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5047,7 +5153,7 @@ func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersRequest.ProtoReflect.Descriptor instead.
 func (*ListProducersRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListProducersRequest) GetPrefix() string {
@@ -5089,7 +5195,7 @@ type ListProducersResponse struct {
 
 func (x *ListProducersResponse) Reset() {
 	*x = ListProducersResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5101,7 +5207,7 @@ func (x *ListProducersResponse) String() string {
 func (*ListProducersResponse) ProtoMessage() {}
 
 func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5114,7 +5220,7 @@ func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersResponse.ProtoReflect.Descriptor instead.
 func (*ListProducersResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListProducersResponse) GetProducers() []*Producer {
@@ -5144,7 +5250,7 @@ type Producer struct {
 
 func (x *Producer) Reset() {
 	*x = Producer{}
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5156,7 +5262,7 @@ func (x *Producer) String() string {
 func (*Producer) ProtoMessage() {}
 
 func (x *Producer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5169,7 +5275,7 @@ func (x *Producer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producer.ProtoReflect.Descriptor instead.
 func (*Producer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Producer) GetName() string {
@@ -5201,7 +5307,7 @@ type DeleteProducerResponse struct {
 
 func (x *DeleteProducerResponse) Reset() {
 	*x = DeleteProducerResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5213,7 +5319,7 @@ func (x *DeleteProducerResponse) String() string {
 func (*DeleteProducerResponse) ProtoMessage() {}
 
 func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5226,7 +5332,7 @@ func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteProducerResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
 }
 
 type GetRetentionRequest struct {
@@ -5240,7 +5346,7 @@ type GetRetentionRequest struct {
 
 func (x *GetRetentionRequest) Reset() {
 	*x = GetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5252,7 +5358,7 @@ func (x *GetRetentionRequest) String() string {
 func (*GetRetentionRequest) ProtoMessage() {}
 
 func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5265,7 +5371,7 @@ func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetRetentionRequest) GetConsistency() Consistency {
@@ -5299,7 +5405,7 @@ type SetRetentionRequest struct {
 
 func (x *SetRetentionRequest) Reset() {
 	*x = SetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5311,7 +5417,7 @@ func (x *SetRetentionRequest) String() string {
 func (*SetRetentionRequest) ProtoMessage() {}
 
 func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5324,7 +5430,7 @@ func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetRetentionRequest) GetAge() int64 {
@@ -5363,7 +5469,7 @@ type SetRetentionRuleRequest struct {
 
 func (x *SetRetentionRuleRequest) Reset() {
 	*x = SetRetentionRuleRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5375,7 +5481,7 @@ func (x *SetRetentionRuleRequest) String() string {
 func (*SetRetentionRuleRequest) ProtoMessage() {}
 
 func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5388,7 +5494,7 @@ func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRuleRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRuleRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SetRetentionRuleRequest) GetStreamPrefix() string {
@@ -5426,7 +5532,7 @@ type RetentionRule struct {
 
 func (x *RetentionRule) Reset() {
 	*x = RetentionRule{}
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5438,7 +5544,7 @@ func (x *RetentionRule) String() string {
 func (*RetentionRule) ProtoMessage() {}
 
 func (x *RetentionRule) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5451,7 +5557,7 @@ func (x *RetentionRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionRule.ProtoReflect.Descriptor instead.
 func (*RetentionRule) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RetentionRule) GetStreamPrefix() string {
@@ -5506,7 +5612,7 @@ type RetentionResponse struct {
 
 func (x *RetentionResponse) Reset() {
 	*x = RetentionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5518,7 +5624,7 @@ func (x *RetentionResponse) String() string {
 func (*RetentionResponse) ProtoMessage() {}
 
 func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5531,7 +5637,7 @@ func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionResponse.ProtoReflect.Descriptor instead.
 func (*RetentionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RetentionResponse) GetAge() int64 {
@@ -5609,7 +5715,7 @@ type RetentionHolder struct {
 
 func (x *RetentionHolder) Reset() {
 	*x = RetentionHolder{}
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5621,7 +5727,7 @@ func (x *RetentionHolder) String() string {
 func (*RetentionHolder) ProtoMessage() {}
 
 func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5634,7 +5740,7 @@ func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionHolder.ProtoReflect.Descriptor instead.
 func (*RetentionHolder) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RetentionHolder) GetStreamPrefix() string {
@@ -5683,7 +5789,7 @@ type PurgeStreamRequest struct {
 
 func (x *PurgeStreamRequest) Reset() {
 	*x = PurgeStreamRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5695,7 +5801,7 @@ func (x *PurgeStreamRequest) String() string {
 func (*PurgeStreamRequest) ProtoMessage() {}
 
 func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5708,7 +5814,7 @@ func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PurgeStreamRequest) GetStream() string {
@@ -5733,7 +5839,7 @@ type PurgeStreamResponse struct {
 
 func (x *PurgeStreamResponse) Reset() {
 	*x = PurgeStreamResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5745,7 +5851,7 @@ func (x *PurgeStreamResponse) String() string {
 func (*PurgeStreamResponse) ProtoMessage() {}
 
 func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5758,7 +5864,7 @@ func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
 }
 
 type EraseRequest struct {
@@ -5769,7 +5875,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5781,7 +5887,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5794,7 +5900,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
 }
 
 type EraseResponse struct {
@@ -5807,7 +5913,7 @@ type EraseResponse struct {
 
 func (x *EraseResponse) Reset() {
 	*x = EraseResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5819,7 +5925,7 @@ func (x *EraseResponse) String() string {
 func (*EraseResponse) ProtoMessage() {}
 
 func (x *EraseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5832,7 +5938,7 @@ func (x *EraseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseResponse.ProtoReflect.Descriptor instead.
 func (*EraseResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *EraseResponse) GetPosition() uint64 {
@@ -5850,7 +5956,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5862,7 +5968,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5875,7 +5981,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
 }
 
 type StatusResponse struct {
@@ -5921,7 +6027,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5933,7 +6039,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5946,7 +6052,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -6121,7 +6227,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6133,7 +6239,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6146,7 +6252,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Member) GetServerId() string {
@@ -6222,7 +6328,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6234,7 +6340,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6247,7 +6353,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MemberChange) GetText() string {
@@ -6295,7 +6401,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6307,7 +6413,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6320,7 +6426,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -6349,7 +6455,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6361,7 +6467,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6374,7 +6480,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -6405,7 +6511,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6417,7 +6523,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6430,7 +6536,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -6462,7 +6568,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6474,7 +6580,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6487,7 +6593,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 type ResumeResponse struct {
@@ -6498,7 +6604,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6510,7 +6616,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6523,7 +6629,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 type MemberResponse struct {
@@ -6536,7 +6642,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6548,7 +6654,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6561,7 +6667,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -6603,7 +6709,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6615,7 +6721,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6628,7 +6734,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -6730,7 +6836,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6742,7 +6848,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6755,7 +6861,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -6793,7 +6899,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6805,7 +6911,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6818,7 +6924,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -6851,7 +6957,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6863,7 +6969,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6876,7 +6982,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -6900,7 +7006,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6912,7 +7018,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6925,7 +7031,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -6970,7 +7076,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6982,7 +7088,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6995,7 +7101,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -7036,7 +7142,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7048,7 +7154,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7061,7 +7167,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -7113,14 +7219,18 @@ type Subscription struct {
 	// The principal who has given it its config; empty: nobody with a name.
 	Actor string `protobuf:"bytes,19,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Why the answering node cannot hand events to the target at present.
-	TargetError   string `protobuf:"bytes,20,opt,name=target_error,json=targetError,proto3" json:"target_error,omitempty"`
+	TargetError string `protobuf:"bytes,20,opt,name=target_error,json=targetError,proto3" json:"target_error,omitempty"`
+	// The latest failed attempt at a pending event or at the last dead letter, with at most 512 bytes of
+	// its reason, and the position of that event. Only from Get and List, for callers who may read it.
+	LastFailure   *Attempt `protobuf:"bytes,21,opt,name=last_failure,json=lastFailure,proto3" json:"last_failure,omitempty"`
+	LastFailed    uint64   `protobuf:"varint,22,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7132,7 +7242,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7145,7 +7255,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Subscription) GetName() string {
@@ -7288,6 +7398,20 @@ func (x *Subscription) GetTargetError() string {
 	return ""
 }
 
+func (x *Subscription) GetLastFailure() *Attempt {
+	if x != nil {
+		return x.LastFailure
+	}
+	return nil
+}
+
+func (x *Subscription) GetLastFailed() uint64 {
+	if x != nil {
+		return x.LastFailed
+	}
+	return 0
+}
+
 // SubscriptionBacklog is what a subscription has not done.
 type SubscriptionBacklog struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -7303,7 +7427,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7315,7 +7439,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7328,7 +7452,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -7373,7 +7497,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7385,7 +7509,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7398,7 +7522,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -7463,7 +7587,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7475,7 +7599,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7488,7 +7612,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -7530,7 +7654,7 @@ type SubscriptionHandled struct {
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7542,7 +7666,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7555,7 +7679,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -7600,7 +7724,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7612,7 +7736,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7625,7 +7749,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -7666,7 +7790,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7678,7 +7802,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7691,7 +7815,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -7722,7 +7846,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7734,7 +7858,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7747,7 +7871,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -7789,7 +7913,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7801,7 +7925,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7814,7 +7938,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -7861,7 +7985,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7873,7 +7997,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7886,7 +8010,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -7962,7 +8086,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7974,7 +8098,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7987,7 +8111,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -8020,7 +8144,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8032,7 +8156,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8045,7 +8169,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -8082,7 +8206,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8094,7 +8218,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8107,7 +8231,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -8151,7 +8275,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8163,7 +8287,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8176,7 +8300,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -8241,7 +8365,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8253,7 +8377,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8266,7 +8390,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -8308,7 +8432,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8320,7 +8444,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8333,7 +8457,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -8374,7 +8498,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8386,7 +8510,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8399,7 +8523,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -8423,7 +8547,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8435,7 +8559,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8448,7 +8572,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -8484,7 +8608,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8496,7 +8620,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8509,7 +8633,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -8538,7 +8662,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8550,7 +8674,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8563,7 +8687,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -8592,7 +8716,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8604,7 +8728,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8617,7 +8741,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -8645,7 +8769,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8657,7 +8781,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8670,7 +8794,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -8696,7 +8820,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8708,7 +8832,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8721,7 +8845,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -8743,7 +8867,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8755,7 +8879,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8768,7 +8892,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -8807,7 +8931,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8819,7 +8943,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8832,7 +8956,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -8891,7 +9015,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\xb9\x18\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\xaf\x19\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -8908,7 +9032,10 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\adismiss\x18! \x01(\v2\x10.edri.v1.DismissH\x00R\adismiss\x129\n" +
 	"\fsend_request\x18\x18 \x01(\v2\x14.edri.v1.SendRequestH\x00R\vsendRequest\x12,\n" +
 	"\arespond\x18\x19 \x01(\v2\x10.edri.v1.RespondH\x00R\arespond\x12#\n" +
-	"\x04once\x18\" \x01(\v2\r.edri.v1.OnceH\x00R\x04once\x12<\n" +
+	"\x04once\x18\" \x01(\v2\r.edri.v1.OnceH\x00R\x04once\x12?\n" +
+	"\x0echange_pending\x18$ \x01(\v2\x16.edri.v1.ChangePendingH\x00R\rchangePending\x123\n" +
+	"\n" +
+	"retry_step\x18% \x01(\v2\x12.edri.v1.RetryStepH\x00R\tretryStep\x12<\n" +
 	"\rcreate_bucket\x18( \x01(\v2\x15.edri.v1.CreateBucketH\x00R\fcreateBucket\x12<\n" +
 	"\rupdate_bucket\x18) \x01(\v2\x15.edri.v1.UpdateBucketH\x00R\fupdateBucket\x12<\n" +
 	"\rdelete_bucket\x18* \x01(\v2\x15.edri.v1.DeleteBucketH\x00R\fdeleteBucket\x12*\n" +
@@ -9040,7 +9167,12 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\aDismiss\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x1c\n" +
 	"\tpositions\x18\x02 \x03(\x04R\tpositions\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"K\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"{\n" +
+	"\rChangePending\x12\"\n" +
+	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x1a\n" +
+	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x12\n" +
+	"\x04skip\x18\x03 \x01(\bR\x04skip\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"K\n" +
 	"\aRedrive\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x1c\n" +
 	"\tpositions\x18\x02 \x03(\x04R\tpositions\"\xf3\x01\n" +
@@ -9385,7 +9517,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"l\n" +
 	"\x19ListSubscriptionsResponse\x12;\n" +
 	"\rsubscriptions\x18\x01 \x03(\v2\x15.edri.v1.SubscriptionR\rsubscriptions\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xe8\x04\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xbe\x05\n" +
 	"\fSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x06config\x18\x02 \x01(\v2\x1b.edri.v1.SubscriptionConfigR\x06config\x12\x1e\n" +
@@ -9409,7 +9541,10 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\bwarnings\x18\x11 \x03(\tR\bwarnings\x126\n" +
 	"\abacklog\x18\x12 \x01(\v2\x1c.edri.v1.SubscriptionBacklogR\abacklog\x12\x14\n" +
 	"\x05actor\x18\x13 \x01(\tR\x05actor\x12!\n" +
-	"\ftarget_error\x18\x14 \x01(\tR\vtargetError\"v\n" +
+	"\ftarget_error\x18\x14 \x01(\tR\vtargetError\x123\n" +
+	"\flast_failure\x18\x15 \x01(\v2\x10.edri.v1.AttemptR\vlastFailure\x12\x1f\n" +
+	"\vlast_failed\x18\x16 \x01(\x04R\n" +
+	"lastFailed\"v\n" +
 	"\x13SubscriptionBacklog\x12\x1a\n" +
 	"\bmatching\x18\x01 \x01(\rR\bmatching\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12/\n" +
@@ -9588,7 +9723,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 106)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -9611,138 +9746,140 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*PauseSubscription)(nil),          // 18: edri.v1.PauseSubscription
 	(*SeekSubscription)(nil),           // 19: edri.v1.SeekSubscription
 	(*Dismiss)(nil),                    // 20: edri.v1.Dismiss
-	(*Redrive)(nil),                    // 21: edri.v1.Redrive
-	(*Settle)(nil),                     // 22: edri.v1.Settle
-	(*SendRequest)(nil),                // 23: edri.v1.SendRequest
-	(*Once)(nil),                       // 24: edri.v1.Once
-	(*Respond)(nil),                    // 25: edri.v1.Respond
-	(*ClaimRequest)(nil),               // 26: edri.v1.ClaimRequest
-	(*RequestClaimed)(nil),             // 27: edri.v1.RequestClaimed
-	(*WithdrawRequest)(nil),            // 28: edri.v1.WithdrawRequest
-	(*RequestWithdrawn)(nil),           // 29: edri.v1.RequestWithdrawn
-	(*SubscriptionChanged)(nil),        // 30: edri.v1.SubscriptionChanged
-	(*Redriven)(nil),                   // 31: edri.v1.Redriven
-	(*Dismissed)(nil),                  // 32: edri.v1.Dismissed
-	(*Settled)(nil),                    // 33: edri.v1.Settled
-	(*RequestSent)(nil),                // 34: edri.v1.RequestSent
-	(*Responded)(nil),                  // 35: edri.v1.Responded
-	(*CommitResult)(nil),               // 36: edri.v1.CommitResult
-	(*OpResult)(nil),                   // 37: edri.v1.OpResult
-	(*Appended)(nil),                   // 38: edri.v1.Appended
-	(*SessionOpened)(nil),              // 39: edri.v1.SessionOpened
-	(*ProducerOpened)(nil),             // 40: edri.v1.ProducerOpened
-	(*CommitFrame)(nil),                // 41: edri.v1.CommitFrame
-	(*CommitResultFrame)(nil),          // 42: edri.v1.CommitResultFrame
-	(*Error)(nil),                      // 43: edri.v1.Error
-	(*Violation)(nil),                  // 44: edri.v1.Violation
-	(*ReadRequest)(nil),                // 45: edri.v1.ReadRequest
-	(*ReadResponse)(nil),               // 46: edri.v1.ReadResponse
-	(*RecordedEvent)(nil),              // 47: edri.v1.RecordedEvent
-	(*GetRequest)(nil),                 // 48: edri.v1.GetRequest
-	(*ListStreamsRequest)(nil),         // 49: edri.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),        // 50: edri.v1.ListStreamsResponse
-	(*Stream)(nil),                     // 51: edri.v1.Stream
-	(*ListProducersRequest)(nil),       // 52: edri.v1.ListProducersRequest
-	(*ListProducersResponse)(nil),      // 53: edri.v1.ListProducersResponse
-	(*Producer)(nil),                   // 54: edri.v1.Producer
-	(*DeleteProducerResponse)(nil),     // 55: edri.v1.DeleteProducerResponse
-	(*GetRetentionRequest)(nil),        // 56: edri.v1.GetRetentionRequest
-	(*SetRetentionRequest)(nil),        // 57: edri.v1.SetRetentionRequest
-	(*SetRetentionRuleRequest)(nil),    // 58: edri.v1.SetRetentionRuleRequest
-	(*RetentionRule)(nil),              // 59: edri.v1.RetentionRule
-	(*RetentionResponse)(nil),          // 60: edri.v1.RetentionResponse
-	(*RetentionHolder)(nil),            // 61: edri.v1.RetentionHolder
-	(*PurgeStreamRequest)(nil),         // 62: edri.v1.PurgeStreamRequest
-	(*PurgeStreamResponse)(nil),        // 63: edri.v1.PurgeStreamResponse
-	(*EraseRequest)(nil),               // 64: edri.v1.EraseRequest
-	(*EraseResponse)(nil),              // 65: edri.v1.EraseResponse
-	(*StatusRequest)(nil),              // 66: edri.v1.StatusRequest
-	(*StatusResponse)(nil),             // 67: edri.v1.StatusResponse
-	(*Member)(nil),                     // 68: edri.v1.Member
-	(*MemberChange)(nil),               // 69: edri.v1.MemberChange
-	(*Replacement)(nil),                // 70: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 71: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 72: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 73: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 74: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 75: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 76: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 77: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 78: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 79: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 80: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 81: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 82: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 83: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 84: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 85: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 86: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 87: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 88: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 89: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 90: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 91: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 92: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 93: edri.v1.Held
-	(*Settlement)(nil),                 // 94: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 95: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 96: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 97: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 98: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 99: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 100: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 101: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 102: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 103: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 104: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 105: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 106: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 107: edri.v1.RequestOutcome
-	(*CreateBucket)(nil),               // 108: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 109: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 110: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 111: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 112: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 113: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 114: edri.v1.KeyTransaction
-	(*CreateSchedule)(nil),             // 115: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 116: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 117: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 118: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 119: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 120: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 121: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 122: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 123: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 124: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 125: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 126: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 127: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 128: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 129: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 130: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 131: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 132: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 133: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 134: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 135: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 136: edri.v1.CompleteStep
-	(*OpenTunnel)(nil),                 // 137: edri.v1.OpenTunnel
-	(*AttachTunnel)(nil),               // 138: edri.v1.AttachTunnel
-	(*WriteTunnel)(nil),                // 139: edri.v1.WriteTunnel
-	(*CloseTunnel)(nil),                // 140: edri.v1.CloseTunnel
-	(*CloudEvent)(nil),                 // 141: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 142: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 143: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 144: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 145: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 146: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 147: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 148: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 149: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 150: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 151: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 152: edri.v1.RunAdvanced
+	(*ChangePending)(nil),              // 21: edri.v1.ChangePending
+	(*Redrive)(nil),                    // 22: edri.v1.Redrive
+	(*Settle)(nil),                     // 23: edri.v1.Settle
+	(*SendRequest)(nil),                // 24: edri.v1.SendRequest
+	(*Once)(nil),                       // 25: edri.v1.Once
+	(*Respond)(nil),                    // 26: edri.v1.Respond
+	(*ClaimRequest)(nil),               // 27: edri.v1.ClaimRequest
+	(*RequestClaimed)(nil),             // 28: edri.v1.RequestClaimed
+	(*WithdrawRequest)(nil),            // 29: edri.v1.WithdrawRequest
+	(*RequestWithdrawn)(nil),           // 30: edri.v1.RequestWithdrawn
+	(*SubscriptionChanged)(nil),        // 31: edri.v1.SubscriptionChanged
+	(*Redriven)(nil),                   // 32: edri.v1.Redriven
+	(*Dismissed)(nil),                  // 33: edri.v1.Dismissed
+	(*Settled)(nil),                    // 34: edri.v1.Settled
+	(*RequestSent)(nil),                // 35: edri.v1.RequestSent
+	(*Responded)(nil),                  // 36: edri.v1.Responded
+	(*CommitResult)(nil),               // 37: edri.v1.CommitResult
+	(*OpResult)(nil),                   // 38: edri.v1.OpResult
+	(*Appended)(nil),                   // 39: edri.v1.Appended
+	(*SessionOpened)(nil),              // 40: edri.v1.SessionOpened
+	(*ProducerOpened)(nil),             // 41: edri.v1.ProducerOpened
+	(*CommitFrame)(nil),                // 42: edri.v1.CommitFrame
+	(*CommitResultFrame)(nil),          // 43: edri.v1.CommitResultFrame
+	(*Error)(nil),                      // 44: edri.v1.Error
+	(*Violation)(nil),                  // 45: edri.v1.Violation
+	(*ReadRequest)(nil),                // 46: edri.v1.ReadRequest
+	(*ReadResponse)(nil),               // 47: edri.v1.ReadResponse
+	(*RecordedEvent)(nil),              // 48: edri.v1.RecordedEvent
+	(*GetRequest)(nil),                 // 49: edri.v1.GetRequest
+	(*ListStreamsRequest)(nil),         // 50: edri.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),        // 51: edri.v1.ListStreamsResponse
+	(*Stream)(nil),                     // 52: edri.v1.Stream
+	(*ListProducersRequest)(nil),       // 53: edri.v1.ListProducersRequest
+	(*ListProducersResponse)(nil),      // 54: edri.v1.ListProducersResponse
+	(*Producer)(nil),                   // 55: edri.v1.Producer
+	(*DeleteProducerResponse)(nil),     // 56: edri.v1.DeleteProducerResponse
+	(*GetRetentionRequest)(nil),        // 57: edri.v1.GetRetentionRequest
+	(*SetRetentionRequest)(nil),        // 58: edri.v1.SetRetentionRequest
+	(*SetRetentionRuleRequest)(nil),    // 59: edri.v1.SetRetentionRuleRequest
+	(*RetentionRule)(nil),              // 60: edri.v1.RetentionRule
+	(*RetentionResponse)(nil),          // 61: edri.v1.RetentionResponse
+	(*RetentionHolder)(nil),            // 62: edri.v1.RetentionHolder
+	(*PurgeStreamRequest)(nil),         // 63: edri.v1.PurgeStreamRequest
+	(*PurgeStreamResponse)(nil),        // 64: edri.v1.PurgeStreamResponse
+	(*EraseRequest)(nil),               // 65: edri.v1.EraseRequest
+	(*EraseResponse)(nil),              // 66: edri.v1.EraseResponse
+	(*StatusRequest)(nil),              // 67: edri.v1.StatusRequest
+	(*StatusResponse)(nil),             // 68: edri.v1.StatusResponse
+	(*Member)(nil),                     // 69: edri.v1.Member
+	(*MemberChange)(nil),               // 70: edri.v1.MemberChange
+	(*Replacement)(nil),                // 71: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 72: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 73: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 74: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 75: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 76: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 77: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 78: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 79: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 80: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 81: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 82: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 83: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 84: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 85: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 86: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 87: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 88: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 89: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 90: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 91: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 92: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 93: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 94: edri.v1.Held
+	(*Settlement)(nil),                 // 95: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 96: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 97: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 98: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 99: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 100: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 101: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 102: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 103: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 104: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 105: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 106: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 107: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 108: edri.v1.RequestOutcome
+	(*RetryStep)(nil),                  // 109: edri.v1.RetryStep
+	(*CreateBucket)(nil),               // 110: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 111: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 112: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 113: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 114: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 115: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 116: edri.v1.KeyTransaction
+	(*CreateSchedule)(nil),             // 117: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 118: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 119: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 120: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 121: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 122: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 123: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 124: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 125: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 126: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 127: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 128: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 129: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 130: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 131: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 132: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 133: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 134: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 135: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 136: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 137: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 138: edri.v1.CompleteStep
+	(*OpenTunnel)(nil),                 // 139: edri.v1.OpenTunnel
+	(*AttachTunnel)(nil),               // 140: edri.v1.AttachTunnel
+	(*WriteTunnel)(nil),                // 141: edri.v1.WriteTunnel
+	(*CloseTunnel)(nil),                // 142: edri.v1.CloseTunnel
+	(*CloudEvent)(nil),                 // 143: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 144: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 145: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 146: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 147: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 148: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 149: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 150: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 151: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 152: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 153: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 154: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -9756,214 +9893,217 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	16,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
 	18,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
 	19,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
-	21,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
-	22,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
+	22,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
+	23,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
 	20,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
-	23,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
-	25,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
-	24,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	108, // 17: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	109, // 18: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	110, // 19: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	111, // 20: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	112, // 21: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	113, // 22: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	114, // 23: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	115, // 24: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	116, // 25: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	117, // 26: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	118, // 27: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	119, // 28: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	120, // 29: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	121, // 30: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	122, // 31: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	123, // 32: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	124, // 33: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	125, // 34: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	126, // 35: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	127, // 36: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	128, // 37: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	129, // 38: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	130, // 39: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	131, // 40: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	132, // 41: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	133, // 42: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	134, // 43: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	135, // 44: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	136, // 45: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	6,   // 46: edri.v1.Op.receive:type_name -> edri.v1.Receive
-	26,  // 47: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
-	28,  // 48: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	137, // 49: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
-	138, // 50: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
-	139, // 51: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
-	140, // 52: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
-	141, // 53: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	12,  // 54: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	11,  // 55: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 56: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 57: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 58: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 59: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	141, // 60: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	24,  // 61: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	141, // 62: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	37,  // 63: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	43,  // 64: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	38,  // 65: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	39,  // 66: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	40,  // 67: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	30,  // 68: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	31,  // 69: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	33,  // 70: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	32,  // 71: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	34,  // 72: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	35,  // 73: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	142, // 74: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	143, // 75: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	144, // 76: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	43,  // 77: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	145, // 78: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	146, // 79: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	147, // 80: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	148, // 81: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	149, // 82: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	150, // 83: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	151, // 84: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	152, // 85: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	27,  // 86: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	29,  // 87: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	3,   // 88: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	36,  // 89: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	44,  // 90: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	43,  // 91: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 92: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	47,  // 93: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	141, // 94: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 95: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 96: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	51,  // 97: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 98: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	54,  // 99: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 100: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	59,  // 101: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	61,  // 102: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	68,  // 103: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	69,  // 104: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	70,  // 105: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	76,  // 106: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	78,  // 107: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 108: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 109: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	83,  // 110: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 111: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	84,  // 112: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	85,  // 113: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	91,  // 114: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 115: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	90,  // 116: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	47,  // 117: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	91,  // 118: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	93,  // 119: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	94,  // 120: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	93,  // 121: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	93,  // 122: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	22,  // 123: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 124: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	96,  // 125: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	97,  // 126: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	93,  // 127: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	47,  // 128: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	36,  // 129: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	43,  // 130: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	96,  // 131: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	93,  // 132: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	93,  // 133: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	93,  // 134: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	104, // 135: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	23,  // 136: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	106, // 137: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	107, // 138: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	43,  // 139: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 140: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	47,  // 141: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 142: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	41,  // 143: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	45,  // 144: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	45,  // 145: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	48,  // 146: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	49,  // 147: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	52,  // 148: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 149: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	66,  // 150: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	71,  // 151: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	72,  // 152: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	73,  // 153: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	56,  // 154: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	57,  // 155: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	58,  // 156: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	62,  // 157: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	64,  // 158: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	13,  // 159: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	15,  // 160: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	16,  // 161: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	18,  // 162: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	19,  // 163: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	80,  // 164: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	81,  // 165: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	88,  // 166: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	21,  // 167: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	20,  // 168: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	86,  // 169: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	92,  // 170: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	98,  // 171: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	100, // 172: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	23,  // 173: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	23,  // 174: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	103, // 175: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	102, // 176: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	77,  // 177: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	36,  // 178: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	42,  // 179: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	46,  // 180: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	46,  // 181: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	47,  // 182: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	50,  // 183: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	53,  // 184: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	55,  // 185: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	67,  // 186: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	75,  // 187: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	75,  // 188: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	74,  // 189: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	60,  // 190: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	60,  // 191: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	60,  // 192: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	63,  // 193: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	65,  // 194: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	83,  // 195: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	83,  // 196: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	17,  // 197: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	83,  // 198: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	83,  // 199: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	83,  // 200: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	82,  // 201: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	89,  // 202: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	31,  // 203: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	32,  // 204: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	87,  // 205: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	95,  // 206: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	99,  // 207: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	101, // 208: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	34,  // 209: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	107, // 210: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	105, // 211: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	107, // 212: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	79,  // 213: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	178, // [178:214] is the sub-list for method output_type
-	142, // [142:178] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	24,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
+	26,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
+	25,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
+	21,  // 17: edri.v1.Op.change_pending:type_name -> edri.v1.ChangePending
+	109, // 18: edri.v1.Op.retry_step:type_name -> edri.v1.RetryStep
+	110, // 19: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	111, // 20: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	112, // 21: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	113, // 22: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	114, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	115, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	116, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	117, // 26: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	118, // 27: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	119, // 28: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	120, // 29: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	121, // 30: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	122, // 31: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	123, // 32: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	124, // 33: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	125, // 34: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	126, // 35: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	127, // 36: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	128, // 37: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	129, // 38: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	130, // 39: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	131, // 40: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	132, // 41: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	133, // 42: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	134, // 43: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	135, // 44: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	136, // 45: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	137, // 46: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	138, // 47: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	6,   // 48: edri.v1.Op.receive:type_name -> edri.v1.Receive
+	27,  // 49: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
+	29,  // 50: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
+	139, // 51: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
+	140, // 52: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
+	141, // 53: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
+	142, // 54: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
+	143, // 55: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	12,  // 56: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	11,  // 57: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 58: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 59: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 60: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 61: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	143, // 62: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	25,  // 63: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	143, // 64: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	38,  // 65: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	44,  // 66: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	39,  // 67: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	40,  // 68: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	41,  // 69: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	31,  // 70: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	32,  // 71: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	34,  // 72: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	33,  // 73: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	35,  // 74: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	36,  // 75: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	144, // 76: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	145, // 77: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	146, // 78: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	44,  // 79: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	147, // 80: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	148, // 81: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	149, // 82: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	150, // 83: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	151, // 84: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	152, // 85: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	153, // 86: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	154, // 87: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	28,  // 88: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	30,  // 89: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	3,   // 90: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	37,  // 91: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	45,  // 92: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	44,  // 93: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 94: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	48,  // 95: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	143, // 96: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 97: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 98: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	52,  // 99: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 100: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	55,  // 101: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 102: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	60,  // 103: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	62,  // 104: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	69,  // 105: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	70,  // 106: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	71,  // 107: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	77,  // 108: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	79,  // 109: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 110: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 111: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	84,  // 112: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 113: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	85,  // 114: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	92,  // 115: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	86,  // 116: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	92,  // 117: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 118: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	91,  // 119: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	48,  // 120: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	92,  // 121: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	94,  // 122: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	95,  // 123: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	94,  // 124: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	94,  // 125: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	23,  // 126: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 127: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	97,  // 128: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	98,  // 129: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	94,  // 130: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	48,  // 131: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	37,  // 132: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	44,  // 133: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	97,  // 134: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	94,  // 135: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	94,  // 136: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	94,  // 137: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	105, // 138: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	24,  // 139: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	107, // 140: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	108, // 141: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	44,  // 142: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 143: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	48,  // 144: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 145: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	42,  // 146: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	46,  // 147: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	46,  // 148: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	49,  // 149: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	50,  // 150: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	53,  // 151: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 152: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	67,  // 153: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	72,  // 154: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	73,  // 155: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	74,  // 156: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	57,  // 157: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	58,  // 158: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	59,  // 159: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	63,  // 160: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	65,  // 161: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	13,  // 162: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	15,  // 163: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	16,  // 164: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	18,  // 165: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	19,  // 166: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	81,  // 167: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	82,  // 168: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	89,  // 169: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	22,  // 170: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	20,  // 171: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	87,  // 172: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	93,  // 173: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	99,  // 174: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	101, // 175: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	24,  // 176: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	24,  // 177: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	104, // 178: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	103, // 179: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	78,  // 180: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	37,  // 181: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	43,  // 182: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	47,  // 183: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	47,  // 184: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	48,  // 185: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	51,  // 186: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	54,  // 187: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	56,  // 188: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	68,  // 189: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	76,  // 190: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	76,  // 191: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	75,  // 192: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	61,  // 193: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	61,  // 194: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	61,  // 195: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	64,  // 196: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	66,  // 197: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	84,  // 198: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	84,  // 199: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	17,  // 200: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	84,  // 201: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	84,  // 202: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	84,  // 203: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	83,  // 204: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	90,  // 205: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	32,  // 206: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	33,  // 207: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	88,  // 208: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	96,  // 209: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	100, // 210: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	102, // 211: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	35,  // 212: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	108, // 213: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	106, // 214: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	108, // 215: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	80,  // 216: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	181, // [181:217] is the sub-list for method output_type
+	145, // [145:181] is the sub-list for method input_type
+	145, // [145:145] is the sub-list for extension type_name
+	145, // [145:145] is the sub-list for extension extendee
+	0,   // [0:145] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -9993,6 +10133,8 @@ func file_edriv1_edri_proto_init() {
 		(*Op_SendRequest)(nil),
 		(*Op_Respond)(nil),
 		(*Op_Once)(nil),
+		(*Op_ChangePending)(nil),
+		(*Op_RetryStep)(nil),
 		(*Op_CreateBucket)(nil),
 		(*Op_UpdateBucket)(nil),
 		(*Op_DeleteBucket)(nil),
@@ -10040,8 +10182,8 @@ func file_edriv1_edri_proto_init() {
 		(*Start_Time)(nil),
 		(*Start_Now)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[19].OneofWrappers = []any{}
-	file_edriv1_edri_proto_msgTypes[34].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[20].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[35].OneofWrappers = []any{
 		(*OpResult_Appended)(nil),
 		(*OpResult_SessionOpened)(nil),
 		(*OpResult_ProducerOpened)(nil),
@@ -10066,14 +10208,14 @@ func file_edriv1_edri_proto_init() {
 		(*OpResult_RequestClaimed)(nil),
 		(*OpResult_RequestWithdrawn)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[54].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[55].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   105,
+			NumMessages:   106,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -290,7 +290,7 @@ func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartChildRun_OnClose.Descriptor instead.
 func (StartChildRun_OnClose) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21, 0}
 }
 
 // DefineWorkflow makes a workflow known, or a newer version of it. An older version
@@ -1087,6 +1087,69 @@ func (x *RetryRun) GetStep() string {
 	return ""
 }
 
+// RetryStep ends the backoff of a failed step, so that its next attempt begins at once. It fails with
+// check_failed if the step does not wait for one. From feature level 4 on.
+type RetryStep struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Number uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	// 0: all steps that wait.
+	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryStep) Reset() {
+	*x = RetryStep{}
+	mi := &file_edriv1_workflow_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryStep) ProtoMessage() {}
+
+func (x *RetryStep) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryStep.ProtoReflect.Descriptor instead.
+func (*RetryStep) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *RetryStep) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RetryStep) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *RetryStep) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 // ResetRun ends a run, if it has not, and starts another of its id that has the
 // beginning of its history. Signals after it are received again.
 type ResetRun struct {
@@ -1113,7 +1176,7 @@ type ResetRun struct {
 
 func (x *ResetRun) Reset() {
 	*x = ResetRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[11]
+	mi := &file_edriv1_workflow_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1188,7 @@ func (x *ResetRun) String() string {
 func (*ResetRun) ProtoMessage() {}
 
 func (x *ResetRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[11]
+	mi := &file_edriv1_workflow_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1201,7 @@ func (x *ResetRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetRun.ProtoReflect.Descriptor instead.
 func (*ResetRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ResetRun) GetId() string {
@@ -1227,7 +1290,7 @@ type CompleteStep struct {
 
 func (x *CompleteStep) Reset() {
 	*x = CompleteStep{}
-	mi := &file_edriv1_workflow_proto_msgTypes[12]
+	mi := &file_edriv1_workflow_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1302,7 @@ func (x *CompleteStep) String() string {
 func (*CompleteStep) ProtoMessage() {}
 
 func (x *CompleteStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[12]
+	mi := &file_edriv1_workflow_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1315,7 @@ func (x *CompleteStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteStep.ProtoReflect.Descriptor instead.
 func (*CompleteStep) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CompleteStep) GetId() string {
@@ -1322,7 +1385,7 @@ type DeleteRun struct {
 
 func (x *DeleteRun) Reset() {
 	*x = DeleteRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[13]
+	mi := &file_edriv1_workflow_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1397,7 @@ func (x *DeleteRun) String() string {
 func (*DeleteRun) ProtoMessage() {}
 
 func (x *DeleteRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[13]
+	mi := &file_edriv1_workflow_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1410,7 @@ func (x *DeleteRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRun.ProtoReflect.Descriptor instead.
 func (*DeleteRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteRun) GetId() string {
@@ -1404,7 +1467,7 @@ type AdvanceRun struct {
 
 func (x *AdvanceRun) Reset() {
 	*x = AdvanceRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[14]
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1416,7 +1479,7 @@ func (x *AdvanceRun) String() string {
 func (*AdvanceRun) ProtoMessage() {}
 
 func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[14]
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1429,7 +1492,7 @@ func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRun.ProtoReflect.Descriptor instead.
 func (*AdvanceRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AdvanceRun) GetId() string {
@@ -1547,7 +1610,7 @@ type RunBlock struct {
 
 func (x *RunBlock) Reset() {
 	*x = RunBlock{}
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1622,7 @@ func (x *RunBlock) String() string {
 func (*RunBlock) ProtoMessage() {}
 
 func (x *RunBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1635,7 @@ func (x *RunBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunBlock.ProtoReflect.Descriptor instead.
 func (*RunBlock) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RunBlock) GetReason() string {
@@ -1620,7 +1683,7 @@ type RunRecord struct {
 
 func (x *RunRecord) Reset() {
 	*x = RunRecord{}
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1695,7 @@ func (x *RunRecord) String() string {
 func (*RunRecord) ProtoMessage() {}
 
 func (x *RunRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1708,7 @@ func (x *RunRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRecord.ProtoReflect.Descriptor instead.
 func (*RunRecord) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RunRecord) GetEntry() uint64 {
@@ -1871,7 +1934,7 @@ type SetRunTimer struct {
 
 func (x *SetRunTimer) Reset() {
 	*x = SetRunTimer{}
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1883,7 +1946,7 @@ func (x *SetRunTimer) String() string {
 func (*SetRunTimer) ProtoMessage() {}
 
 func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1896,7 +1959,7 @@ func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRunTimer.ProtoReflect.Descriptor instead.
 func (*SetRunTimer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetRunTimer) GetSeq() uint64 {
@@ -1925,7 +1988,7 @@ type SendRunRequest struct {
 
 func (x *SendRunRequest) Reset() {
 	*x = SendRunRequest{}
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1937,7 +2000,7 @@ func (x *SendRunRequest) String() string {
 func (*SendRunRequest) ProtoMessage() {}
 
 func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1950,7 +2013,7 @@ func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRunRequest.ProtoReflect.Descriptor instead.
 func (*SendRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SendRunRequest) GetSeq() uint64 {
@@ -2000,7 +2063,7 @@ type AwaitRunEvent struct {
 
 func (x *AwaitRunEvent) Reset() {
 	*x = AwaitRunEvent{}
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2075,7 @@ func (x *AwaitRunEvent) String() string {
 func (*AwaitRunEvent) ProtoMessage() {}
 
 func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2088,7 @@ func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRunEvent.ProtoReflect.Descriptor instead.
 func (*AwaitRunEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AwaitRunEvent) GetSeq() uint64 {
@@ -2081,7 +2144,7 @@ type StartChildRun struct {
 
 func (x *StartChildRun) Reset() {
 	*x = StartChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2156,7 @@ func (x *StartChildRun) String() string {
 func (*StartChildRun) ProtoMessage() {}
 
 func (x *StartChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2169,7 @@ func (x *StartChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartChildRun.ProtoReflect.Descriptor instead.
 func (*StartChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StartChildRun) GetSeq() uint64 {
@@ -2140,7 +2203,7 @@ type CancelChildRun struct {
 
 func (x *CancelChildRun) Reset() {
 	*x = CancelChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2152,7 +2215,7 @@ func (x *CancelChildRun) String() string {
 func (*CancelChildRun) ProtoMessage() {}
 
 func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2165,7 +2228,7 @@ func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChildRun.ProtoReflect.Descriptor instead.
 func (*CancelChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CancelChildRun) GetSeq() uint64 {
@@ -2193,7 +2256,7 @@ type FinishUpdate struct {
 
 func (x *FinishUpdate) Reset() {
 	*x = FinishUpdate{}
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2205,7 +2268,7 @@ func (x *FinishUpdate) String() string {
 func (*FinishUpdate) ProtoMessage() {}
 
 func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2218,7 +2281,7 @@ func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpdate.ProtoReflect.Descriptor instead.
 func (*FinishUpdate) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FinishUpdate) GetId() string {
@@ -2260,7 +2323,7 @@ type EndRun struct {
 
 func (x *EndRun) Reset() {
 	*x = EndRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2335,7 @@ func (x *EndRun) String() string {
 func (*EndRun) ProtoMessage() {}
 
 func (x *EndRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2348,7 @@ func (x *EndRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRun.ProtoReflect.Descriptor instead.
 func (*EndRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EndRun) GetStatus() RunStatus {
@@ -2346,7 +2409,7 @@ type WorkflowDefined struct {
 
 func (x *WorkflowDefined) Reset() {
 	*x = WorkflowDefined{}
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2421,7 @@ func (x *WorkflowDefined) String() string {
 func (*WorkflowDefined) ProtoMessage() {}
 
 func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2434,7 @@ func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDefined.ProtoReflect.Descriptor instead.
 func (*WorkflowDefined) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WorkflowDefined) GetVersion() uint32 {
@@ -2392,7 +2455,7 @@ type RunStarted struct {
 
 func (x *RunStarted) Reset() {
 	*x = RunStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2404,7 +2467,7 @@ func (x *RunStarted) String() string {
 func (*RunStarted) ProtoMessage() {}
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2417,7 +2480,7 @@ func (x *RunStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunStarted.ProtoReflect.Descriptor instead.
 func (*RunStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RunStarted) GetNumber() uint64 {
@@ -2444,7 +2507,7 @@ type RunChanged struct {
 
 func (x *RunChanged) Reset() {
 	*x = RunChanged{}
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2456,7 +2519,7 @@ func (x *RunChanged) String() string {
 func (*RunChanged) ProtoMessage() {}
 
 func (x *RunChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2469,7 +2532,7 @@ func (x *RunChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunChanged.ProtoReflect.Descriptor instead.
 func (*RunChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RunChanged) GetNumber() uint64 {
@@ -2492,7 +2555,7 @@ type RunAdvanced struct {
 
 func (x *RunAdvanced) Reset() {
 	*x = RunAdvanced{}
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2504,7 +2567,7 @@ func (x *RunAdvanced) String() string {
 func (*RunAdvanced) ProtoMessage() {}
 
 func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2517,7 +2580,7 @@ func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunAdvanced.ProtoReflect.Descriptor instead.
 func (*RunAdvanced) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RunAdvanced) GetAdvance() uint64 {
@@ -2623,7 +2686,11 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x12\n" +
-	"\x04step\x18\x04 \x01(\tR\x04step\"\x89\x02\n" +
+	"\x04step\x18\x04 \x01(\tR\x04step\"E\n" +
+	"\tRetryStep\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x89\x02\n" +
 	"\bResetRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
@@ -2769,7 +2836,7 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_edriv1_workflow_proto_goTypes = []any{
 	(RunStatus)(0),              // 0: edri.v1.RunStatus
 	(WorkflowAttribute_Type)(0), // 1: edri.v1.WorkflowAttribute.Type
@@ -2787,24 +2854,25 @@ var file_edriv1_workflow_proto_goTypes = []any{
 	(*TerminateRun)(nil),        // 13: edri.v1.TerminateRun
 	(*PauseRun)(nil),            // 14: edri.v1.PauseRun
 	(*RetryRun)(nil),            // 15: edri.v1.RetryRun
-	(*ResetRun)(nil),            // 16: edri.v1.ResetRun
-	(*CompleteStep)(nil),        // 17: edri.v1.CompleteStep
-	(*DeleteRun)(nil),           // 18: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),          // 19: edri.v1.AdvanceRun
-	(*RunBlock)(nil),            // 20: edri.v1.RunBlock
-	(*RunRecord)(nil),           // 21: edri.v1.RunRecord
-	(*SetRunTimer)(nil),         // 22: edri.v1.SetRunTimer
-	(*SendRunRequest)(nil),      // 23: edri.v1.SendRunRequest
-	(*AwaitRunEvent)(nil),       // 24: edri.v1.AwaitRunEvent
-	(*StartChildRun)(nil),       // 25: edri.v1.StartChildRun
-	(*CancelChildRun)(nil),      // 26: edri.v1.CancelChildRun
-	(*FinishUpdate)(nil),        // 27: edri.v1.FinishUpdate
-	(*EndRun)(nil),              // 28: edri.v1.EndRun
-	(*WorkflowDefined)(nil),     // 29: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),          // 30: edri.v1.RunStarted
-	(*RunChanged)(nil),          // 31: edri.v1.RunChanged
-	(*RunAdvanced)(nil),         // 32: edri.v1.RunAdvanced
-	(*CloudEvent)(nil),          // 33: edri.v1.CloudEvent
+	(*RetryStep)(nil),           // 16: edri.v1.RetryStep
+	(*ResetRun)(nil),            // 17: edri.v1.ResetRun
+	(*CompleteStep)(nil),        // 18: edri.v1.CompleteStep
+	(*DeleteRun)(nil),           // 19: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),          // 20: edri.v1.AdvanceRun
+	(*RunBlock)(nil),            // 21: edri.v1.RunBlock
+	(*RunRecord)(nil),           // 22: edri.v1.RunRecord
+	(*SetRunTimer)(nil),         // 23: edri.v1.SetRunTimer
+	(*SendRunRequest)(nil),      // 24: edri.v1.SendRunRequest
+	(*AwaitRunEvent)(nil),       // 25: edri.v1.AwaitRunEvent
+	(*StartChildRun)(nil),       // 26: edri.v1.StartChildRun
+	(*CancelChildRun)(nil),      // 27: edri.v1.CancelChildRun
+	(*FinishUpdate)(nil),        // 28: edri.v1.FinishUpdate
+	(*EndRun)(nil),              // 29: edri.v1.EndRun
+	(*WorkflowDefined)(nil),     // 30: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),          // 31: edri.v1.RunStarted
+	(*RunChanged)(nil),          // 32: edri.v1.RunChanged
+	(*RunAdvanced)(nil),         // 33: edri.v1.RunAdvanced
+	(*CloudEvent)(nil),          // 34: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
 	6,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
@@ -2814,17 +2882,17 @@ var file_edriv1_workflow_proto_depIdxs = []int32{
 	9,  // 4: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
 	9,  // 5: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
 	9,  // 6: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	21, // 7: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	20, // 8: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	22, // 7: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	21, // 8: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
 	9,  // 9: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	22, // 10: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	23, // 11: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	24, // 12: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	25, // 13: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	26, // 14: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	27, // 15: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	28, // 16: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	33, // 17: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	23, // 10: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	24, // 11: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	25, // 12: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	26, // 13: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	27, // 14: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	28, // 15: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	29, // 16: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	34, // 17: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
 	8,  // 18: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
 	4,  // 19: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
 	0,  // 20: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
@@ -2843,7 +2911,7 @@ func file_edriv1_workflow_proto_init() {
 		return
 	}
 	file_edriv1_cloudevents_proto_init()
-	file_edriv1_workflow_proto_msgTypes[16].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[17].OneofWrappers = []any{
 		(*RunRecord_SetTimer)(nil),
 		(*RunRecord_CancelTimer)(nil),
 		(*RunRecord_SendRequest)(nil),
@@ -2862,7 +2930,7 @@ func file_edriv1_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -78,7 +78,7 @@ func (x OpenItem_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OpenItem_Kind.Descriptor instead.
 func (OpenItem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{15, 0}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type ListWorkflowsRequest struct {
@@ -861,7 +861,9 @@ type WorkflowRun struct {
 	// Names of the signals that its code waits for.
 	AwaitedSignals []string `protobuf:"bytes,26,rep,name=awaited_signals,json=awaitedSignals,proto3" json:"awaited_signals,omitempty"`
 	// How many workers have its code; only the leader knows.
-	Workers       *uint32 `protobuf:"varint,27,opt,name=workers,proto3,oneof" json:"workers,omitempty"`
+	Workers *uint32 `protobuf:"varint,27,opt,name=workers,proto3,oneof" json:"workers,omitempty"`
+	// The first step whose last attempt has failed, and that is retried or blocks the run.
+	Failing       *FailingStep `protobuf:"bytes,40,opt,name=failing,proto3" json:"failing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1085,6 +1087,82 @@ func (x *WorkflowRun) GetWorkers() uint32 {
 	return 0
 }
 
+func (x *WorkflowRun) GetFailing() *FailingStep {
+	if x != nil {
+		return x.Failing
+	}
+	return nil
+}
+
+type FailingStep struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Seq      uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Name     string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Attempts uint32                 `protobuf:"varint,3,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	// TYPE: MESSAGE, cut after 300 bytes.
+	Error         string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailingStep) Reset() {
+	*x = FailingStep{}
+	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailingStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailingStep) ProtoMessage() {}
+
+func (x *FailingStep) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailingStep.ProtoReflect.Descriptor instead.
+func (*FailingStep) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *FailingStep) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *FailingStep) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *FailingStep) GetAttempts() uint32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+func (x *FailingStep) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 type RevisionRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -1097,7 +1175,7 @@ type RevisionRange struct {
 
 func (x *RevisionRange) Reset() {
 	*x = RevisionRange{}
-	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	mi := &file_edriv1_workflows_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1109,7 +1187,7 @@ func (x *RevisionRange) String() string {
 func (*RevisionRange) ProtoMessage() {}
 
 func (x *RevisionRange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	mi := &file_edriv1_workflows_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1122,7 +1200,7 @@ func (x *RevisionRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevisionRange.ProtoReflect.Descriptor instead.
 func (*RevisionRange) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RevisionRange) GetFrom() uint64 {
@@ -1160,7 +1238,7 @@ type OpenItem struct {
 
 func (x *OpenItem) Reset() {
 	*x = OpenItem{}
-	mi := &file_edriv1_workflows_proto_msgTypes[15]
+	mi := &file_edriv1_workflows_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1172,7 +1250,7 @@ func (x *OpenItem) String() string {
 func (*OpenItem) ProtoMessage() {}
 
 func (x *OpenItem) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[15]
+	mi := &file_edriv1_workflows_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1185,7 +1263,7 @@ func (x *OpenItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenItem.ProtoReflect.Descriptor instead.
 func (*OpenItem) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenItem) GetKind() OpenItem_Kind {
@@ -1232,7 +1310,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[16]
+	mi := &file_edriv1_workflows_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1322,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[16]
+	mi := &file_edriv1_workflows_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1335,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListRunsRequest) GetFilter() string {
@@ -1306,7 +1384,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[17]
+	mi := &file_edriv1_workflows_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1396,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[17]
+	mi := &file_edriv1_workflows_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1409,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListRunsResponse) GetRuns() []*WorkflowRun {
@@ -1362,7 +1440,7 @@ type WaitRunRequest struct {
 
 func (x *WaitRunRequest) Reset() {
 	*x = WaitRunRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[18]
+	mi := &file_edriv1_workflows_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1452,7 @@ func (x *WaitRunRequest) String() string {
 func (*WaitRunRequest) ProtoMessage() {}
 
 func (x *WaitRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[18]
+	mi := &file_edriv1_workflows_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1465,7 @@ func (x *WaitRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRunRequest.ProtoReflect.Descriptor instead.
 func (*WaitRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WaitRunRequest) GetId() string {
@@ -1431,7 +1509,7 @@ type RunOutcome struct {
 
 func (x *RunOutcome) Reset() {
 	*x = RunOutcome{}
-	mi := &file_edriv1_workflows_proto_msgTypes[19]
+	mi := &file_edriv1_workflows_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +1521,7 @@ func (x *RunOutcome) String() string {
 func (*RunOutcome) ProtoMessage() {}
 
 func (x *RunOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[19]
+	mi := &file_edriv1_workflows_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +1534,7 @@ func (x *RunOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunOutcome.ProtoReflect.Descriptor instead.
 func (*RunOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RunOutcome) GetNumber() uint64 {
@@ -1503,7 +1581,7 @@ type WaitRunsRequest struct {
 
 func (x *WaitRunsRequest) Reset() {
 	*x = WaitRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[20]
+	mi := &file_edriv1_workflows_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1593,7 @@ func (x *WaitRunsRequest) String() string {
 func (*WaitRunsRequest) ProtoMessage() {}
 
 func (x *WaitRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[20]
+	mi := &file_edriv1_workflows_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1606,7 @@ func (x *WaitRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRunsRequest.ProtoReflect.Descriptor instead.
 func (*WaitRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WaitRunsRequest) GetRuns() []*WaitRunRequest {
@@ -1547,7 +1625,7 @@ type RunOutcomes struct {
 
 func (x *RunOutcomes) Reset() {
 	*x = RunOutcomes{}
-	mi := &file_edriv1_workflows_proto_msgTypes[21]
+	mi := &file_edriv1_workflows_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1637,7 @@ func (x *RunOutcomes) String() string {
 func (*RunOutcomes) ProtoMessage() {}
 
 func (x *RunOutcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[21]
+	mi := &file_edriv1_workflows_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1650,7 @@ func (x *RunOutcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunOutcomes.ProtoReflect.Descriptor instead.
 func (*RunOutcomes) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RunOutcomes) GetOutcomes() []*RunOutcome {
@@ -1608,7 +1686,7 @@ type WorkRequest struct {
 
 func (x *WorkRequest) Reset() {
 	*x = WorkRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[22]
+	mi := &file_edriv1_workflows_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1620,7 +1698,7 @@ func (x *WorkRequest) String() string {
 func (*WorkRequest) ProtoMessage() {}
 
 func (x *WorkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[22]
+	mi := &file_edriv1_workflows_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1633,7 +1711,7 @@ func (x *WorkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkRequest.ProtoReflect.Descriptor instead.
 func (*WorkRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WorkRequest) GetWorker() string {
@@ -1721,7 +1799,7 @@ type WorkLoad struct {
 
 func (x *WorkLoad) Reset() {
 	*x = WorkLoad{}
-	mi := &file_edriv1_workflows_proto_msgTypes[23]
+	mi := &file_edriv1_workflows_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1733,7 +1811,7 @@ func (x *WorkLoad) String() string {
 func (*WorkLoad) ProtoMessage() {}
 
 func (x *WorkLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[23]
+	mi := &file_edriv1_workflows_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1746,7 +1824,7 @@ func (x *WorkLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkLoad.ProtoReflect.Descriptor instead.
 func (*WorkLoad) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WorkLoad) GetSteps() uint32 {
@@ -1780,7 +1858,7 @@ type WorkflowVersion struct {
 
 func (x *WorkflowVersion) Reset() {
 	*x = WorkflowVersion{}
-	mi := &file_edriv1_workflows_proto_msgTypes[24]
+	mi := &file_edriv1_workflows_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1792,7 +1870,7 @@ func (x *WorkflowVersion) String() string {
 func (*WorkflowVersion) ProtoMessage() {}
 
 func (x *WorkflowVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[24]
+	mi := &file_edriv1_workflows_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1805,7 +1883,7 @@ func (x *WorkflowVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowVersion.ProtoReflect.Descriptor instead.
 func (*WorkflowVersion) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WorkflowVersion) GetType() string {
@@ -1832,7 +1910,7 @@ type HeldRun struct {
 
 func (x *HeldRun) Reset() {
 	*x = HeldRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[25]
+	mi := &file_edriv1_workflows_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1844,7 +1922,7 @@ func (x *HeldRun) String() string {
 func (*HeldRun) ProtoMessage() {}
 
 func (x *HeldRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[25]
+	mi := &file_edriv1_workflows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1857,7 +1935,7 @@ func (x *HeldRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldRun.ProtoReflect.Descriptor instead.
 func (*HeldRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HeldRun) GetNumber() uint64 {
@@ -1885,7 +1963,7 @@ type Advancing struct {
 
 func (x *Advancing) Reset() {
 	*x = Advancing{}
-	mi := &file_edriv1_workflows_proto_msgTypes[26]
+	mi := &file_edriv1_workflows_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +1975,7 @@ func (x *Advancing) String() string {
 func (*Advancing) ProtoMessage() {}
 
 func (x *Advancing) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[26]
+	mi := &file_edriv1_workflows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +1988,7 @@ func (x *Advancing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advancing.ProtoReflect.Descriptor instead.
 func (*Advancing) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Advancing) GetAdvance() *AdvanceRun {
@@ -1938,7 +2016,7 @@ type QueryAnswer struct {
 
 func (x *QueryAnswer) Reset() {
 	*x = QueryAnswer{}
-	mi := &file_edriv1_workflows_proto_msgTypes[27]
+	mi := &file_edriv1_workflows_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1950,7 +2028,7 @@ func (x *QueryAnswer) String() string {
 func (*QueryAnswer) ProtoMessage() {}
 
 func (x *QueryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[27]
+	mi := &file_edriv1_workflows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +2041,7 @@ func (x *QueryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryAnswer.ProtoReflect.Descriptor instead.
 func (*QueryAnswer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *QueryAnswer) GetId() uint64 {
@@ -1999,7 +2077,7 @@ type WorkResponse struct {
 
 func (x *WorkResponse) Reset() {
 	*x = WorkResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[28]
+	mi := &file_edriv1_workflows_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2089,7 @@ func (x *WorkResponse) String() string {
 func (*WorkResponse) ProtoMessage() {}
 
 func (x *WorkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[28]
+	mi := &file_edriv1_workflows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2102,7 @@ func (x *WorkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkResponse.ProtoReflect.Descriptor instead.
 func (*WorkResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *WorkResponse) GetItems() []*WorkItem {
@@ -2059,7 +2137,7 @@ type WorkItem struct {
 
 func (x *WorkItem) Reset() {
 	*x = WorkItem{}
-	mi := &file_edriv1_workflows_proto_msgTypes[29]
+	mi := &file_edriv1_workflows_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2071,7 +2149,7 @@ func (x *WorkItem) String() string {
 func (*WorkItem) ProtoMessage() {}
 
 func (x *WorkItem) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[29]
+	mi := &file_edriv1_workflows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2084,7 +2162,7 @@ func (x *WorkItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkItem.ProtoReflect.Descriptor instead.
 func (*WorkItem) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *WorkItem) GetItem() isWorkItem_Item {
@@ -2217,7 +2295,7 @@ type GiveBackRuns struct {
 
 func (x *GiveBackRuns) Reset() {
 	*x = GiveBackRuns{}
-	mi := &file_edriv1_workflows_proto_msgTypes[30]
+	mi := &file_edriv1_workflows_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2307,7 @@ func (x *GiveBackRuns) String() string {
 func (*GiveBackRuns) ProtoMessage() {}
 
 func (x *GiveBackRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[30]
+	mi := &file_edriv1_workflows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2320,7 @@ func (x *GiveBackRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveBackRuns.ProtoReflect.Descriptor instead.
 func (*GiveBackRuns) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GiveBackRuns) GetMost() uint32 {
@@ -2281,7 +2359,7 @@ type RunState struct {
 
 func (x *RunState) Reset() {
 	*x = RunState{}
-	mi := &file_edriv1_workflows_proto_msgTypes[31]
+	mi := &file_edriv1_workflows_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2293,7 +2371,7 @@ func (x *RunState) String() string {
 func (*RunState) ProtoMessage() {}
 
 func (x *RunState) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[31]
+	mi := &file_edriv1_workflows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2306,7 +2384,7 @@ func (x *RunState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunState.ProtoReflect.Descriptor instead.
 func (*RunState) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RunState) GetId() string {
@@ -2398,7 +2476,7 @@ type RunEntry struct {
 
 func (x *RunEntry) Reset() {
 	*x = RunEntry{}
-	mi := &file_edriv1_workflows_proto_msgTypes[32]
+	mi := &file_edriv1_workflows_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +2488,7 @@ func (x *RunEntry) String() string {
 func (*RunEntry) ProtoMessage() {}
 
 func (x *RunEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[32]
+	mi := &file_edriv1_workflows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +2501,7 @@ func (x *RunEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunEntry.ProtoReflect.Descriptor instead.
 func (*RunEntry) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RunEntry) GetNumber() uint64 {
@@ -2466,7 +2544,7 @@ type AssignedRun struct {
 
 func (x *AssignedRun) Reset() {
 	*x = AssignedRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[33]
+	mi := &file_edriv1_workflows_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +2556,7 @@ func (x *AssignedRun) String() string {
 func (*AssignedRun) ProtoMessage() {}
 
 func (x *AssignedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[33]
+	mi := &file_edriv1_workflows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +2569,7 @@ func (x *AssignedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignedRun.ProtoReflect.Descriptor instead.
 func (*AssignedRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AssignedRun) GetRun() *RunState {
@@ -2527,7 +2605,7 @@ type RunEntries struct {
 
 func (x *RunEntries) Reset() {
 	*x = RunEntries{}
-	mi := &file_edriv1_workflows_proto_msgTypes[34]
+	mi := &file_edriv1_workflows_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2617,7 @@ func (x *RunEntries) String() string {
 func (*RunEntries) ProtoMessage() {}
 
 func (x *RunEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[34]
+	mi := &file_edriv1_workflows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2630,7 @@ func (x *RunEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunEntries.ProtoReflect.Descriptor instead.
 func (*RunEntries) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RunEntries) GetNumber() uint64 {
@@ -2589,7 +2667,7 @@ type AdvanceResult struct {
 
 func (x *AdvanceResult) Reset() {
 	*x = AdvanceResult{}
-	mi := &file_edriv1_workflows_proto_msgTypes[35]
+	mi := &file_edriv1_workflows_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2679,7 @@ func (x *AdvanceResult) String() string {
 func (*AdvanceResult) ProtoMessage() {}
 
 func (x *AdvanceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[35]
+	mi := &file_edriv1_workflows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2692,7 @@ func (x *AdvanceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceResult.ProtoReflect.Descriptor instead.
 func (*AdvanceResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AdvanceResult) GetNumber() uint64 {
@@ -2659,7 +2737,7 @@ type RunQuery struct {
 
 func (x *RunQuery) Reset() {
 	*x = RunQuery{}
-	mi := &file_edriv1_workflows_proto_msgTypes[36]
+	mi := &file_edriv1_workflows_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2749,7 @@ func (x *RunQuery) String() string {
 func (*RunQuery) ProtoMessage() {}
 
 func (x *RunQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[36]
+	mi := &file_edriv1_workflows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2762,7 @@ func (x *RunQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunQuery.ProtoReflect.Descriptor instead.
 func (*RunQuery) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RunQuery) GetId() uint64 {
@@ -2732,7 +2810,7 @@ type RevokedRun struct {
 
 func (x *RevokedRun) Reset() {
 	*x = RevokedRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[37]
+	mi := &file_edriv1_workflows_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2822,7 @@ func (x *RevokedRun) String() string {
 func (*RevokedRun) ProtoMessage() {}
 
 func (x *RevokedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[37]
+	mi := &file_edriv1_workflows_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2835,7 @@ func (x *RevokedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokedRun.ProtoReflect.Descriptor instead.
 func (*RevokedRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RevokedRun) GetNumber() uint64 {
@@ -2824,7 +2902,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xf9\x05\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xa9\x06\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -2855,9 +2933,15 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x06worker\x18\x18 \x01(\tR\x06worker\x12#\n" +
 	"\rscheduled_for\x18\x19 \x01(\x03R\fscheduledFor\x12'\n" +
 	"\x0fawaited_signals\x18\x1a \x03(\tR\x0eawaitedSignals\x12\x1d\n" +
-	"\aworkers\x18\x1b \x01(\rH\x00R\aworkers\x88\x01\x01B\n" +
+	"\aworkers\x18\x1b \x01(\rH\x00R\aworkers\x88\x01\x01\x12.\n" +
+	"\afailing\x18( \x01(\v2\x14.edri.v1.FailingStepR\afailingB\n" +
 	"\n" +
-	"\b_workers\"I\n" +
+	"\b_workers\"e\n" +
+	"\vFailingStep\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
+	"\battempts\x18\x03 \x01(\rR\battempts\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\"I\n" +
 	"\rRevisionRange\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x14\n" +
@@ -3021,7 +3105,7 @@ func file_edriv1_workflows_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflows_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edriv1_workflows_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_edriv1_workflows_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_edriv1_workflows_proto_goTypes = []any{
 	(OpenItem_Kind)(0),            // 0: edri.v1.OpenItem.Kind
 	(*ListWorkflowsRequest)(nil),  // 1: edri.v1.ListWorkflowsRequest
@@ -3038,136 +3122,138 @@ var file_edriv1_workflows_proto_goTypes = []any{
 	(*QueryRunResponse)(nil),      // 12: edri.v1.QueryRunResponse
 	(*GetRunRequest)(nil),         // 13: edri.v1.GetRunRequest
 	(*WorkflowRun)(nil),           // 14: edri.v1.WorkflowRun
-	(*RevisionRange)(nil),         // 15: edri.v1.RevisionRange
-	(*OpenItem)(nil),              // 16: edri.v1.OpenItem
-	(*ListRunsRequest)(nil),       // 17: edri.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),      // 18: edri.v1.ListRunsResponse
-	(*WaitRunRequest)(nil),        // 19: edri.v1.WaitRunRequest
-	(*RunOutcome)(nil),            // 20: edri.v1.RunOutcome
-	(*WaitRunsRequest)(nil),       // 21: edri.v1.WaitRunsRequest
-	(*RunOutcomes)(nil),           // 22: edri.v1.RunOutcomes
-	(*WorkRequest)(nil),           // 23: edri.v1.WorkRequest
-	(*WorkLoad)(nil),              // 24: edri.v1.WorkLoad
-	(*WorkflowVersion)(nil),       // 25: edri.v1.WorkflowVersion
-	(*HeldRun)(nil),               // 26: edri.v1.HeldRun
-	(*Advancing)(nil),             // 27: edri.v1.Advancing
-	(*QueryAnswer)(nil),           // 28: edri.v1.QueryAnswer
-	(*WorkResponse)(nil),          // 29: edri.v1.WorkResponse
-	(*WorkItem)(nil),              // 30: edri.v1.WorkItem
-	(*GiveBackRuns)(nil),          // 31: edri.v1.GiveBackRuns
-	(*RunState)(nil),              // 32: edri.v1.RunState
-	(*RunEntry)(nil),              // 33: edri.v1.RunEntry
-	(*AssignedRun)(nil),           // 34: edri.v1.AssignedRun
-	(*RunEntries)(nil),            // 35: edri.v1.RunEntries
-	(*AdvanceResult)(nil),         // 36: edri.v1.AdvanceResult
-	(*RunQuery)(nil),              // 37: edri.v1.RunQuery
-	(*RevokedRun)(nil),            // 38: edri.v1.RevokedRun
-	(*DefineWorkflow)(nil),        // 39: edri.v1.DefineWorkflow
-	(Consistency)(0),              // 40: edri.v1.Consistency
-	(RunStatus)(0),                // 41: edri.v1.RunStatus
-	(*AdvanceRun)(nil),            // 42: edri.v1.AdvanceRun
-	(*Op)(nil),                    // 43: edri.v1.Op
-	(*RecordedEvent)(nil),         // 44: edri.v1.RecordedEvent
-	(*Error)(nil),                 // 45: edri.v1.Error
-	(*SetWorkflowVersion)(nil),    // 46: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),              // 47: edri.v1.StartRun
-	(*SignalRun)(nil),             // 48: edri.v1.SignalRun
-	(*UpdateRun)(nil),             // 49: edri.v1.UpdateRun
-	(*CancelRun)(nil),             // 50: edri.v1.CancelRun
-	(*TerminateRun)(nil),          // 51: edri.v1.TerminateRun
-	(*PauseRun)(nil),              // 52: edri.v1.PauseRun
-	(*RetryRun)(nil),              // 53: edri.v1.RetryRun
-	(*CompleteStep)(nil),          // 54: edri.v1.CompleteStep
-	(*ResetRun)(nil),              // 55: edri.v1.ResetRun
-	(*DeleteRun)(nil),             // 56: edri.v1.DeleteRun
-	(*WorkflowDefined)(nil),       // 57: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),            // 58: edri.v1.RunStarted
-	(*RunChanged)(nil),            // 59: edri.v1.RunChanged
+	(*FailingStep)(nil),           // 15: edri.v1.FailingStep
+	(*RevisionRange)(nil),         // 16: edri.v1.RevisionRange
+	(*OpenItem)(nil),              // 17: edri.v1.OpenItem
+	(*ListRunsRequest)(nil),       // 18: edri.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 19: edri.v1.ListRunsResponse
+	(*WaitRunRequest)(nil),        // 20: edri.v1.WaitRunRequest
+	(*RunOutcome)(nil),            // 21: edri.v1.RunOutcome
+	(*WaitRunsRequest)(nil),       // 22: edri.v1.WaitRunsRequest
+	(*RunOutcomes)(nil),           // 23: edri.v1.RunOutcomes
+	(*WorkRequest)(nil),           // 24: edri.v1.WorkRequest
+	(*WorkLoad)(nil),              // 25: edri.v1.WorkLoad
+	(*WorkflowVersion)(nil),       // 26: edri.v1.WorkflowVersion
+	(*HeldRun)(nil),               // 27: edri.v1.HeldRun
+	(*Advancing)(nil),             // 28: edri.v1.Advancing
+	(*QueryAnswer)(nil),           // 29: edri.v1.QueryAnswer
+	(*WorkResponse)(nil),          // 30: edri.v1.WorkResponse
+	(*WorkItem)(nil),              // 31: edri.v1.WorkItem
+	(*GiveBackRuns)(nil),          // 32: edri.v1.GiveBackRuns
+	(*RunState)(nil),              // 33: edri.v1.RunState
+	(*RunEntry)(nil),              // 34: edri.v1.RunEntry
+	(*AssignedRun)(nil),           // 35: edri.v1.AssignedRun
+	(*RunEntries)(nil),            // 36: edri.v1.RunEntries
+	(*AdvanceResult)(nil),         // 37: edri.v1.AdvanceResult
+	(*RunQuery)(nil),              // 38: edri.v1.RunQuery
+	(*RevokedRun)(nil),            // 39: edri.v1.RevokedRun
+	(*DefineWorkflow)(nil),        // 40: edri.v1.DefineWorkflow
+	(Consistency)(0),              // 41: edri.v1.Consistency
+	(RunStatus)(0),                // 42: edri.v1.RunStatus
+	(*AdvanceRun)(nil),            // 43: edri.v1.AdvanceRun
+	(*Op)(nil),                    // 44: edri.v1.Op
+	(*RecordedEvent)(nil),         // 45: edri.v1.RecordedEvent
+	(*Error)(nil),                 // 46: edri.v1.Error
+	(*SetWorkflowVersion)(nil),    // 47: edri.v1.SetWorkflowVersion
+	(*StartRun)(nil),              // 48: edri.v1.StartRun
+	(*SignalRun)(nil),             // 49: edri.v1.SignalRun
+	(*UpdateRun)(nil),             // 50: edri.v1.UpdateRun
+	(*CancelRun)(nil),             // 51: edri.v1.CancelRun
+	(*TerminateRun)(nil),          // 52: edri.v1.TerminateRun
+	(*PauseRun)(nil),              // 53: edri.v1.PauseRun
+	(*RetryRun)(nil),              // 54: edri.v1.RetryRun
+	(*CompleteStep)(nil),          // 55: edri.v1.CompleteStep
+	(*ResetRun)(nil),              // 56: edri.v1.ResetRun
+	(*DeleteRun)(nil),             // 57: edri.v1.DeleteRun
+	(*WorkflowDefined)(nil),       // 58: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),            // 59: edri.v1.RunStarted
+	(*RunChanged)(nil),            // 60: edri.v1.RunChanged
 }
 var file_edriv1_workflows_proto_depIdxs = []int32{
-	39, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
+	40, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
 	5,  // 1: edri.v1.ListVersionsResponse.workflows:type_name -> edri.v1.WorkflowVersions
 	6,  // 2: edri.v1.WorkflowVersions.versions:type_name -> edri.v1.VersionUse
-	40, // 3: edri.v1.GetRunRequest.consistency:type_name -> edri.v1.Consistency
-	41, // 4: edri.v1.WorkflowRun.status:type_name -> edri.v1.RunStatus
-	15, // 5: edri.v1.WorkflowRun.history:type_name -> edri.v1.RevisionRange
-	16, // 6: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
-	0,  // 7: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
-	40, // 8: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
-	14, // 9: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
-	41, // 10: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
-	19, // 11: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
-	20, // 12: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
-	25, // 13: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
-	26, // 14: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
-	27, // 15: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
-	28, // 16: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
-	24, // 17: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
-	42, // 18: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
-	43, // 19: edri.v1.Advancing.effects:type_name -> edri.v1.Op
-	30, // 20: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
-	34, // 21: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
-	35, // 22: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
-	36, // 23: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
-	37, // 24: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
-	38, // 25: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
-	31, // 26: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
-	25, // 27: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
-	15, // 28: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
-	32, // 29: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
-	33, // 30: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
-	44, // 31: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
-	33, // 32: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
-	45, // 33: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
-	32, // 34: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
-	33, // 35: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
-	39, // 36: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
-	1,  // 37: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
-	3,  // 38: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
-	46, // 39: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
-	7,  // 40: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
-	47, // 41: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
-	48, // 42: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
-	49, // 43: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
-	11, // 44: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
-	50, // 45: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
-	51, // 46: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
-	52, // 47: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
-	53, // 48: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
-	54, // 49: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
-	55, // 50: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
-	56, // 51: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
-	13, // 52: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
-	17, // 53: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
-	19, // 54: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
-	21, // 55: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
-	23, // 56: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
-	57, // 57: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
-	2,  // 58: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
-	4,  // 59: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
-	57, // 60: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
-	8,  // 61: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
-	58, // 62: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
-	59, // 63: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
-	10, // 64: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
-	12, // 65: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
-	59, // 66: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
-	59, // 67: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
-	59, // 68: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
-	59, // 69: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
-	9,  // 70: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
-	58, // 71: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
-	59, // 72: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
-	14, // 73: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
-	18, // 74: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
-	20, // 75: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
-	22, // 76: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
-	29, // 77: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
-	57, // [57:78] is the sub-list for method output_type
-	36, // [36:57] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	41, // 3: edri.v1.GetRunRequest.consistency:type_name -> edri.v1.Consistency
+	42, // 4: edri.v1.WorkflowRun.status:type_name -> edri.v1.RunStatus
+	16, // 5: edri.v1.WorkflowRun.history:type_name -> edri.v1.RevisionRange
+	17, // 6: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
+	15, // 7: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
+	0,  // 8: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
+	41, // 9: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
+	14, // 10: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
+	42, // 11: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
+	20, // 12: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
+	21, // 13: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
+	26, // 14: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
+	27, // 15: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
+	28, // 16: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
+	29, // 17: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
+	25, // 18: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
+	43, // 19: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
+	44, // 20: edri.v1.Advancing.effects:type_name -> edri.v1.Op
+	31, // 21: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
+	35, // 22: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
+	36, // 23: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
+	37, // 24: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
+	38, // 25: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
+	39, // 26: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
+	32, // 27: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
+	26, // 28: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
+	16, // 29: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
+	33, // 30: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
+	34, // 31: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
+	45, // 32: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
+	34, // 33: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
+	46, // 34: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
+	33, // 35: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
+	34, // 36: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
+	40, // 37: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
+	1,  // 38: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
+	3,  // 39: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
+	47, // 40: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
+	7,  // 41: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
+	48, // 42: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
+	49, // 43: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
+	50, // 44: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
+	11, // 45: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
+	51, // 46: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
+	52, // 47: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
+	53, // 48: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
+	54, // 49: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
+	55, // 50: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
+	56, // 51: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
+	57, // 52: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
+	13, // 53: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
+	18, // 54: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
+	20, // 55: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
+	22, // 56: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
+	24, // 57: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
+	58, // 58: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
+	2,  // 59: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
+	4,  // 60: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
+	58, // 61: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
+	8,  // 62: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
+	59, // 63: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
+	60, // 64: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
+	10, // 65: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
+	12, // 66: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
+	60, // 67: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
+	60, // 68: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
+	60, // 69: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
+	60, // 70: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
+	9,  // 71: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
+	59, // 72: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
+	60, // 73: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
+	14, // 74: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
+	19, // 75: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
+	21, // 76: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
+	23, // 77: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
+	30, // 78: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
+	58, // [58:79] is the sub-list for method output_type
+	37, // [37:58] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflows_proto_init() }
@@ -3178,7 +3264,7 @@ func file_edriv1_workflows_proto_init() {
 	file_edriv1_workflow_proto_init()
 	file_edriv1_edri_proto_init()
 	file_edriv1_workflows_proto_msgTypes[13].OneofWrappers = []any{}
-	file_edriv1_workflows_proto_msgTypes[29].OneofWrappers = []any{
+	file_edriv1_workflows_proto_msgTypes[30].OneofWrappers = []any{
 		(*WorkItem_Assigned)(nil),
 		(*WorkItem_Entries)(nil),
 		(*WorkItem_Advanced)(nil),
@@ -3193,7 +3279,7 @@ func file_edriv1_workflows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflows_proto_rawDesc), len(file_edriv1_workflows_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

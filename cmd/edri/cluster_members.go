@@ -9,23 +9,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
-// membersOf is the status to tell the members from: the leader's, who alone
-// knows how far each is.
-func membersOf(answers []nodeAnswer) (client.Status, bool) {
-	best, found := client.Status{}, false
-	for _, n := range answers {
-		if n.err == nil && len(n.status.Members) > 0 && (!found || n.status.Role == "leader") {
-			best, found = n.status, true
-		}
-	}
-	return best, found
-}
-
 // writeMembers writes the cluster's members and the changes of them that are under way.
-func (a *app) writeMembers(answers []nodeAnswer) error {
-	s, found := membersOf(answers)
+func (a *app) writeMembers(answers []explain.Node) error {
+	s, found := explain.Members(answers)
 	if !found {
 		return nil
 	}
@@ -36,7 +25,7 @@ func (a *app) writeMembers(answers []nodeAnswer) error {
 		if !m.Voter {
 			votes = "not yet"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", printable(m.ServerID), votes, lagText(s, m), answeredText(s, m), printable(m.RaftAddress))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", printable(m.ServerID), votes, explain.Lag(s, m), answeredText(s, m), printable(m.RaftAddress))
 	}
 	if err := wrapWrite(table.Flush()); err != nil {
 		return err
@@ -57,17 +46,6 @@ func (a *app) writeMembers(answers []nodeAnswer) error {
 		}
 	}
 	return nil
-}
-
-// lagText is how many entries of the log a member lacks.
-func lagText(s client.Status, m client.Member) string {
-	if s.Role != "leader" || m.MatchIndex == 0 {
-		return "-"
-	}
-	if m.MatchIndex >= s.CommitIndex {
-		return "0"
-	}
-	return fmt.Sprint(s.CommitIndex - m.MatchIndex)
 }
 
 func answeredText(s client.Status, m client.Member) string {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 // pulseInfo is how a member is, as JSON.
@@ -35,16 +36,6 @@ func newPulseInfo(p client.Pulse) *pulseInfo {
 	return info
 }
 
-// ownPulse is a node's pulse in its own status.
-func ownPulse(s client.Status) client.Pulse {
-	for _, m := range s.Members {
-		if m.ServerID == s.NodeID {
-			return m.Pulse
-		}
-	}
-	return client.Pulse{}
-}
-
 // clockText is how far a clock is from the cluster's time.
 func clockText(p client.Pulse) string {
 	if !p.ClockKnown {
@@ -66,25 +57,8 @@ func diskText(p client.Pulse) string {
 
 // levelText is the cluster's feature level, and the binary's where that is newer.
 func levelText(s client.Status) string {
-	if own := ownPulse(s); own.FeatureLevel > s.FeatureLevel {
+	if own := explain.OwnPulse(s); own.FeatureLevel > s.FeatureLevel {
 		return fmt.Sprintf("%d, can %d", s.FeatureLevel, own.FeatureLevel)
 	}
 	return fmt.Sprint(s.FeatureLevel)
-}
-
-// writeAlarms writes the nodes' alarms, which a person must look at, each once.
-func (a *app) writeAlarms(answers []nodeAnswer) error {
-	told := map[string]bool{}
-	for _, n := range answers {
-		for _, alarm := range n.status.Alarms {
-			if told[alarm] {
-				continue
-			}
-			told[alarm] = true
-			if _, err := fmt.Fprintf(a.stdout, "ALARM: %s\n", printable(alarm)); err != nil {
-				return wrapWrite(err)
-			}
-		}
-	}
-	return nil
 }

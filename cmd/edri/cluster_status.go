@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"text/tabwriter"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) clusterCommand() *cobra.Command {
@@ -24,7 +24,8 @@ func (a *app) clusterCommand() *cobra.Command {
 }
 
 func (a *app) clusterStatusCommand() *cobra.Command {
-	return &cobra.Command{
+	var check bool
+	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the role, progress and readiness of each node",
 		Long: `Ask each node for its status: the nodes in --server and all members that they know. If a
@@ -38,83 +39,44 @@ node does not answer, its row shows the reason. If no node answers, the exit cod
   CLOCK          offset from the cluster's time; it should be below 0.5 s
   FREE           free disk space; it should stay well above the reserve
   LEVEL          the cluster's feature level, and the binary's if that is newer
-  READY          whether the node should get requests, and why not`,
+  READY          whether the node should get requests, and why not
+
+Alarms follow the tables, and then the dead letters of the subscriptions that you may read.
+
+With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
+not ready. Dead letters alone do not fail the check.`,
 		Example: `  edri cluster status
-  edri cluster status --output json`,
+  edri cluster status --output json
+  edri cluster status --check`,
 		Args: cobra.NoArgs,
-		RunE: a.does(func(ctx context.Context, _ []string) error { return a.clusterStatus(ctx) }),
+		RunE: a.does(func(ctx context.Context, _ []string) error { return a.clusterStatus(ctx, check) }),
 	}
+	cmd.Flags().BoolVar(&check, "check", false, "exit with code 7 if the cluster needs a person")
+	return cmd
 }
 
 // askEachFor bounds the question to one node, so that one that hangs does not
 // hold up the others.
 const askEachFor = 2 * time.Second
 
-// nodeAnswer is the result of asking one node.
-type nodeAnswer struct {
-	url    string
-	status client.Status
-	err    error
-}
-
-func (a *app) clusterStatus(ctx context.Context) error {
+func (a *app) clusterStatus(ctx context.Context, check bool) error {
 	c, err := a.connect(a.timeout)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	answers := a.askNodes(ctx, c, c.Servers())
+	answers := explain.AskNodes(ctx, c, min(askEachFor, a.timeout))
 	var failed []error
 	for _, n := range answers {
-		if n.err == nil {
-			return a.writeStatus(answers)
+		if n.Err == nil {
+			if err := a.writeStatus(answers, a.deadLetters(ctx, c, answers)); err != nil || !check {
+				return err
+			}
+			return checkNodes(answers)
 		}
-		failed = append(failed, fmt.Errorf("%s: %w", n.url, n.err))
+		failed = append(failed, fmt.Errorf("%s: %w", n.URL, n.Err))
 	}
 	return event.Errorf(event.CodeUnavailable, "no node answers: %v", strings.ReplaceAll(errors.Join(failed...).Error(), "\n", "; "))
-}
-
-// askNodes asks the nodes and then those that they name as members.
-func (a *app) askNodes(ctx context.Context, c *client.Client, urls []string) []nodeAnswer {
-	answers := askAll(ctx, c, urls, min(askEachFor, a.timeout))
-	known := map[string]bool{} // by URLs without their scheme: a node may name http and be called by https
-	place := func(url string) string { return strings.TrimPrefix(strings.TrimPrefix(url, "http://"), "https://") }
-	for _, n := range answers {
-		known[place(n.url)] = true
-		for _, m := range n.status.Members {
-			// The node that answers knows its own URL by another name perhaps.
-			known[place(m.APIURL)] = known[place(m.APIURL)] || m.ServerID == n.status.NodeID
-		}
-	}
-	var others []string
-	for _, n := range answers {
-		for _, m := range n.status.Members {
-			if m.APIURL != "" && !known[place(m.APIURL)] {
-				known[place(m.APIURL)] = true
-				others = append(others, m.APIURL)
-			}
-		}
-	}
-	answers = append(answers, askAll(ctx, c, others, min(askEachFor, a.timeout))...)
-	slices.SortStableFunc(answers, func(x, y nodeAnswer) int { return strings.Compare(x.status.NodeID, y.status.NodeID) })
-	return slices.CompactFunc(answers, func(x, y nodeAnswer) bool {
-		return x.status.NodeID != "" && x.status.NodeID == y.status.NodeID
-	})
-}
-
-func askAll(ctx context.Context, c *client.Client, urls []string, each time.Duration) []nodeAnswer {
-	answers := make([]nodeAnswer, len(urls))
-	var asking sync.WaitGroup
-	for i, u := range urls {
-		asking.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, each)
-			defer cancel()
-			s, err := c.StatusOf(ctx, u)
-			answers[i] = nodeAnswer{u, s, err}
-		})
-	}
-	asking.Wait()
-	return answers
 }
 
 // nodeInfo is one node as JSON.
@@ -141,9 +103,11 @@ type nodeInfo struct {
 	Replacements map[string]string `json:"replacements,omitempty"`
 	Members      []memberInfo      `json:"members,omitempty"`
 	Alarms       []string          `json:"alarms,omitempty"`
-	FeatureLevel uint32            `json:"feature_level"`
-	Diverged     bool              `json:"diverged"`
-	Paused       bool              `json:"paused"`
+	// DeadLetters are counts by subscription, in the leader's entry.
+	DeadLetters  map[string]int `json:"dead_letters,omitempty"`
+	FeatureLevel uint32         `json:"feature_level"`
+	Diverged     bool           `json:"diverged"`
+	Paused       bool           `json:"paused"`
 }
 
 type memberInfo struct {
@@ -156,13 +120,13 @@ type memberInfo struct {
 	MatchIndex  uint64     `json:"match_index,string"` // 0: not known
 }
 
-func newNodeInfo(n nodeAnswer) nodeInfo {
-	if n.err != nil {
-		return nodeInfo{URL: n.url, Error: n.err.Error()}
+func newNodeInfo(n explain.Node) nodeInfo {
+	if n.Err != nil {
+		return nodeInfo{URL: n.URL, Error: n.Err.Error()}
 	}
-	s := n.status
+	s := n.Status
 	info := nodeInfo{
-		URL: n.url, NodeID: s.NodeID, Version: s.Version, Epoch: s.Epoch.String(), Role: s.Role, Term: s.Term,
+		URL: n.URL, NodeID: s.NodeID, Version: s.Version, Epoch: s.Epoch.String(), Role: s.Role, Term: s.Term,
 		LeaderID: s.LeaderID, LeaderURL: s.LeaderURL,
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, DurableIndex: s.DurableIndex,
 		FirstPosition: s.FirstPosition, LastPosition: s.LastPosition, Ready: s.Ready, Reason: s.Reason,
@@ -183,31 +147,33 @@ func newNodeInfo(n nodeAnswer) nodeInfo {
 	return info
 }
 
-func (a *app) writeStatus(answers []nodeAnswer) error {
+func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo) error {
 	if a.output != outputText {
 		infos := make([]nodeInfo, len(answers))
 		for i, n := range answers {
-			infos[i] = newNodeInfo(n)
+			if infos[i] = newNodeInfo(n); n.Status.Role == "leader" {
+				infos[i].DeadLetters = deadByName(dead)
+			}
 		}
 		return a.writeJSON(infos)
 	}
-	if slices.ContainsFunc(answers, func(n nodeAnswer) bool { return isHidden(n.status) }) {
+	if slices.ContainsFunc(answers, func(n explain.Node) bool { return explain.IsHidden(n.Status) }) {
 		return a.writePlaces(answers)
 	}
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tURL\tROLE\tTERM\tAPPLIED\tDURABLE\tFIRST\tLAST POSITION\tCLOCK\tFREE\tLEVEL\tREADY")
 	for _, n := range answers {
-		s := n.status
-		if n.err != nil {
-			fmt.Fprintf(table, "-\t%s\t-\t-\t-\t-\t-\t-\t-\t-\t-\tno answer: %s\n", n.url, printable(n.err.Error()))
+		s := n.Status
+		if n.Err != nil {
+			fmt.Fprintf(table, "-\t%s\t-\t-\t-\t-\t-\t-\t-\t-\t-\tno answer: %s\n", n.URL, printable(n.Err.Error()))
 			continue
 		}
 		ready := "yes"
 		if !s.Ready {
 			ready = "no: " + s.Reason
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", printable(s.NodeID), n.url, printable(s.Role), s.Term,
-			s.AppliedIndex, s.DurableIndex, s.FirstPosition, s.LastPosition, clockText(ownPulse(s)), diskText(ownPulse(s)), levelText(s), printable(ready))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", printable(s.NodeID), n.URL, printable(s.Role), s.Term,
+			s.AppliedIndex, s.DurableIndex, s.FirstPosition, s.LastPosition, clockText(explain.OwnPulse(s)), diskText(explain.OwnPulse(s)), levelText(s), printable(ready))
 	}
 	if err := wrapWrite(table.Flush()); err != nil {
 		return err
@@ -215,24 +181,21 @@ func (a *app) writeStatus(answers []nodeAnswer) error {
 	if err := a.writeMembers(answers); err != nil {
 		return err
 	}
-	return a.writeAlarms(answers)
+	return a.writeAlarms(answers, dead)
 }
 
-// isHidden reports whether the caller may not read the status: a node that is ready has a term.
-func isHidden(s client.Status) bool { return s.Ready && s.Term == 0 }
-
 // writePlaces writes the part of the status that every caller may have.
-func (a *app) writePlaces(answers []nodeAnswer) error {
+func (a *app) writePlaces(answers []explain.Node) error {
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tURL\tROLE\tREADY")
 	for _, n := range answers {
 		ready := "yes"
-		if n.err != nil {
-			ready = "no answer: " + n.err.Error()
-		} else if !n.status.Ready {
+		if n.Err != nil {
+			ready = "no answer: " + n.Err.Error()
+		} else if !n.Status.Ready {
 			ready = "no"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable(n.status.NodeID), n.url, printable(n.status.Role), printable(ready))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable(n.Status.NodeID), n.URL, printable(n.Status.Role), printable(ready))
 	}
 	if err := wrapWrite(table.Flush()); err != nil {
 		return err

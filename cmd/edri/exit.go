@@ -19,6 +19,7 @@ const (
 	exitConflict    = 4
 	exitUnavailable = 5
 	exitRunFailed   = 6
+	exitAlarm       = 7
 	exitDamage      = 11 // as of edri-server
 	exitInterrupted = 130
 )
@@ -65,6 +66,8 @@ func exitCode(ctx context.Context, err error) int {
 		return exitRunFailed
 	}
 	switch {
+	case errors.Is(err, errUnhealthy):
+		return exitAlarm
 	case errors.Is(err, server.ErrDamaged):
 		return exitDamage
 	case errors.Is(err, server.ErrExists), errors.Is(err, server.ErrNotEmpty), errors.Is(err, pki.ErrExists):

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func TestAnEventTellsWhoAppendedItAndWhy(t *testing.T) {
@@ -37,7 +38,7 @@ func TestTheStatusHasNoZerosInPlaceOfHiddenFigures(t *testing.T) {
 	var out bytes.Buffer
 	a := app{stdout: &out, output: outputText}
 	hidden := client.Status{NodeID: "n1.x", Role: "leader", Ready: true, FeatureLevel: 3, Members: []client.Member{{ServerID: "n1.x", Voter: true}}}
-	if err := a.writeStatus([]nodeAnswer{{url: "http://127.0.0.1:1", status: hidden}, {url: "http://127.0.0.1:2", err: event.Errorf(event.CodeUnavailable, "no route")}}); err != nil {
+	if err := a.writeStatus([]explain.Node{{URL: "http://127.0.0.1:1", Status: hidden}, {URL: "http://127.0.0.1:2", Err: event.Errorf(event.CodeUnavailable, "no route")}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	want := `NODE  URL                 ROLE    READY

@@ -58,6 +58,8 @@ type standingJSON struct {
 	Blocked        bool           `json:"blocked"`
 	BlockingKey    string         `json:"blocking_key,omitempty"`
 	TargetError    string         `json:"target_error,omitempty"`
+	LastFailure    *attemptJSON   `json:"last_failure,omitempty"`
+	LastFailed     event.Position `json:"last_failed,omitempty,string"`
 	Backlog        *backlogJSON   `json:"backlog,omitempty"`
 }
 
@@ -102,6 +104,9 @@ func newStandingJSON(s *subscriptionJSON) standingJSON {
 		Pending: s.Pending, Dead: s.Dead, OldestPosition: s.OldestPosition,
 		Members: s.Members, InFlight: s.InFlight, Warnings: s.Warnings, TargetError: s.TargetError,
 		Matched: s.Matched, Blocked: s.Blocked, BlockingKey: s.BlockingKey, Backlog: newBacklogJSON(s.Backlog),
+	}
+	if s.LastFailed != 0 {
+		j.LastFailure, j.LastFailed = &attemptJSON{Time: s.LastFailure.Stamp, Reason: s.LastFailure.Reason}, s.LastFailed
 	}
 	if !s.OldestStamp.IsZero() {
 		j.OldestTime = &s.OldestStamp

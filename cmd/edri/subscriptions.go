@@ -18,7 +18,7 @@ func (a *app) subscriptionsCommand() *cobra.Command {
 		a.subscriptionsUpdateCommand(), a.subscriptionsPauseCommand(), a.subscriptionsResumeCommand(),
 		a.subscriptionsSeekCommand(), a.subscriptionsRemoveCommand(), a.subscriptionsDeadCommand(),
 		a.subscriptionsRedriveCommand(), a.subscriptionsConsumeCommand(), a.subscriptionsWaitCommand(),
-		a.subscriptionsDismissCommand(),
+		a.subscriptionsDismissCommand(), a.subscriptionsRetryCommand(), a.subscriptionsSkipCommand(),
 	)
 	return cmd
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,7 +13,7 @@ import (
 )
 
 func (a *app) subscriptionsListCommand() *cobra.Command {
-	var prefix, actor string
+	var chosen subscriptionChoice
 	var limit uint64
 	cmd := &cobra.Command{
 		Use:   "ls",
@@ -27,21 +28,39 @@ answer comes from a follower.
   IN FLIGHT  deliveries that members hold
   DEAD       dead letters
   MEMBERS    connections that take deliveries
-  NAME       with the target in parentheses, if the nodes handle the events themselves`,
-		Example: `  edri subscriptions ls --prefix order`,
-		Args:    cobra.NoArgs,
-		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.listSubscriptions(ctx, prefix, actor, limit) }),
+  NAME       with the target in parentheses, if the nodes handle the events themselves
+
+The last error follows the name in brackets. It is the target's error, or else the latest
+error of a pending event or of the last dead letter.`,
+		Example: `  edri subscriptions ls --prefix order
+  edri subscriptions ls --failing
+  edri subscriptions ls --error 'connection refused'`,
+		Args: cobra.NoArgs,
+		RunE: a.does(func(ctx context.Context, _ []string) error { return a.listSubscriptions(ctx, chosen, limit) }),
 	}
-	selectVar(cmd.Flags(), &prefix, "prefix", "only names with this prefix")
-	selectVar(cmd.Flags(), &actor, "actor", "only those configured by this principal, such as token/billing")
+	selectVar(cmd.Flags(), &chosen.prefix, "prefix", "only names with this prefix")
+	selectVar(cmd.Flags(), &chosen.actor, "actor", "only those configured by this principal, such as token/billing")
+	cmd.Flags().BoolVar(&chosen.failing, "failing", false, "only subscriptions with a last error")
+	selectVar(cmd.Flags(), &chosen.error, "error", "only subscriptions whose last error contains this text")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	return cmd
 }
 
-func (a *app) listSubscriptions(ctx context.Context, prefix, actor string, limit uint64) error {
+// subscriptionChoice has the flags that narrow a list.
+type subscriptionChoice struct {
+	prefix, actor, error string
+	failing              bool
+}
+
+func (c subscriptionChoice) keeps(s client.SubscriptionInfo) bool {
+	last := explain.SubscriptionError(s)
+	return (c.actor == "" || s.Actor == c.actor) && (!c.failing || last != "") && strings.Contains(last, c.error)
+}
+
+func (a *app) listSubscriptions(ctx context.Context, chosen subscriptionChoice, limit uint64) error {
 	return writeList(ctx, a, limit,
 		func(ctx context.Context, c *client.Client) iter.Seq2[client.SubscriptionInfo, error] {
-			return only(c.Subscriptions(ctx, prefix, client.Linearizable), func(s client.SubscriptionInfo) bool { return actor == "" || s.Actor == actor })
+			return only(c.Subscriptions(ctx, chosen.prefix, client.Linearizable), chosen.keeps)
 		},
 		fmt.Sprintf("%-7s  %10s  %10s  %8s  %9s  %8s  %7s  %s", "STATE", "CURSOR", "BEHIND", "PENDING", "IN FLIGHT", "DEAD", "MEMBERS", "NAME"),
 		func(b []byte, s client.SubscriptionInfo) []byte {
@@ -50,8 +69,16 @@ func (a *app) listSubscriptions(ctx context.Context, prefix, actor string, limit
 			if s.Target != nil {
 				b = fmt.Appendf(b, "  (%s)", printable(explain.TargetText(s.Target)))
 			}
-			return b
+			return appendLastError(b, explain.SubscriptionError(s))
 		},
 		func(s client.SubscriptionInfo) any { return subscriptionJSON(s) },
 	)
+}
+
+// appendLastError ends a row with an error, if there is one.
+func appendLastError(b []byte, text string) []byte {
+	if text == "" {
+		return b
+	}
+	return fmt.Appendf(b, "  [%s]", preview([]byte(text)))
 }

@@ -65,6 +65,14 @@ type runJSON struct {
 	Open        []openJSON       `json:"open,omitempty"`
 	Workers     *int             `json:"workers,omitempty"` // that have its code
 	Signals     []string         `json:"awaited_signals,omitempty"`
+	Failing     *failingJSON     `json:"failing,omitempty"`
+}
+
+type failingJSON struct {
+	Seq      uint64 `json:"seq"`
+	Name     string `json:"name"`
+	Attempts int    `json:"attempts"`
+	Error    string `json:"error"`
 }
 
 type openJSON struct {
@@ -80,6 +88,7 @@ func newRunJSON(r client.Run) runJSON {
 		Started: r.Started, Ended: timeOrNil(r.Ended), Advance: r.Advance, Events: r.Events, Attributes: r.Attributes,
 		Memo: r.Memo, Correlation: r.Correlation, Result: r.Result, Error: r.Err, Parent: r.Parent, Scheduled: timeOrNil(r.ScheduledFor), First: r.First,
 		Next: r.Next, Unread: r.Unread, Busy: r.Busy, Worker: r.Worker, Workers: r.Workers, Signals: r.Signals,
+		Failing: (*failingJSON)(r.Failing),
 	}
 	for _, o := range r.Open {
 		j.Open = append(j.Open, openJSON{Kind: o.Kind, Seq: o.Seq, Due: timeOrNil(o.Due), What: o.What})

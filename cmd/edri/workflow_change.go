@@ -55,7 +55,7 @@ func (a *app) changeCommand(ch change) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     strings.Replace(ch.use, "RUN", "{RUN | --filter FILTER}", 1),
 		Short:   ch.short,
-		Long:    ch.short + "." + strings.TrimRight("\n\n"+ch.about, "\n") + batchHelp + filterHelp,
+		Long:    ch.short + "." + strings.TrimRight("\n\n"+ch.about, "\n") + batchHelp + explain.FilterHelp,
 		Example: ch.example,
 	}
 	flags := cmd.Flags()
@@ -280,26 +280,49 @@ func (a *app) workflowResumeCommand() *cobra.Command {
 
 func (a *app) workflowRetryCommand() *cobra.Command {
 	var step string
+	var now bool
+	var seq uint64
 	return a.changeCommand(change{
 		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
 		about: `If a failed step has paused the run, the run continues. If the run has failed, a new run
 starts with all its results. Only the steps that caused the failure run again.
 
 A retry is refused if the workflow did more work after the failure, such as
-compensation. Use 'edri workflow reset' instead.`,
+compensation. Use 'edri workflow reset' instead.
+
+With --now, steps that wait for their next attempt make it at once.`,
 		example: `  edri workflow retry order-7 --note 'the bank is back'
-  edri workflow retry --filter 'status = "failed" and ended > "1d"' --step charge`,
+  edri workflow retry --filter 'status = "failed" and ended > "1d"' --step charge
+  edri workflow retry --filter 'failing = true' --now`,
 		flags: func(cmd *cobra.Command) {
 			cmd.Flags().StringVar(&step, "step", "", "for a failed run: retry only the steps with this name")
+			cmd.Flags().BoolVar(&now, "now", false, "end the backoff of the steps that are being retried")
+			cmd.Flags().Uint64Var(&seq, "seq", 0, "with --now: only the step with this number from 'edri workflow show'")
+			cmd.MarkFlagsMutuallyExclusive("now", "step")
+			cmd.MarkFlagsMutuallyExclusive("now", "note")
+		},
+		prepare: func([]string) error {
+			if seq != 0 && !now {
+				return usagef("--seq needs --now")
+			}
+			return nil
 		},
 		do: func(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
+			if now {
+				return "", c.RetryStep(ctx, run, seq)
+			}
 			next, err := explain.Retry(ctx, c, run, step, note)
 			if next.Number == 0 {
 				return "", err
 			}
 			return "goes on as " + runName(next), err
 		},
-		needless: explain.NeedsNoRetry,
+		needless: func(r client.Run) string {
+			if now {
+				return "no step waits for its next attempt"
+			}
+			return explain.NeedsNoRetry(r)
+		},
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) workflowCheckCommand() *cobra.Command {
@@ -41,7 +42,7 @@ saves them. A test can then replay them:
 Each file has the history at the time of reading. Files from earlier checks stay. JSON
 output lists each run with its file and any error.
 
-` + filterHelp,
+` + explain.FilterHelp,
 		Example: `  edri workflow check -- ./orders --server http://127.0.0.1:7420
   edri workflow check --dir testdata/histories
   edri workflow check --dir testdata/histories --filter 'type = "fulfil"' --limit 100`,

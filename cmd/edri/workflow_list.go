@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,18 +13,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// filterHelp explains filters.
-const filterHelp = `A filter compares fields with values, as in: type = "fulfil" and status = "failed"
-  operators  =, !=, <, <=, >, >=, in (...), prefix; and, or, not, parentheses
-  fields     status, type, id, started, ended, version, paused, error (the error's type),
-             and the attributes that workflows declare
-  values     strings and times need double quotes; a time is RFC 3339 or a date
-  status     running, paused, completed, failed, canceled, terminated, timed_out or
-             continued; running includes paused
-  paused     true or false`
-
 func (a *app) workflowListCommand() *cobra.Command {
-	var filter, consistency, status, since, by string
+	var filter, consistency, status, since, by, lastError string
+	var failing bool
 	var o client.ListOptions
 	var limit uint64
 	cmd := &cobra.Command{
@@ -33,12 +25,16 @@ func (a *app) workflowListCommand() *cobra.Command {
 an attribute, the highest values come first. With --limit, the cursor for the next page
 is printed to standard error.
 
+If a run that has not ended is failing or paused, its last error or the reason follows
+its name in brackets. With --error, so does the error of a run that has ended.
+
 --by error counts the runs that ended with an error. It groups them by workflow, error
 type and message, and ignores words that contain a digit. Each row names one example
 run.
 
-` + filterHelp,
+` + explain.FilterHelp,
 		Example: `  edri workflow ls --status failed --since 1d --by error
+  edri workflow ls --failing --error 503
   edri workflow ls --filter 'status = "running" and type = "fulfil"'
   edri workflow ls --filter 'total >= 100 and not (customer prefix "test")' -o jsonl
   edri workflow ls --filter 'status in ("failed", "timed_out") and started >= "2026-01-01"'`,
@@ -49,9 +45,15 @@ run.
 				return err
 			}
 			where := explain.FilterOf(filter, status, since)
+			if failing {
+				where = both("failing = true", where)
+			}
+			if lastError != "" {
+				where = both("last_error contains "+explain.FilterText(lastError), where)
+			}
 			switch by {
 			case "":
-				return a.listRuns(ctx, where, limit, o)
+				return a.listRuns(ctx, where, limit, o, lastError != "")
 			case "error":
 				if limit > 0 || o.Cursor != "" {
 					return usagef("--by error counts all runs that match: leave out --limit and --cursor")
@@ -64,6 +66,8 @@ run.
 	cmd.Flags().StringVar(&filter, "filter", "", "only runs that match")
 	cmd.Flags().StringVar(&status, "status", "", "only runs of this status; running includes paused")
 	cmd.Flags().StringVar(&since, "since", "", "only runs that started or ended since this time, or within this duration, such as 1d")
+	cmd.Flags().BoolVar(&failing, "failing", false, "only runs with a step that is being retried, or that a failure has paused")
+	selectVar(cmd.Flags(), &lastError, "error", "only runs whose last error contains this text")
 	cmd.Flags().StringVar(&by, "by", "", "with the value \"error\", count the runs by error instead of listing them")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	cmd.Flags().StringVar(&o.Cursor, "cursor", "", "resume at this cursor from an earlier list with the same filter")
@@ -71,7 +75,16 @@ run.
 	return cmd
 }
 
-func (a *app) listRuns(ctx context.Context, filter string, limit uint64, o client.ListOptions) error {
+// both joins a condition and a filter, which may be empty.
+func both(condition, filter string) string {
+	if strings.TrimSpace(filter) == "" {
+		return condition
+	}
+	return condition + " and (" + filter + ")"
+}
+
+// listRuns leaves out the errors of ended runs unless asked: their status says enough, and scripts take the last word of their rows.
+func (a *app) listRuns(ctx context.Context, filter string, limit uint64, o client.ListOptions, allErrors bool) error {
 	var cursor string
 	err := writeList(ctx, a, limit,
 		func(ctx context.Context, c *client.Client) iter.Seq2[client.Run, error] {
@@ -79,8 +92,12 @@ func (a *app) listRuns(ctx context.Context, filter string, limit uint64, o clien
 		},
 		fmt.Sprintf("%-10s  %-24s  %-10s  %-20s  %s", "STATUS", "STARTED", "TOOK", "TYPE", "RUN"),
 		func(b []byte, r client.Run) []byte {
-			return fmt.Appendf(b, "%-10s  %-24s  %-10s  %-20s  %s",
+			b = fmt.Appendf(b, "%-10s  %-24s  %-10s  %-20s  %s",
 				statusText(r), formatTime(r.Started), tookText(r), fmt.Sprintf("%s:%d", printable(r.Type), r.Version), runName(r.RunID))
+			if r.Status != workflows.Running && !allErrors {
+				return b
+			}
+			return appendLastError(b, explain.RunError(r))
 		},
 		func(r client.Run) any { return newRunJSON(r) },
 	)

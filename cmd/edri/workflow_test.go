@@ -112,16 +112,27 @@ func defineWorkflow(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(c.Close())
 }
 
+// patientScript has a step that fails twice, and waits an hour each time.
+var patientScript = workflows.Define("patient", 1, workflows.NewStep("call", func(ctx context.Context, _ any) (any, error) {
+	if workflows.Attempt(ctx) < 3 {
+		return nil, workflows.NewError("busy", "503", nil)
+	}
+	return nil, nil
+}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Hour, Max: time.Hour}}).Do)
+
 // workflowWorker has this process be a worker of the scripts' workflow from here on.
 //
-//	workflows
+//	workflows [patient]
 func workflowWorker(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 0 {
-		ts.Fatalf("usage: workflows")
+	var code workflows.Defined = fulfilScript
+	if slices.Equal(args, []string{"patient"}) {
+		code = patientScript
+	} else if neg || len(args) != 0 {
+		ts.Fatalf("usage: workflows [patient]")
 	}
 	c, err := client.New(client.Config{Servers: []string{ts.Getenv("EDRI_URL")}})
 	ts.Check(err)
-	r, err := workflows.NewRunner(workflows.Config{Name: "script"}, fulfilScript)
+	r, err := workflows.NewRunner(workflows.Config{Name: "script"}, code)
 	ts.Check(err)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	ended := make(chan error, 1)

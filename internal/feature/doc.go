@@ -144,6 +144,9 @@ const (
 	// ForwardedRequests adds the subscriptions of links, requests from other clusters, claims, withdrawals,
 	// and the response no_responder.
 	ForwardedRequests = 4
+	// RetryNow adds the operations that end the backoff of an event or a step, and that skip a pending
+	// event. It makes a run keep the last error of each failing step.
+	RetryNow = 4
 	// Tunnels adds the operations on tunnels.
 	Tunnels = 4
 )

@@ -55,6 +55,7 @@ const (
 	Dismiss            = 33
 	Once               = 34
 	EraseReasons       = 35
+	ChangePending      = 36
 
 	// Package managers/kv.
 	CreateBucket   = 40
@@ -95,6 +96,7 @@ const (
 	ServeVersion       = 76
 	MoveRuns           = 77
 	CompleteStep       = 78
+	RetryStep          = 37
 
 	// Package registry. The cluster's own.
 	ApplyTypes = 80

@@ -33,8 +33,9 @@ var layers = map[string][]string{
 	"internal/cehttp":     {"event"},
 	"internal/hosted":     {"managers"},
 	"internal/linkfields": {"event", "client"},
+	"internal/story":      {"event", "log", "workflows"},
 	"internal/sse":        {"event"},
-	"internal/explain":    {"event", "internal/linkfields", "managers", "workflows", "client"},
+	"internal/explain":    {"event", "core", "access", "internal/linkfields", "managers", "workflows", "client"},
 	"internal/frames":     {"event", "schema", "internal/wire"},
 	"schema":              {"event"},
 	"schema/check":        {"event", "internal/...", "schema"},
@@ -68,7 +69,7 @@ var layers = map[string][]string{
 	"client/clienttest":       {"event", "managers/managerstest", "workflows", "workflows/workflowstest", "client"},
 	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":          {"api/edriv1/..."},
-	"api":                     {"event", "internal/...", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
+	"api":                     {"event", "internal/...", "internal/story", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"client":                  {"event", "internal/abort", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/internal/...":    {"event"},
 	"gateway/live":            {"event", "internal/...", "client"},
@@ -120,7 +121,7 @@ var testLayers = map[string][]string{
 	"gateway/live":        {"server/servertest"},
 	"gateway":             {"server/servertest"},
 	"integration/...":     {"internal/linkfields", "managers", "managers/managerstest"},
-	"server":              {"schema", "integration/line", "managers/managerstest", "client/clienttest"},
+	"server":              {"internal/explain", "schema", "integration/line", "managers/managerstest", "client/clienttest"},
 	"examples/...":        {"workflows/workflowstest", "server/servertest", "gateway"},
 	"cmd/...":             {"api/edriv1/...", "server/servertest"},
 }
@@ -412,7 +413,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

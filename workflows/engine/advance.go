@@ -89,7 +89,9 @@ func (w *work) advanceBy(r *run, o *record) error {
 	if err := w.record(r, string(o.kind), o.time, clone(o.data)); err != nil {
 		return err
 	}
-	w.noteStep(r, o)
+	if err := w.noteStep(r, o); err != nil {
+		return err
+	}
 	return w.do(r, o)
 }
 
@@ -119,6 +121,9 @@ func (w *work) consume(r *run, o *record) error {
 	}
 	if string(e.kind) == workflows.KindStepResolved {
 		w.tx.Note(noteStep{number: r.number, seq: numberOf(e.data, "seq")})
+		if err := w.dropFailing(r, numberOf(e.data, "seq")); err != nil {
+			return err
+		}
 	}
 	return w.record(r, string(e.kind), e.time, e.data)
 }

@@ -57,6 +57,7 @@
 //	'e' BE8 number, BE8 n              entry of the inbox
 //	's' BE8 number                     signals that went ahead of a run's end, see carry.go
 //	't' BE8 number, BE8 seq            timer; seq 0: of the run itself
+//	'F' BE8 number, BE8 seq            step that is retried or blocks its run, see failing.go
 //	'q' BE8 number, BE8 seq            open request: BE8 position
 //	'p' BE8 position                   the same by its position: BE8 number, BE8 seq
 //	'c' BE8 number, BE8 seq            child: BE8 number, BE8 close policy

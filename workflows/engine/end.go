@@ -167,6 +167,9 @@ func (w *work) clear(r *run, continues bool) (moved []entry, err error) {
 	if err := w.cancelOwnTimer(r); err != nil {
 		return nil, err
 	}
+	if err := w.clearFailing(r); err != nil {
+		return nil, err
+	}
 	if r.open == 0 {
 		return moved, nil
 	}

@@ -23,8 +23,14 @@ const (
 	// fieldOfError is the type of the error with which a run ended. Workflows may declare an
 	// attribute of that name, which wins: so it has another name within a condition.
 	fieldOfError = ".error"
-	wordForError = "error"
+	// fieldOfFailing is true for a run with a failing step, and for a run that a failure has paused.
+	// fieldOfLastError is the text of that error, or of the error with which the run ended.
+	fieldOfFailing   = ".failing"
+	fieldOfLastError = ".last_error"
 )
+
+// yielding are the fields whose words an attribute may take.
+var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError}
 
 // pausedStatus is the status that commands print for a paused run. A filter finds such a run by
 // this status, and by "running".
@@ -41,7 +47,7 @@ const (
 //	or        = and { "or" and }
 //	and       = part { "and" part }
 //	part      = "not" part | "(" or ")" | field compare value |
-//	            field "in" "(" value { "," value } ")" | field "prefix" text
+//	            field "in" "(" value { "," value } ")" | field ( "prefix" | "contains" ) text
 //	compare   = "=" | "!=" | "<" | "<=" | ">" | ">="
 //	value     = text | number | "true" | "false"
 //	text      = '"' ... '"' | "'" ... "'", where \ takes the meaning of the next character
@@ -71,6 +77,7 @@ const (
 	opMore
 	opMoreEqual
 	opPrefix
+	opContains
 )
 
 // subject is a run that is held against a filter. Fields that are not in its row are read when
@@ -115,6 +122,30 @@ func (s *subject) errorType() (value, error) {
 	return nil, nil
 }
 
+// lastError returns the text of the run's error, of its first failing step, or of the failure that has
+// paused it; nil for none.
+func (s *subject) lastError() (value, error) {
+	switch r := s.run; {
+	case r.status == statusCompleted:
+	case r.status != statusRunning:
+		o, err := outcomeOf(s.v, r.number)
+		if err != nil || len(o.failure) == 0 {
+			return nil, err
+		}
+		return errorText(o.failure), nil
+	case r.marked(markFailing):
+		f, err := firstFailing(s.v, r.number)
+		return f.Error, err
+	case r.is(flagBlocked):
+		d, err := s.details()
+		if err != nil {
+			return nil, err
+		}
+		return string(d.note), nil
+	}
+	return nil, nil
+}
+
 // field returns the value of a field, nil for none.
 func (s *subject) field(name string) (value, error) {
 	switch name {
@@ -137,6 +168,10 @@ func (s *subject) field(name string) (value, error) {
 		return s.run.is(flagPaused), nil
 	case fieldOfError:
 		return s.errorType()
+	case fieldOfFailing:
+		return s.run.status == statusRunning && (s.run.marked(markFailing) || s.run.is(flagBlocked)), nil
+	case fieldOfLastError:
+		return s.lastError()
 	}
 	d, err := s.details()
 	if err != nil {
@@ -184,8 +219,11 @@ func (o operator) compares(have, want value) bool {
 		if !ok {
 			return false
 		}
-		if o == opPrefix {
+		switch o {
+		case opPrefix:
 			return strings.HasPrefix(have, want)
+		case opContains:
+			return strings.Contains(have, want)
 		}
 		order = cmp.Compare(have, want)
 	case float64:
@@ -225,13 +263,13 @@ func (o operator) compares(have, want value) bool {
 // there is not.
 func fieldTypes(name string, declared map[string][]attributeType) []attributeType {
 	switch name {
-	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError:
+	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError:
 		return []attributeType{typeString}
 	case fieldOfStarted, fieldOfEnded:
 		return []attributeType{typeTime}
 	case fieldOfVersion:
 		return []attributeType{typeNumber}
-	case fieldOfPaused:
+	case fieldOfPaused, fieldOfFailing:
 		return []attributeType{typeBool}
 	}
 	return declared[name]

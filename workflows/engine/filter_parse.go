@@ -204,13 +204,13 @@ func (p *filterParser) skip(mark string) error {
 
 var operators = map[string]operator{
 	"=": opEqual, "!=": opNot, "<": opLess, "<=": opLessEqual, ">": opMore, ">=": opMoreEqual,
-	"in": opEqual, "prefix": opPrefix,
+	"in": opEqual, "prefix": opPrefix, "contains": opContains,
 }
 
 func (p *filterParser) comparison() (*condition, error) {
 	field := p.token
-	if field.text == wordForError && len(p.declared[wordForError]) == 0 {
-		field.text = fieldOfError
+	if slices.Contains(yielding, "."+field.text) && len(p.declared[field.text]) == 0 {
+		field.text = "." + field.text
 	}
 	types := fieldTypes(field.text, p.declared)
 	if len(types) == 0 {
@@ -222,7 +222,7 @@ func (p *filterParser) comparison() (*condition, error) {
 	sign := p.token
 	op, ok := operators[sign.text]
 	if !ok || sign.kind != tokenMark && sign.kind != tokenWord {
-		return nil, p.unexpected("=, !=, <, <=, >, >=, in or prefix")
+		return nil, p.unexpected("=, !=, <, <=, >, >=, in, prefix or contains")
 	}
 	if err := p.next(); err != nil {
 		return nil, err
@@ -273,7 +273,7 @@ func (p *filterParser) value(c *condition, types []attributeType) error {
 	found := false
 	for _, typ := range types {
 		v, ok := t.value(typ, p.now)
-		if !ok || typ == typeBool && c.op != opEqual || typ != typeString && c.op == opPrefix {
+		if !ok || typ == typeBool && c.op != opEqual || typ != typeString && c.op >= opPrefix {
 			continue
 		}
 		found = true

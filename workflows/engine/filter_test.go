@@ -27,7 +27,7 @@ func TestParseFilter(t *testing.T) {
 		{`error = "sold out" and error prefix "edri."`, ""}, {`error = 7`, "column 9: 7 is no value that error, a string"},
 		{`started > "2026-01-01 10:00" and due < "1d" and started >= "2w"`, ""},
 
-		{`status`, "column 7: ends where =, !=, <, <=, >, >=, in or prefix is expected"},
+		{`status`, "column 7: ends where =, !=, <, <=, >, >=, in, prefix or contains is expected"},
 		{`status = `, "column 10: ends where a value is expected"},
 		{`status = "runing"`, `column 10: there is no status "runing"; there are running, completed, failed, canceled, terminated, timed_out, continued and paused`},
 		{`nothing = 1`, "column 1: nothing is neither a field nor an attribute that a workflow declares"},

@@ -118,6 +118,7 @@ func (w *work) forget(r *run) error {
 	w.tx.Delete(numberKey(kindOutcome, r.number))
 	w.tx.Delete(numberKey(kindRun, r.number))
 	w.tx.Unpin(r.pin, numberKey(kindRun, r.number))
+	w.tx.Note(noteForgotten{r.number, string(r.typ), r.counted})
 	r.dirty = false
 	return nil
 }

@@ -62,7 +62,7 @@ func (c *census) read() {
 	}
 	it.Close()
 	for key := range c.rows {
-		if len(key) > 9 && strings.IndexByte("tqvcu", key[0]) >= 0 {
+		if len(key) > 9 && strings.IndexByte("tqvcuF", key[0]) >= 0 {
 			c.byRun[key[:9]] = append(c.byRun[key[:9]], key)
 		}
 	}
@@ -114,6 +114,13 @@ func (c *census) run(r *run) {
 	}
 	c.inbox(r)
 	ended := r.status != statusRunning
+	failing := c.of(kindFailing, r.number)
+	if r.marked(markFailing) != (len(failing) > 0) || ended && len(failing) > 0 {
+		c.Errorf("%s: marks are %b with %d failing steps", r.name(), r.marks, len(failing))
+	}
+	for _, key := range failing {
+		c.need([]byte(key))
+	}
 	if r.marked(markFree) && !r.marked(markUnbegun) || r.marked(markUnbegun) && r.nonce != 0 {
 		c.Errorf("%s: marks are %b at advance %d", r.name(), r.marks, r.advance)
 	}

@@ -18,6 +18,7 @@ const (
 	kindEntry      = 'e'
 	kindCarry      = 's'
 	kindTimer      = 't'
+	kindFailing    = 'F'
 	kindRequest    = 'q'
 	kindPosition   = 'p'
 	kindChild      = 'c'

@@ -34,23 +34,26 @@ type Engine struct {
 	logger  *slog.Logger
 	leading atomic.Pointer[dispatcher] // nil while this node does not lead
 	waiting waiting
+	counts  counts
 }
 
 // New returns an engine whose timers are in t and whose requests are r's, which must tell
 // it of their ends (router.Machine.Tell).
 func New(t *timers.Table, r Requests, logger *slog.Logger) *Engine {
-	return &Engine{Machine: NewMachine(t, r), logger: logger}
+	return &Engine{Machine: NewMachine(t, r), logger: logger, counts: counts{begun: make(chan struct{}, 1)}}
 }
 
 // StateMachine returns the machine, with the parts that the leader has in it.
 func (e *Engine) StateMachine() core.StateMachine {
 	s := e.Machine.StateMachine()
 	s.Observe, s.Admits, s.Admit = e.observe, e.admits, e.admit
+	s.Opened = e.counts.opened
 	return s
 }
 
 func (e *Engine) observe(index uint64, notes []any) {
 	e.waiting.wake(notes)
+	e.counts.observe(index, notes)
 	if d := e.leading.Load(); d != nil {
 		d.inbox.Put(index, notes)
 	}

@@ -141,7 +141,12 @@ func drive(v *core.View, c *condition) (best []*source, rank int, err error) {
 func driveEqual(v *core.View, c *condition) (sources []*source, rank int, err error) {
 	field := c.field
 	switch field {
-	case fieldOfStarted, fieldOfEnded, fieldOfVersion, fieldOfPaused, fieldOfError:
+	case fieldOfPaused, fieldOfFailing:
+		if slices.Contains(c.values, value(false)) {
+			return nil, rankNone, nil
+		}
+		return []*source{{prefix: indexPrefix(fieldStatus, statusRunning.String())}}, rankStatus, nil
+	case fieldOfStarted, fieldOfEnded, fieldOfVersion, fieldOfError, fieldOfLastError:
 		return nil, rankNone, nil
 	case fieldOfID:
 		for _, id := range c.values {
@@ -207,7 +212,7 @@ func spanOf(c *condition, declared map[string][]attributeType) *span {
 	for _, part := range conjuncts(c) {
 		types := declared[part.field]
 		// Values of more than one type are not in one order.
-		if len(types) != 1 || part.op < opLess || len(part.values) != 1 || field != "" && field != part.field {
+		if len(types) != 1 || part.op < opLess || part.op == opContains || len(part.values) != 1 || field != "" && field != part.field {
 			continue
 		}
 		if s == nil {

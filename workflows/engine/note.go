@@ -2,7 +2,7 @@ package engine
 
 import (
 	"strconv"
-	"strings"
+	"unicode/utf8"
 
 	"github.com/edri-io/edri/workflows"
 )
@@ -17,10 +17,30 @@ type noteRun struct {
 	ready, paused bool
 	blocked       bool // paused by its own code, or a step of it
 	ended         bool
-	unbegun, free bool // see the marks of a run
+	unbegun, free bool     // see the marks of a run
+	was, is       standing // for the counts
 	typ           string
 	version       uint32
 	rules         uint32 // that its worker must know; 0: none
+}
+
+// standing is a run's status, or standingPaused.
+type standing byte
+
+const standingPaused = standing(len(statuses))
+
+func (r *run) standing() standing {
+	if r.status == statusRunning && r.is(flagPaused) {
+		return standingPaused
+	}
+	return standing(r.status)
+}
+
+// noteForgotten says that a run's row is gone.
+type noteForgotten struct {
+	number uint64
+	typ    string
+	was    standing
 }
 
 // noteUpdate says that an update was answered.
@@ -28,7 +48,7 @@ type noteUpdate struct{ number uint64 }
 
 func noteOf(r *run) noteRun {
 	return noteRun{
-		rules:  r.needs(),
+		rules: r.needs(), was: r.counted, is: r.standing(),
 		number: r.number, advance: r.advance, last: r.last,
 		ready: r.is(flagReady), paused: r.is(flagPaused), blocked: r.is(flagBlocked), ended: r.status != statusRunning,
 		unbegun: r.unbegun(), free: r.marked(markFree), typ: string(r.typ), version: r.version,
@@ -41,6 +61,9 @@ type noteEnd struct{ number, next uint64 }
 // noteLook says that a run waits for an event from before.
 type noteLook struct{}
 
+// maxErrorNoted is how much of a step's error is noted.
+const maxErrorNoted = 300
+
 // noteStep says that an attempt at a step has failed and another follows, or that none does.
 type noteStep struct {
 	number, seq uint64
@@ -51,12 +74,10 @@ type noteStep struct {
 	version     uint32
 }
 
-// maxErrorNoted is how much of a step's error is noted.
-const maxErrorNoted = 300
-
-// noteStep notes the news that a record has of a step, if there is any.
-func (w *work) noteStep(r *run, o *record) {
+// noteStep notes the news that a record has of a step, if there is any, and keeps the rows of failing steps.
+func (w *work) noteStep(r *run, o *record) error {
 	n := noteStep{number: r.number}
+	blocks := false
 	switch string(o.kind) {
 	case workflows.KindTimerCanceled: // of a step that waited for its next attempt, maybe
 		n.seq = o.seq
@@ -65,24 +86,45 @@ func (w *work) noteStep(r *run, o *record) {
 		attempt := numberOf(o.data, "attempt")
 		if string(o.kind) == workflows.KindStepFailed {
 			w.m.failures.Add(1)
-		} else if attempt <= 1 {
-			return
+			blocks = string(member(o.data, "blocks").raw) == "true"
+		} else if attempt <= 1 && !r.marked(markFailing) {
+			return nil
 		}
 		n.seq = numberOf(o.data, "seq")
-		if o.do != doSetTimer {
-			break
-		}
-		n.again, n.attempt, n.typ, n.version = true, attempt, string(r.typ), r.version
-		n.name = member(o.data, "name").text()
-		failure := member(o.data, "error").raw
-		n.error = member(failure, "type").text() + ": " + member(failure, "message").text()
-		if len(n.error) > maxErrorNoted {
-			n.error = strings.ToValidUTF8(n.error[:maxErrorNoted], "") + "…"
+		if n.again = o.do == doSetTimer; n.again || blocks {
+			n.attempt, n.typ, n.version = attempt, string(r.typ), r.version
+			n.name, n.error = cutText(member(o.data, "name").text()), cutText(errorText(member(o.data, "error").raw))
 		}
 	default:
-		return
+		return nil
 	}
 	w.tx.Note(n)
+	if n.again || blocks {
+		w.putFailing(r, FailingStep{Seq: n.seq, Name: n.name, Attempts: n.attempt, Error: n.error})
+		return nil
+	}
+	return w.dropFailing(r, n.seq)
+}
+
+// errorText returns a workflows.Error in JSON as TYPE: MESSAGE.
+func errorText(failure []byte) string {
+	typ, message := member(failure, "type").text(), member(failure, "message").text()
+	if message == "" {
+		return typ
+	}
+	return typ + ": " + message
+}
+
+// cutText shortens a text to about maxErrorNoted bytes.
+func cutText(text string) string {
+	if len(text) <= maxErrorNoted {
+		return text
+	}
+	cut := maxErrorNoted
+	for cut > 0 && !utf8.RuneStart(text[cut]) {
+		cut--
+	}
+	return text[:cut] + "…"
 }
 
 // numberOf returns a whole number of an object, 0 where there is none.

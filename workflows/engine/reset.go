@@ -47,7 +47,7 @@ func (w *work) reset(o resetOp) ([]byte, error) {
 	next := &run{
 		number: w.tx.Incarnation(), status: statusRunning, version: r.version, started: w.tx.Stamp(),
 		id: r.id, typ: r.typ, correlation: r.correlation,
-		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks,
+		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ markFailing,
 	}
 	if w.tx.Feature() >= feature.ReplayRules {
 		if r.rules() == replayrules.EachInput {

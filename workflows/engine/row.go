@@ -70,10 +70,11 @@ const (
 	markRules1               // it was reset from a run of rules 1
 	markRules2               // the worker that began it calls the code by rules 2
 	markRepaired             // only workers that know rules 3 can replay its history
+	markFailing              // it has rows 'F'
 )
 
 // markKept are those that hold for good.
-const markKept = markMoved | markRules1 | markRules2 | markRepaired
+const markKept = markMoved | markRules1 | markRules2 | markRepaired | markFailing
 
 // run is the row of a run, all that an advance changes:
 //
@@ -114,9 +115,10 @@ type run struct {
 	id, typ, correlation []byte
 	signals              [][]byte // names of those that its code waits for, as the last advance says
 
-	dirty bool
-	was   byte   // flags of the row as it stands
-	came  uint64 // last, before the advance in execution
+	dirty   bool
+	was     byte     // flags of the row as it stands
+	counted standing // of the row as it stands; zero: there is none yet
+	came    uint64   // last, before the advance in execution
 }
 
 func (r *run) is(flag byte) bool { return r.flags&flag != 0 }
@@ -205,7 +207,7 @@ func parseRun(number uint64, row []byte) (*run, error) {
 	b := wire.ReadRow(row)
 	layout := b.Byte()
 	r := &run{number: number, status: status(b.Byte()), flags: b.Byte()}
-	r.was = r.flags
+	r.was, r.counted = r.flags, r.standing()
 	r.version = uint32(b.Uvarint())
 	r.advance, r.nonce, r.last, r.read = b.Uvarint(), b.Uvarint(), b.Uvarint(), b.Uvarint()
 	r.mail, r.mailBytes, r.events = b.Uvarint(), b.Uvarint(), b.Uvarint()

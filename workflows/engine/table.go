@@ -32,6 +32,8 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.PauseRun, "pause_run", decodePause, checkPause, execute(m, byID(core.Control, (*work).pause))).
 			NeedsIn(func(v *core.View, o pauseOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
 		core.Op(ops.RetryRun, "retry_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).retry))).NeedsIn(controls),
+		core.Op(ops.RetryStep, "retry_step", decodeRetryStep, checkRetryStep, execute(m, byID(core.Control, (*work).retryStep))).Since(feature.RetryNow).
+			NeedsIn(func(v *core.View, o retryStepOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
 		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).
 			NeedsIn(func(v *core.View, o resetOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
 		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(feature.RepairRuns).

@@ -32,6 +32,7 @@ type Details struct {
 	Scheduled        int64  // nanoseconds since 1970, the time for which a schedule started it; 0: none did
 	Result, Failure  []byte // JSON
 	Open             []Open
+	Failing          FailingStep // the first; zero: none
 }
 
 // OpenKind is the kind of a run's wait, with the numbers of the schema.
@@ -159,6 +160,9 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 		return Details{}, err
 	}
 	out.Result, out.Failure = o.result, o.failure
+	if out.Failing, err = firstFailing(v, number); err != nil {
+		return Details{}, err
+	}
 	if open {
 		out.Open, err = openOf(v, number)
 	}

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
+	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+func init() {
+	unary(edriv1connect.InspectWhoAmIProcedure, (*service).whoAmI, need{why: "callers learn only their own rights"})
+	unaryAtLeader(edriv1connect.InspectRatesProcedure, (*service).rates, part(core.Read, core.PartStatus))
+	unary(edriv1connect.InspectCountRunsProcedure, (*service).countRuns, filtered)
+}
+
+func (s *service) whoAmI(ctx context.Context, f *wire.Frame[edriv1.WhoAmIRequest]) (*edriv1.Identity, error) {
+	if _, err := f.Message(); err != nil {
+		return nil, invalid(err)
+	}
+	c := callerOf(ctx)
+	identity := &edriv1.Identity{Principal: cmp.Or(c.principal, Anonymous), Everything: true}
+	if c.rights == nil {
+		return identity, nil
+	}
+	if replica, lags := c.rights.(replicated); lags && nothing(c.grants()) { // its first role may be on its way
+		if err := catchUp(ctx, replica, ""); err != nil {
+			return nil, err
+		}
+	}
+	grants, _ := c.rights.GrantsOf(c.principal)
+	identity.Everything = grants.Everything()
+	if rights, ok := grants.(*access.Rights); ok {
+		for _, role := range rights.Roles() {
+			if identity.Roles = append(identity.Roles, role.Name); !identity.Everything {
+				identity.Grants = append(identity.Grants, roleMessage(role).Grants...)
+			}
+		}
+	}
+	return identity, nil
+}
+
+func (s *service) rates(_ context.Context, f *wire.Frame[edriv1.RatesRequest]) (*edriv1.RatesResponse, error) {
+	if _, err := f.Message(); err != nil {
+		return nil, invalid(err)
+	}
+	if s.cfg.Rates == nil {
+		return &edriv1.RatesResponse{}, nil
+	}
+	return &edriv1.RatesResponse{Samples: s.cfg.Rates()}, nil
+}
+
+func (s *service) countRuns(ctx context.Context, f *wire.Frame[edriv1.CountRunsRequest]) (*edriv1.CountRunsResponse, error) {
+	if _, err := f.Message(); err != nil {
+		return nil, invalid(err)
+	}
+	if s.cfg.Workflows == nil {
+		return &edriv1.CountRunsResponse{Complete: true}, nil
+	}
+	counts, complete := s.cfg.Workflows.Counts()
+	response := &edriv1.CountRunsResponse{Complete: complete}
+	for _, n := range counts {
+		if callerOf(ctx).may(core.Read, core.Workflows, n.Type) {
+			response.Counts = append(response.Counts, &edriv1.RunCount{Type: n.Type, Status: runwire.StatusMessage(n.Status), Paused: n.Paused, Runs: n.Runs})
+		}
+	}
+	return response, nil
+}

@@ -1,0 +1,98 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/workflows"
+	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	inspectWhoAmI    unary[edriv1.WhoAmIRequest, edriv1.Identity]             = edriv1connect.InspectWhoAmIProcedure
+	inspectRates     unary[edriv1.RatesRequest, edriv1.RatesResponse]         = edriv1connect.InspectRatesProcedure
+	inspectCountRuns unary[edriv1.CountRunsRequest, edriv1.CountRunsResponse] = edriv1connect.InspectCountRunsProcedure
+)
+
+// Identity is who the client is to the cluster, and what it may do.
+type Identity struct {
+	// Principal is token/NAME, client/NAME, cert/NAME, oidc/NAME, node/NAME, local or anonymous.
+	Principal string
+	// Roles are its roles and the roles of anonymous, in the order of their names.
+	Roles []string
+	// Everything is true if it may do everything. Otherwise Grants say what it may do.
+	Everything bool
+	Grants     []Grant
+}
+
+// Identity returns who the client is. A client with a credential needs no role for it.
+func (c *Client) Identity(ctx context.Context) (Identity, error) {
+	m, err := inspect(ctx, c, inspectWhoAmI, &edriv1.WhoAmIRequest{})
+	return Identity{Principal: m.GetPrincipal(), Roles: m.GetRoles(), Everything: m.GetEverything(), Grants: grantsOf(m.GetGrants())}, err
+}
+
+// RateSample counts the cluster's work in about 10 s.
+type RateSample struct {
+	End      time.Time
+	Interval time.Duration
+	Events   uint64
+	// Deliveries are finished attempts. FailedDeliveries are among them, and DeadLetters among those.
+	Deliveries, FailedDeliveries, DeadLetters uint64
+	// RunsFailed includes runs that timed out.
+	RunsStarted, RunsCompleted, RunsFailed uint64
+	// CommitP99 is the 99th percentile of the time that a majority took to store an entry. It is 0 if
+	// the node did not lead then, or had no entry.
+	CommitP99 time.Duration
+}
+
+// Rates returns the samples of the last hour, oldest first. Each node keeps them in memory, and the
+// leader answers. There are none for times at which that node was down or not ready.
+func (c *Client) Rates(ctx context.Context) ([]RateSample, error) {
+	m, err := inspect(ctx, c, inspectRates, &edriv1.RatesRequest{})
+	var list []RateSample
+	for _, s := range m.GetSamples() {
+		list = append(list, RateSample{
+			End: timeOf(s.End), Interval: time.Duration(s.Interval), Events: s.Events,
+			Deliveries: s.Deliveries, FailedDeliveries: s.FailedDeliveries, DeadLetters: s.DeadLetters,
+			RunsStarted: s.RunsStarted, RunsCompleted: s.RunsCompleted, RunsFailed: s.RunsFailed, CommitP99: time.Duration(s.CommitP99),
+		})
+	}
+	return list, err
+}
+
+// RunCounts has the numbers of the runs that the cluster knows.
+type RunCounts struct {
+	Counts []RunCount // by workflow, then by status; none is 0
+	// Complete is false while the node still counts after its start. The counts are too low then.
+	Complete bool
+}
+
+// RunCount is how many runs of a workflow have one status.
+type RunCount struct {
+	Type   string
+	Status workflows.Status
+	Paused bool // paused runs are running, and have a count of their own
+	Runs   uint64
+}
+
+// CountRuns counts the runs of the workflows that the client may read. It takes no longer for many runs
+// than for few. The counts may lag behind, as a stale read does.
+func (c *Client) CountRuns(ctx context.Context) (RunCounts, error) {
+	m, err := inspect(ctx, c, inspectCountRuns, &edriv1.CountRunsRequest{})
+	counts := RunCounts{Complete: m.GetComplete()}
+	for _, n := range m.GetCounts() {
+		counts.Counts = append(counts.Counts, RunCount{Type: n.Type, Status: runwire.StatusOf(n.Status), Paused: n.Paused, Runs: n.Runs})
+	}
+	return counts, err
+}
+
+// inspect calls a procedure that only reads.
+func inspect[Req, Res any](ctx context.Context, c *Client, procedure unary[Req, Res], request *Req) (response *Res, err error) {
+	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+		response, err = procedure.call(ctx, n, request)
+		return err
+	})
+	return response, err
+}

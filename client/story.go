@@ -1,0 +1,95 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const inspectStory unary[edriv1.StoryRequest, edriv1.StoryResponse] = edriv1connect.InspectStoryProcedure
+
+// Story has the causes of an event, the event, and all that followed from it.
+type Story struct {
+	// Events are in the order of positions, so each stands after its cause. There are at most 1,000:
+	// the events that are the fewest causal steps away from the chosen event.
+	Events []StoryEvent
+	// Missing counts the story's other events. If More is true, the node stopped its search, and even
+	// more may be missing.
+	Missing int
+	More    bool
+	// DeletedCause is the position of the first event's cause, if retention has deleted it.
+	DeletedCause event.Position
+}
+
+// StoryEvent is an event in a story. Get returns all of it.
+type StoryEvent struct {
+	Position event.Position
+	Parent   event.Position // its cause; 0 for the first event
+	Stamp    time.Time
+
+	Stream, Type, ID, Source, Subject string
+	Kind                              string // its attribute edrikind
+	Actor                             string
+	Origin                            string // CLUSTER:POSITION, if a link has brought it
+	Data                              []byte // the first 512 bytes
+
+	// Subscription and Schedule say what made the event, as far as that is known.
+	Subscription, Schedule string
+
+	// An event of a run's history has the run as ID/NUMBER, and its workflow. Name is the step, signal,
+	// update, request or child that the event is about.
+	Run, Workflow, Name string
+	// A run's first event has the run's present status, unless the run is forgotten. ScheduledFor is the
+	// time for which a schedule started it.
+	RunStatus    workflows.Status
+	RunPaused    bool
+	ScheduledFor time.Time
+
+	// Open are up to 20 subscriptions that still owe the event or gave it up. MoreOpen counts the others.
+	Open     []OpenDelivery
+	MoreOpen int
+}
+
+// OpenDelivery is an event that a subscription has not handled.
+type OpenDelivery struct {
+	Subscription string
+	Dead         bool // it is a dead letter; otherwise the subscription still owes it
+	Paused       bool // the subscription is paused
+	// Behind counts the positions from the subscription's cursor to the event; 0: the cursor has passed it.
+	Behind uint64
+	// Attempts counts the failed attempts. Last is the latest of them, with the beginning of its reason.
+	Attempts int
+	Last     Attempt
+}
+
+// Story returns the story of the event at a position. It ends at events that the client may not read.
+// The error is compacted if retention has deleted the event.
+func (c *Client) Story(ctx context.Context, p event.Position, consistency Consistency) (Story, error) {
+	m, err := inspect(ctx, c, inspectStory, &edriv1.StoryRequest{Position: uint64(p), Consistency: consistency.wire()})
+	story := Story{Missing: int(m.GetMissing()), More: m.GetMore(), DeletedCause: event.Position(m.GetDeletedCause())}
+	for _, e := range m.GetEvents() {
+		story.Events = append(story.Events, newStoryEvent(e))
+	}
+	return story, err
+}
+
+func newStoryEvent(m *edriv1.StoryEvent) StoryEvent {
+	e := StoryEvent{
+		Position: event.Position(m.Position), Parent: event.Position(m.Parent), Stamp: timeOf(m.Stamp),
+		Stream: m.Stream, Type: m.Type, ID: m.Id, Source: m.Source, Subject: m.Subject, Kind: m.Kind, Actor: m.Actor, Origin: m.Origin, Data: m.Data,
+		Subscription: m.Subscription, Schedule: m.Schedule, Run: m.Run, Workflow: m.Workflow, Name: m.Name,
+		RunStatus: runwire.StatusOf(m.RunStatus), RunPaused: m.RunPaused, ScheduledFor: timeOf(m.ScheduledFor), MoreOpen: int(m.MoreOpen),
+	}
+	for _, o := range m.Open {
+		e.Open = append(e.Open, OpenDelivery{
+			Subscription: o.Subscription, Dead: o.Dead, Paused: o.Paused, Behind: o.Behind,
+			Attempts: int(o.Attempts), Last: Attempt{Stamp: timeOf(o.Last.GetStamp()), Reason: o.Last.GetReason()},
+		})
+	}
+	return e
+}

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
+)
+
+// maxDeadTold is how many subscriptions with dead letters the status names.
+const maxDeadTold = 20
+
+// errUnhealthy ends the command with exitAlarm.
+var errUnhealthy = errors.New("the cluster needs a person")
+
+// deadLetters returns the subscriptions that have dead letters. The status is most needed when the
+// cluster is in trouble, so a failure here is only a warning.
+func (a *app) deadLetters(ctx context.Context, c *client.Client, nodes []explain.Node) []client.SubscriptionInfo {
+	if !slices.ContainsFunc(nodes, func(n explain.Node) bool { return n.Status.Ready && n.Status.Role == "leader" }) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(askEachFor, a.timeout))
+	defer cancel()
+	var dead []client.SubscriptionInfo
+	for s, err := range c.Subscriptions(ctx, "", client.Stale) {
+		if err != nil {
+			a.warn([]string{"dead letters are not counted: " + err.Error()})
+		} else if s.Dead > 0 {
+			dead = append(dead, s)
+		}
+	}
+	return dead
+}
+
+func deadByName(dead []client.SubscriptionInfo) map[string]int {
+	counts := map[string]int{}
+	for _, s := range dead {
+		counts[s.Name] = s.Dead
+	}
+	return counts
+}
+
+// writeAlarms writes all that a person must look at.
+func (a *app) writeAlarms(nodes []explain.Node, dead []client.SubscriptionInfo) error {
+	var out strings.Builder
+	for _, alarm := range explain.Alarms(nodes) {
+		fmt.Fprintf(&out, "ALARM: %s\n", printable(alarm.Text))
+	}
+	for _, s := range dead[:min(len(dead), maxDeadTold)] {
+		alarm, _ := explain.DeadLetterAlarm(s)
+		fmt.Fprintf(&out, "DEAD LETTERS: %s: %s\n", printable(alarm.Text), alarm.Command)
+	}
+	if others := len(dead) - maxDeadTold; others > 0 {
+		fmt.Fprintf(&out, "DEAD LETTERS: %s some: edri subscriptions ls --failing\n", event.FormatCount(others, "more subscription has", "more subscriptions have"))
+	}
+	_, err := fmt.Fprint(a.stdout, out.String())
+	return wrapWrite(err)
+}
+
+// checkNodes fails unless all nodes are ready and say that they have no alarm.
+func checkNodes(nodes []explain.Node) error {
+	var found []string
+	for _, n := range nodes {
+		switch {
+		case n.Err != nil:
+			found = append(found, n.URL+" does not answer")
+		case !n.Status.Ready:
+			found = append(found, n.URL+" is not ready")
+		case explain.IsHidden(n.Status):
+			return event.Errorf(event.CodeDenied, "--check cannot see the alarms: it needs the right {may: [read], cluster: [status]}")
+		}
+	}
+	if alarms := explain.Alarms(nodes); len(alarms) > 0 {
+		found = append(found, "it has "+event.FormatCount(len(alarms), "alarm"))
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", errUnhealthy, strings.Join(found, "; "))
+}

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+// maxIndent is how many levels of a story are indented. A long chain would leave the screen.
+const maxIndent = 16
+
+func (a *app) eventsStoryCommand() *cobra.Command {
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "story POSITION",
+		Short: "Show what caused an event, and what came of it",
+		Long: `Show the causes of an event and all that followed from it, as a tree. The story follows
+deliveries, requests, schedules, runs and links. It also names the subscriptions that
+still owe an event or gave it up. A * marks the chosen event, and AFTER is the time since.
+
+A story has at most 1,000 events, the nearest to the chosen one. It ends at events that
+you may not read. JSON output has every event, each with the position of its parent.`,
+		Example: `  edri events story 17
+  edri events story 17 --output json`,
+		Args: cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			positions, err := parsePositions(args)
+			if err != nil {
+				return err
+			}
+			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+				s, err := c.Story(ctx, positions[0], client.Linearizable)
+				if err != nil {
+					return err
+				}
+				if a.output != outputText {
+					return a.writeJSON(newStoryJSON(s))
+				}
+				_, err = a.stdout.Write(renderStory(s, positions[0], all))
+				return wrapWrite(err)
+			})
+		}),
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "also the events of runs' histories from which nothing followed")
+	return cmd
+}
+
+func renderStory(s client.Story, chosen event.Position, all bool) []byte {
+	var out bytes.Buffer
+	fmt.Fprintf(&out, "  %10s  %10s  %s\n", "POSITION", "AFTER", "EVENT")
+	var write func(l *explain.StoryLine, depth int)
+	write = func(l *explain.StoryLine, depth int) {
+		mark, position, text := ' ', "", l.Title
+		if l.Chosen {
+			mark = '*'
+		}
+		if l.Event != nil {
+			position = l.Event.Position.String()
+		}
+		if l.State != "" {
+			text += " [" + l.State + "]"
+		}
+		if l.Note != "" {
+			text += "  " + l.Note
+		}
+		if depth > maxIndent && l.Event != nil {
+			text += fmt.Sprintf("  (caused by %d)", l.Event.Parent)
+		}
+		fmt.Fprintf(&out, "%c %10s  %10s  %s%s\n", mark, position, l.After, strings.Repeat("  ", min(depth, maxIndent)), printable(text))
+		for _, child := range l.Children {
+			write(child, depth+1)
+		}
+	}
+	write(explain.TellStory(s, chosen, all), 0)
+	for _, note := range explain.StoryNotes(s) {
+		fmt.Fprintf(&out, "\n%s\n", note)
+	}
+	return out.Bytes()
+}
+
+type storyJSON struct {
+	Events       []storyEventJSON `json:"events"`
+	Missing      int              `json:"missing"`
+	More         bool             `json:"more"`
+	DeletedCause event.Position   `json:"deleted_cause,omitempty,string"`
+}
+
+type storyEventJSON struct {
+	Position     event.Position     `json:"position,string"`
+	Parent       event.Position     `json:"parent,omitempty,string"`
+	Stamp        time.Time          `json:"stamp"`
+	Stream       string             `json:"stream"`
+	Type         string             `json:"type"`
+	ID           string             `json:"id"`
+	Source       string             `json:"source"`
+	Subject      string             `json:"subject,omitempty"`
+	Kind         string             `json:"kind,omitempty"`
+	Actor        string             `json:"actor,omitempty"`
+	Origin       string             `json:"origin,omitempty"`
+	Subscription string             `json:"subscription,omitempty"`
+	Schedule     string             `json:"schedule,omitempty"`
+	Run          string             `json:"run,omitempty"`
+	Workflow     string             `json:"workflow,omitempty"`
+	Name         string             `json:"name,omitempty"`
+	RunStatus    workflows.Status   `json:"run_status,omitempty"`
+	RunPaused    bool               `json:"run_paused,omitempty"`
+	ScheduledFor time.Time          `json:"scheduled_for,omitzero"`
+	Open         []openDeliveryJSON `json:"open,omitempty"`
+	MoreOpen     int                `json:"more_open,omitempty"`
+}
+
+type openDeliveryJSON struct {
+	Subscription string       `json:"subscription"`
+	Dead         bool         `json:"dead"`
+	Paused       bool         `json:"paused,omitempty"`
+	Behind       uint64       `json:"behind,string"`
+	Attempts     int          `json:"attempts"`
+	Last         *attemptJSON `json:"last,omitempty"`
+}
+
+func newStoryJSON(s client.Story) storyJSON {
+	j := storyJSON{Missing: s.Missing, More: s.More, DeletedCause: s.DeletedCause}
+	for _, e := range s.Events {
+		one := storyEventJSON{
+			Position: e.Position, Parent: e.Parent, Stamp: e.Stamp, Stream: e.Stream, Type: e.Type, ID: e.ID, Source: e.Source, Subject: e.Subject,
+			Kind: e.Kind, Actor: e.Actor, Origin: e.Origin, Subscription: e.Subscription, Schedule: e.Schedule, Run: e.Run, Workflow: e.Workflow,
+			Name: e.Name, RunStatus: e.RunStatus, RunPaused: e.RunPaused, ScheduledFor: e.ScheduledFor, MoreOpen: e.MoreOpen,
+		}
+		for _, o := range e.Open {
+			open := openDeliveryJSON{Subscription: o.Subscription, Dead: o.Dead, Paused: o.Paused, Behind: o.Behind, Attempts: o.Attempts}
+			if o.Attempts > 0 {
+				open.Last = &attemptJSON{Time: o.Last.Stamp, Reason: o.Last.Reason}
+			}
+			one.Open = append(one.Open, open)
+		}
+		j.Events = append(j.Events, one)
+	}
+	return j
+}

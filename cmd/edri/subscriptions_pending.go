@@ -1,0 +1,68 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+func (a *app) subscriptionsRetryCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "retry NAME POSITION",
+		Short: "Retry a pending event now",
+		Long: `Deliver a pending event again at once, without waiting for its backoff. Its failed
+attempts still count. For a dead letter, use 'edri subscriptions redrive'.
+
+The exit code is 3 if the event is not pending, and 4 if it does not wait for a retry.`,
+		Example: `  edri subscriptions retry orders 17`,
+		Args:    cobra.ExactArgs(2),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			return a.changePending(ctx, args, "is retried now", (*client.Client).RetryPending)
+		}),
+	}
+}
+
+func (a *app) subscriptionsSkipCommand() *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use:   "skip NAME POSITION --reason TEXT",
+		Short: "Finish a pending event without handling it",
+		Long: `Finish a pending event without handling it. The next event of its ordering key goes on.
+An event in the dead-letter stream records the position and the reason. If a member is
+handling the event, its effects are not committed.
+
+The exit code is 3 if the event is not pending.`,
+		Example: `  edri subscriptions skip orders 17 --reason 'a test order'`,
+		Args:    cobra.ExactArgs(2),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			if reason == "" {
+				return usagef("--reason is required")
+			}
+			return a.changePending(ctx, args, "is skipped", func(c *client.Client, ctx context.Context, name string, p event.Position) error {
+				return c.SkipPending(ctx, name, p, reason)
+			})
+		}),
+	}
+	cmd.Flags().StringVar(&reason, "reason", "", "why the event needs no handling (required)")
+	return cmd
+}
+
+// changePending changes the event that the arguments NAME and POSITION name.
+func (a *app) changePending(ctx context.Context, args []string, done string, change func(*client.Client, context.Context, string, event.Position) error) error {
+	positions, err := parsePositions(args[1:])
+	if err != nil {
+		return err
+	}
+	return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+		if err := change(c, ctx, args[0], positions[0]); err != nil {
+			return err
+		}
+		return a.writeDone(struct {
+			Name     string         `json:"name"`
+			Position event.Position `json:"position,string"`
+		}{args[0], positions[0]}, "position %d %s", positions[0], done)
+	})
+}

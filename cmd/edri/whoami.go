@@ -1,0 +1,70 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+)
+
+func (a *app) whoAmICommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "whoami",
+		Short: "Show who you are to the cluster, and what you may do",
+		Long: `Show the principal that your token or certificate stands for, its roles and its rights.
+The roles include those of anonymous, which every caller has.`,
+		Example: `  edri whoami
+  edri whoami --context production --output json`,
+		Args: cobra.NoArgs,
+		RunE: a.does(func(ctx context.Context, _ []string) error {
+			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+				identity, err := c.Identity(ctx)
+				if err != nil {
+					return err
+				}
+				return a.writeIdentity(identity)
+			})
+		}),
+	}
+}
+
+// identityJSON is an identity as JSON. Its grants have the form of a file of roles.
+type identityJSON struct {
+	Principal  string                `json:"principal"`
+	Roles      []string              `json:"roles"`
+	Everything bool                  `json:"everything"`
+	Grants     []map[string][]string `json:"grants"`
+}
+
+func (a *app) writeIdentity(id client.Identity) error {
+	j := identityJSON{id.Principal, append([]string{}, id.Roles...), id.Everything, []map[string][]string{}}
+	var may []string
+	for _, g := range id.Grants {
+		grant := map[string][]string{mayField: g.May}
+		var names []string
+		for _, object := range sortedKeys(g.Names) {
+			grant[object] = g.Names[object]
+			names = append(names, object+" "+strings.Join(g.Names[object], " "))
+		}
+		j.Grants, may = append(j.Grants, grant), append(may, strings.Join(g.May, ", ")+": "+strings.Join(names, ", "))
+	}
+	switch {
+	case a.output != outputText:
+		return a.writeJSON(j)
+	case id.Everything:
+		may = []string{"everything"}
+	case len(may) == 0:
+		may = []string{fmt.Sprintf("nothing; an administrator gives you a role with 'edri roles bind %s ROLE'", id.Principal)}
+	}
+	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "principal\t%s\nroles\t%s\n", printable(id.Principal), printable(cmp.Or(strings.Join(id.Roles, ", "), "none")))
+	for i, line := range may {
+		fmt.Fprintf(table, "%s\t%s\n", []string{"may", ""}[min(i, 1)], printable(line))
+	}
+	return wrapWrite(table.Flush())
+}

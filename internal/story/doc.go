@@ -1,0 +1,28 @@
+// Package story finds the causes of an event in the journal, and all that followed from it.
+//
+// # Causes
+//
+// The first rule that applies gives an event its cause. A cause always has a lower position.
+//
+//	event                               cause
+//	has edricause                       that position
+//	first event of a child run          the parent's child.started, in the same commit
+//	first event of a continued or       the first event of the run before it
+//	reset run
+//	other event of a run's history      the first event of its run; also the response or the awaited
+//	                                    event that it records, if the run is not in the story
+//	request or effect of a run          the request.sent or step.completed in the same commit
+//	has causationid                     the last earlier event with that id and the same correlation id, or
+//	                                    without one; a copy from a link falls back on the event whose id is
+//	                                    its correlation id
+//
+// # Search
+//
+// The journal has no index of causes. The consequences of an event are looked for in three places: among the
+// events with its correlation id, or with its id as theirs; in the next positions; and where subscriptions
+// remember that they settled it. The rules decide which of these events belong to the story, so the search
+// can miss an event, but never adds a wrong one.
+//
+// The search goes breadth first, and reads a bounded number of records. It opens one reader at a time, since
+// a transaction of bbolt must not begin inside another. Hidden events end their branches, and are not counted.
+package story

@@ -1,0 +1,62 @@
+package router
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+// Standing is how one event stands with a subscription.
+type Standing struct {
+	Subscription *Subscription
+	// Owed: the event is pending, or beyond the cursor. Dead: it is a dead letter.
+	Owed, Dead bool
+	Attempts   int     // that have failed
+	Last       Attempt // of them
+	// Settled is the last position before the effects of the commit that settled the event. It is 0 if the
+	// event is not done, and may be 0 from 10,000 positions behind the cursor on.
+	Settled event.Position
+}
+
+// Standings returns how an event stands with those of the subscriptions that select it.
+func Standings(v *core.View, subscriptions []Subscription, r *log.Record) (list []Standing, err error) {
+	h, err := event.ScanHeader(r.Event)
+	if err != nil {
+		return nil, err
+	}
+	for i := range subscriptions {
+		if s := &subscriptions[i]; matches(&s.Config, &h, r.Stream) {
+			standing, err := standingOf(v, s, r.Position)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, standing)
+		}
+	}
+	return list, nil
+}
+
+func standingOf(v *core.View, s *Subscription, p event.Position) (Standing, error) {
+	standing := Standing{Subscription: s, Owed: p > s.Cursor}
+	var failed failures
+	if row, err := v.Get(machineName, eventKey(kindPending, s.Generation, p)); err != nil {
+		return standing, err
+	} else if row != nil {
+		pending, err := parsePending(row)
+		if err != nil {
+			return standing, err
+		}
+		standing.Owed, standing.Settled, failed = !pending.done, pending.settled, pending.failures
+	} else if row, err = v.Get(machineName, eventKey(kindDead, s.ID, p)); err != nil {
+		return standing, err
+	} else if row != nil && !standing.Owed { // after a seek, the event comes again
+		d, err := parseDead(row)
+		if err != nil {
+			return standing, err
+		}
+		standing.Dead, failed = true, d.failures
+	}
+	stamp, reason := failed.last()
+	standing.Attempts, standing.Last = failed.count, Attempt{stamp, string(reason)}
+	return standing, nil
+}

@@ -1,0 +1,110 @@
+package server
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+)
+
+const (
+	sampleEvery = 10 * time.Second
+	samplesKept = int(time.Hour / sampleEvery)
+)
+
+// totals are counters of the cluster's work, as this node has applied it.
+type totals struct {
+	at                       time.Time // zero: the node is not ready, so it may apply old entries
+	events                   uint64
+	attempts, failed, dead   uint64
+	started, completed, lost uint64
+}
+
+// rates keeps the samples of the last hour.
+type rates struct {
+	mu      sync.Mutex
+	last    totals
+	samples []*edriv1.RateSample // they never change
+}
+
+// add makes a sample of the work since the last call.
+func (r *rates) add(now totals, commitP99 time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	was := r.last
+	if r.last = now; was.at.IsZero() || now.at.IsZero() {
+		return
+	}
+	oldest := now.at.Add(-time.Hour).UnixNano()
+	for len(r.samples) > 0 && (len(r.samples) >= samplesKept || r.samples[0].End <= oldest) {
+		r.samples = r.samples[1:]
+	}
+	r.samples = append(r.samples, &edriv1.RateSample{
+		End: now.at.UnixNano(), Interval: int64(now.at.Sub(was.at)), Events: now.events - min(was.events, now.events),
+		Deliveries: now.attempts - was.attempts, FailedDeliveries: now.failed - was.failed, DeadLetters: now.dead - was.dead,
+		RunsStarted: now.started - was.started, RunsCompleted: now.completed - was.completed, RunsFailed: now.lost - was.lost,
+		CommitP99: int64(commitP99),
+	})
+}
+
+// begin starts a new interval, without a sample of the time before it.
+func (r *rates) begin(now totals) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.last = now
+}
+
+func (r *rates) list() []*edriv1.RateSample {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.samples)
+}
+
+// sampleRates takes samples until ctx ends. watchReady begins an interval when the node's readiness changes.
+func (s *Server) sampleRates(ctx context.Context) {
+	ticker := time.NewTicker(sampleEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			s.rates.add(s.totals(), commitP99())
+		}
+	}
+}
+
+func (s *Server) totals() (t totals) {
+	if s.node.Ready() != nil {
+		return t
+	}
+	v := s.node.View()
+	t.at, t.events = time.Now(), uint64(v.Mark.Last)
+	v.Close()
+	t.attempts, t.failed, t.dead = s.machines.Router.Finished()
+	t.started, t.completed, t.lost = s.machines.Workflows.Totals()
+	return t
+}
+
+// commitP99 returns Raft's own measurement of the last 5 to 10 s; 0: it has none.
+func commitP99() time.Duration {
+	collector, _ := raftSeries() // no node starts after its error
+	sink, ok := collector.(*sampleSink)
+	if !ok {
+		return 0
+	}
+	sink.mu.Lock()
+	defer sink.mu.Unlock()
+	series := sink.summaries["raft_commitTime_"]
+	if series == nil {
+		return 0
+	}
+	series.age()
+	if ms := series.quantile(0.99); !math.IsNaN(ms) {
+		return time.Duration(ms * float64(time.Millisecond))
+	}
+	return 0
+}

@@ -1,0 +1,138 @@
+package engine
+
+import (
+	"encoding/binary"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// FailingStep is a step whose last attempt has failed, and that is retried or blocks its run. Lists
+// show it without reading the history. Its row is:
+//
+//	version | uvarint attempts | texts: name, error
+type FailingStep struct {
+	Seq      uint64
+	Name     string
+	Attempts uint64
+	Error    string
+}
+
+func (w *work) putFailing(r *run, f FailingStep) {
+	if w.tx.Feature() < feature.RetryNow || f.Seq == 0 {
+		return
+	}
+	r.marks |= markFailing
+	row := binary.AppendUvarint([]byte{rowVersion}, f.Attempts)
+	w.tx.Put(pairKey(kindFailing, r.number, f.Seq), wire.AppendText(wire.AppendText(row, f.Name), f.Error))
+}
+
+// dropFailing deletes the row of a step that has ended, if it has one.
+func (w *work) dropFailing(r *run, seq uint64) error {
+	if !r.marked(markFailing) {
+		return nil
+	}
+	w.tx.Delete(pairKey(kindFailing, r.number, seq))
+	lo, hi := pairsOf(kindFailing, r.number)
+	others, err := w.keysIn(lo, hi, 1)
+	if len(others) == 0 {
+		r.marks &^= markFailing
+	}
+	return err
+}
+
+// failingKeys returns the keys of all failing steps of a run. Each has an event in the history.
+func (w *work) failingKeys(r *run) ([][]byte, error) {
+	if !r.marked(markFailing) {
+		return nil, nil
+	}
+	lo, hi := pairsOf(kindFailing, r.number)
+	return w.keysIn(lo, hi, maxEvents)
+}
+
+// clearFailing deletes the rows of a run that ends.
+func (w *work) clearFailing(r *run) error {
+	keys, err := w.failingKeys(r)
+	for _, key := range keys {
+		w.tx.Delete(key)
+	}
+	r.marks &^= markFailing
+	return err
+}
+
+// firstFailing returns the failing step with the lowest number, zero if there is none.
+func firstFailing(v *core.View, number uint64) (FailingStep, error) {
+	lo, hi := pairsOf(kindFailing, number)
+	it := v.Scan(machineName, lo, hi, false)
+	defer it.Close()
+	if !it.Next() {
+		return FailingStep{}, it.Err()
+	}
+	b := wire.ReadRow(it.Value())
+	b.Version(rowVersion)
+	f := FailingStep{Seq: second(it.Key()), Attempts: b.Uvarint(), Name: string(b.Text()), Error: string(b.Text())}
+	return f, b.Done(errRow, "failing step")
+}
+
+// retryStepOp is an edri.v1.RetryStep.
+type retryStepOp struct {
+	target
+	seq uint64 // 0: all
+}
+
+func decodeRetryStep(b []byte) (retryStepOp, error) {
+	var o retryStepOp
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case o.field(&f):
+		case f.Number == 3:
+			f.SetUint64(&o.seq)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func checkRetryStep(o retryStepOp) error { return checkTarget(o.target) }
+
+// retryStep executes retry_step: the timers of failing steps fire now. No other timer can be meant,
+// since a sleep has no row of a failing step.
+func (w *work) retryStep(o retryStepOp) ([]byte, error) {
+	r, err := w.running(o.target)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := w.failingKeys(r)
+	if err != nil {
+		return nil, err
+	}
+	fired := false
+	for _, key := range keys {
+		seq := second(key)
+		if o.seq != 0 && seq != o.seq {
+			continue
+		}
+		timer, err := w.tx.Get(pairKey(kindTimer, r.number, seq))
+		if err != nil {
+			return nil, err
+		}
+		if timer == nil {
+			continue // its attempt is under way, or it blocks the run
+		}
+		if err := first(w.cancelTimer(timer), w.timerFired(r, r.number, seq)); err != nil {
+			return nil, err
+		}
+		fired = true
+	}
+	switch {
+	case fired:
+		return changed(r), nil
+	case o.seq != 0:
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s has no step %d that waits for its next attempt", r.name(), o.seq)
+	}
+	return nil, event.Errorf(event.CodeCheckFailed, "run %s has no step that waits for its next attempt", r.name())
+}

@@ -1,0 +1,232 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows"
+)
+
+// Each node counts the runs in its own memory: once by their rows, and from then on by the notes.
+//
+// The rows are counted in pieces of run numbers, each in a short view of its own, while apply goes on.
+// A note counts only if its run is in a piece whose view is older than the note. Every other change is
+// in the rows that are counted: notes come after the views show their entries.
+const (
+	pieceRuns = 2000
+	// piecePause leaves the processor to the node's work.
+	piecePause = 2 * time.Millisecond
+)
+
+// byStanding has one number for each standing. Index 0, no run, means nothing.
+type byStanding [standingPaused + 1]atomic.Int64
+
+// counts are a node's numbers of runs.
+type counts struct {
+	tally atomic.Pointer[tally] // of the state in force
+	begun chan struct{}         // there is a new tally
+	// Runs that have started, completed and failed in the entries that this node has applied.
+	started, completed, failed atomic.Uint64
+}
+
+// tally counts the runs of one state.
+type tally struct {
+	opened uint64 // index of the state when it came into force
+	// exact is 1 + the index of the last piece's view; 0: the count is not complete. Later notes need no lock.
+	exact  atomic.Uint64
+	byType atomic.Pointer[map[string]*byStanding] // never changed, only replaced
+
+	mu     sync.Mutex // before the lock of a view; also for replacing byType
+	pieces []piece
+}
+
+// piece has the runs from the piece before it on, up to a number.
+type piece struct {
+	below uint64
+	index uint64 // of its view
+}
+
+func (c *counts) opened(v *core.View) error {
+	t := &tally{opened: v.Index}
+	t.byType.Store(&map[string]*byStanding{})
+	first, _, err := startedFrom(v, 0, false)
+	if first == 0 && err == nil {
+		t.pieces = []piece{{math.MaxUint64, v.Index}}
+		t.exact.Store(v.Index + 1)
+	}
+	c.tally.Store(t)
+	select {
+	case c.begun <- struct{}{}:
+	default:
+	}
+	return nil // Count meets a damaged row again, and logs it
+}
+
+func (c *counts) observe(index uint64, notes []any) {
+	t := c.tally.Load()
+	if t == nil {
+		return
+	}
+	for _, n := range notes {
+		switch n := n.(type) {
+		case noteRun:
+			if n.was != n.is {
+				t.move(index, n.number, n.typ, n.was, n.is)
+				c.moved(n.was, n.is)
+			}
+		case noteForgotten:
+			t.move(index, n.number, n.typ, n.was, 0)
+		}
+	}
+}
+
+func (c *counts) moved(was, is standing) {
+	if was == 0 {
+		c.started.Add(1)
+	}
+	switch status(is) {
+	case statusCompleted:
+		c.completed.Add(1)
+	case statusFailed, statusTimedOut:
+		c.failed.Add(1)
+	}
+}
+
+func (t *tally) move(index, number uint64, typ string, was, is standing) {
+	if exact := t.exact.Load(); (exact == 0 || index < exact) && !t.missed(index, number) {
+		return
+	}
+	of := t.of(typ)
+	of[was].Add(-1)
+	of[is].Add(1)
+}
+
+// missed reports whether a run's row is counted as it was before an entry.
+func (t *tally) missed(index, number uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i, _ := slices.BinarySearchFunc(t.pieces, number+1, func(p piece, below uint64) int { return cmp.Compare(p.below, below) })
+	return i < len(t.pieces) && t.pieces[i].index < index
+}
+
+func (t *tally) of(typ string) *byStanding {
+	if of := (*t.byType.Load())[typ]; of != nil {
+		return of
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	next := maps.Clone(*t.byType.Load())
+	if next[typ] == nil {
+		next[typ] = new(byStanding)
+	}
+	t.byType.Store(&next)
+	return next[typ]
+}
+
+// countPiece counts about size runs from a number on, and returns the number at which the next piece begins.
+func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below uint64, err error) {
+	v := view()
+	if v.Index < t.opened { // still the state before
+		v.Close()
+		return from, nil
+	}
+	below, err = eachRun(v, from, math.MaxUint64, size, nil)
+	v.Close()
+	if err != nil {
+		return from, err
+	}
+	t.mu.Lock()
+	v = view()
+	t.pieces = append(t.pieces, piece{below, v.Index})
+	t.mu.Unlock()
+	defer v.Close()
+	_, err = eachRun(v, from, below, math.MaxInt, func(r *run) { t.of(string(r.typ))[r.standing()].Add(1) })
+	if err == nil && below == math.MaxUint64 {
+		t.exact.Store(v.Index + 1)
+	}
+	return below, err
+}
+
+// eachRun calls f, which may be nil, for the first runs in [from, below). It returns the number of the
+// next run, or below.
+func eachRun(v *core.View, from, below uint64, most int, f func(*run)) (uint64, error) {
+	it := v.Scan(machineName, numberKey(kindRun, from), numberKey(kindRun, below), false)
+	defer it.Close()
+	for ; it.Next(); most-- {
+		if most == 0 {
+			return second(it.Key()), nil
+		}
+		if f == nil {
+			continue
+		}
+		r, err := parseRun(second(it.Key()), it.Value())
+		if err != nil {
+			return 0, err
+		}
+		f(r)
+	}
+	return below, it.Err()
+}
+
+// Count counts the runs of each state that comes into force, until ctx ends. Every node runs it.
+func (e *Engine) Count(ctx context.Context, view func() *core.View) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-e.counts.begun:
+		}
+		t := e.counts.tally.Load()
+		for from := uint64(0); t.exact.Load() == 0 && t == e.counts.tally.Load() && ctx.Err() == nil; time.Sleep(piecePause) {
+			var err error
+			if from, err = t.countPiece(view, from, pieceRuns); err != nil {
+				e.logger.Warn("the runs are not counted", "error", err)
+				break
+			}
+		}
+	}
+}
+
+// RunCount is how many runs of a workflow stand alike.
+type RunCount struct {
+	Type   string
+	Status workflows.Status
+	Paused bool
+	Runs   uint64
+}
+
+// Counts returns the counts that are not 0, by workflow and status. They are too low unless complete.
+func (e *Engine) Counts() (list []RunCount, complete bool) {
+	t := e.counts.tally.Load()
+	if t == nil {
+		return nil, false
+	}
+	complete = t.exact.Load() != 0
+	byType := *t.byType.Load()
+	for _, typ := range slices.Sorted(maps.Keys(byType)) {
+		add := func(s standing, of status) {
+			if n := byType[typ][s].Load(); n > 0 {
+				list = append(list, RunCount{typ, statuses[of], s == standingPaused, uint64(n)})
+			}
+		}
+		add(standing(statusRunning), statusRunning)
+		add(standingPaused, statusRunning)
+		for s := statusCompleted; s <= statusContinued; s++ {
+			add(standing(s), s)
+		}
+	}
+	return list, complete
+}
+
+// Totals counts the runs that started, completed, and failed or timed out in the entries that this
+// node has applied since its start.
+func (e *Engine) Totals() (started, completed, failed uint64) {
+	return e.counts.started.Load(), e.counts.completed.Load(), e.counts.failed.Load()
+}
