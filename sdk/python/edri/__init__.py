@@ -1,14 +1,18 @@
 """The Python client of edri. docs/python.md is its manual.
 
-Begin with Client or AsyncClient. All durations are in seconds.
+Begin with Client, AsyncClient or App. All durations are in seconds.
 """
 
+from . import flow
+from ._app import App
 from ._async_client import AsyncClient
+from ._attempts import Attempt, attempt
 from ._blocking import Tunnel
 from ._caller import AsyncTunnel
 from ._calls_keys import Change
 from ._calls_runs import RunInfo
 from ._client import Client
+from ._define import RetryPolicy, Step, Workflow
 from ._effects import Delivery, Handler, Reject, Retry
 from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
 from ._json import ExactFloat
@@ -34,11 +38,13 @@ from ._types import event
 from ._values import Entry, Event, Recorded, Run
 
 __all__ = [
+    "App",
     "Append",
     "AppendLater",
     "Appended",
     "AsyncClient",
     "AsyncTunnel",
+    "Attempt",
     "Cancel",
     "CancelLater",
     "Change",
@@ -61,14 +67,19 @@ __all__ = [
     "Reject",
     "Respond",
     "Retry",
+    "RetryPolicy",
     "Run",
     "RunFailed",
     "RunInfo",
     "Signal",
     "Start",
+    "Step",
     "Target",
     "Terminate",
     "Tunnel",
+    "Workflow",
+    "attempt",
     "event",
+    "flow",
     "json_schema",
 ]

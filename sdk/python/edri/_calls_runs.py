@@ -11,7 +11,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, cast
 
 from ._calls import Base
-from ._errors import Failure, RunFailed
+from ._errors import Error, Failure, RunFailed
 from ._json import from_json, to_json
 from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
 from ._transport import Tries
@@ -60,15 +60,29 @@ class RunCalls(Base):
         correlation: str = "",
         signal: tuple[str, Any] | None = None,
     ) -> Run[Result]:
-        """Starts a run of a workflow that a worker has defined. See Start."""
+        """Starts a run. A workflow that is given by its name must be known to the cluster. See Start."""
         start = Start(
             workflow, input, id, version, reuse, conflict, delay, timeout, attributes, memo, correlation, signal
         )
         op = encode_op(start, self._source)
-        run: Run[Result] = Run(op["startRun"]["id"], int((await self._execute(op))["runStarted"]["number"]))
+        try:
+            started = await self._execute(op)
+        except Error as error:
+            if error.code != "not_found" or isinstance(workflow, str):
+                raise
+            await self._define(workflow)  # only now: a definition could move new runs to a version without workers
+            started = await self._execute(op)
+        run: Run[Result] = Run(op["startRun"]["id"], int(started["runStarted"]["number"]))
         if not isinstance(workflow, str):  # no field, so that a run stays plain data
             object.__setattr__(run, "_result_type", workflow.result_type)
         return run
+
+    async def _define(self, workflow: Workflow[Any, Any]) -> None:
+        try:
+            await self._transport.call("Workflows/Define", workflow._definition)
+        except Error as error:
+            if error.code != "exists":  # a newer version
+                raise
 
     async def signal(self, run: Run | str, name: str, input: Any = None) -> None:
         """Sends a signal to a run, or to the last run with an id."""

@@ -1,0 +1,234 @@
+"""A worker: its workflows and steps, and how it runs."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+from collections.abc import Callable, Coroutine, Mapping, Sequence
+from concurrent.futures import Future
+from contextlib import suppress
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
+
+from ._attempts import Attempts
+from ._copies import Copies
+from ._define import RetryPolicy, Step, Workflow, milliseconds, step_options
+from ._link import start_thread
+from ._parts import Part
+from ._servers import TLS, Server, Token, find_servers
+from ._worker import Worker, stopping_on_signals
+
+if TYPE_CHECKING:
+    from ._define import P
+
+In = TypeVar("In")
+Out = TypeVar("Out")
+
+
+class _StepDecorator(Protocol):
+    @overload
+    def __call__(self, function: Callable[P, Coroutine[Any, Any, Out]], /) -> Step[P, Out]: ...
+    @overload
+    def __call__(self, function: Callable[P, Out], /) -> Step[P, Out]: ...
+
+
+class _WorkflowDecorator(Protocol):
+    @overload
+    def __call__(self, function: Callable[[In], Coroutine[Any, Any, Out]], /) -> Workflow[In, Out]: ...
+    @overload
+    def __call__(self, function: Callable[[In], Out], /) -> Workflow[In, Out]: ...
+    @overload
+    def __call__(self, function: Callable[[], Coroutine[Any, Any, Out]], /) -> Workflow[None, Out]: ...
+    @overload
+    def __call__(self, function: Callable[[], Out], /) -> Workflow[None, Out]: ...
+
+
+class App:
+    """A worker. It connects only in run or serve, so a module may create it before the process forks.
+
+    servers, tls, token: as for Client.
+    steps:       how many steps run at a time.
+    runs:        how many runs of each workflow version stay in memory. The others need a replay.
+    grace:       how long running work may continue after a stop. Then it is canceled, and has as long again.
+    stuck_after: how long a workflow's code may run without waiting. Then its run is paused.
+    """
+
+    def __init__(
+        self,
+        servers: str | Sequence[str] = (),
+        *,
+        tls: TLS | None = None,
+        token: Token | None = None,
+        steps: int = 100,
+        runs: int = 1000,
+        grace: float = 5,
+        stuck_after: float = 10,
+    ) -> None:
+        if min(steps, runs, grace, stuck_after) <= 0:
+            raise ValueError("steps, runs, grace and stuck_after must be above 0")
+        self._access = servers, tls, token
+        self._hello = {"steps": steps, "runs": runs, "graceMs": milliseconds(grace)}
+        self._stuck_after = stuck_after
+        self._steps: dict[str, Step[..., Any]] = {}
+        self._workflows: dict[tuple[str, int], Workflow[Any, Any]] = {}
+        self._workers: set[Worker] = set()
+
+    def step(
+        self,
+        name: str = "",
+        *,
+        timeout: float | None = None,
+        total_timeout: float | None = None,
+        queue_timeout: float | None = None,
+        heartbeat: float | None = None,
+        retry: RetryPolicy | None = None,
+    ) -> _StepDecorator:
+        """Makes a step of a function, which is async or runs on a thread. The default name is the function's.
+
+        timeout limits an attempt, total_timeout all attempts, and queue_timeout the wait for a free slot.
+        heartbeat is the longest time between two heartbeats. By default a step has no limit, and is retried for ever.
+        """
+        _check_name(name, "step")
+        options = step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)
+
+        def declare(function: Callable[..., Any], /) -> Step[..., Any]:
+            step: Step[..., Any] = Step(name or function.__name__, function, options)
+            if self._steps.setdefault(step.name, step) is not step:
+                raise ValueError(f"the App has a step {step.name!r} already: pass another name")
+            return step
+
+        return cast(_StepDecorator, declare)
+
+    def workflow(
+        self,
+        name: str = "",
+        *,
+        version: int = 1,
+        description: str = "",
+        attributes: Mapping[str, Literal["string", "number", "bool", "time"]] | None = None,
+        retention: float | None = None,
+        retention_count: int | None = None,
+        crash_fails: bool = False,
+    ) -> _WorkflowDecorator:
+        """Makes a workflow of a function with one parameter or none. The default name is the function's.
+
+        attributes declares what flow.upsert may set. Ended runs are deleted after retention (default: 7 days), or
+        if there are more than retention_count. With crash_fails, a bug fails the run instead of pausing it.
+        """
+        _check_name(name, "workflow")
+        options = {
+            "description": description,
+            "attributes": dict(attributes or {}),
+            "retentionMs": milliseconds(retention),
+            "retentionCount": retention_count,
+            "crashFails": crash_fails,
+        }
+
+        def declare(function: Callable[..., Any], /) -> Workflow[Any, Any]:
+            workflow: Workflow[Any, Any] = Workflow(name or function.__name__, version, function, options)
+            if self._workflows.setdefault((workflow.name, version), workflow) is not workflow:
+                raise ValueError(f"the App has version {version} of the workflow {workflow.name!r} already")
+            return workflow
+
+        return declare
+
+    def run(self) -> None:
+        """Works until SIGTERM, Ctrl-C or stop, and lets running work finish. A second signal exits at once.
+
+        It connects again for as long as it takes. It raises Error if that cannot help, as for a missing right.
+        """
+        loop = asyncio.new_event_loop()
+        worker = self._new_worker(loop)
+        with stopping_on_signals(worker, lambda handler: handler not in (signal.SIG_IGN, None)) as signals:
+            self._run(worker, loop)
+        if len(signals) > 1:
+            raise SystemExit(128 + signals[-1])
+
+    async def serve(self) -> None:
+        """Is like run, with async steps and handlers on the caller's loop.
+
+        Cancel it to let running work finish, and again to end it. It handles only signals that would otherwise end
+        the program, and raises them again afterwards. So a web server keeps its own handlers.
+        """
+        worker = self._new_worker(asyncio.get_running_loop())
+        ended: Future[None] = Future()
+
+        def supervise() -> None:
+            try:
+                self._supervise(worker)
+                ended.set_result(None)
+            except BaseException as error:  # noqa: BLE001
+                ended.set_exception(error)
+
+        with stopping_on_signals(worker, (signal.SIG_DFL, signal.default_int_handler).__contains__) as signals:
+            worker.start()
+            start_thread("supervisor", supervise)
+            waiting = asyncio.wrap_future(ended)
+            try:
+                await asyncio.shield(waiting)
+            except asyncio.CancelledError:
+                worker.stop()
+                await asyncio.shield(waiting)
+                raise
+            finally:
+                worker.abort()
+        if signals:
+            signal.raise_signal(signals[-1])
+
+    def stop(self) -> None:
+        """Lets running work finish, and then has run or serve return. Any thread may call it."""
+        for worker in list(self._workers):
+            worker.stop()
+
+    @cached_property
+    def _servers(self) -> list[Server]:
+        """Are found late, so that a test can import the App without its certificates."""
+        return find_servers(*self._access)
+
+    @cached_property
+    def _hosts(self) -> list[Server]:
+        hosts = os.environ.get("EDRI_HOST_URL")
+        return find_servers(hosts, *self._access[1:]) if hosts else self._servers
+
+    def _new_worker(self, loop: asyncio.AbstractEventLoop) -> Worker:
+        parts: list[Part] = []
+        if self._workflows:
+            parts += [Copies(self._workflows, self._steps, self._stuck_after), Attempts(self._steps)]
+        if not parts:
+            raise ValueError("the App has nothing to do: declare a workflow or a handler before it runs")
+        worker = Worker(self._hosts, parts, loop, self._hello)
+        self._workers.add(worker)
+        return worker
+
+    def _run(self, worker: Worker, loop: asyncio.AbstractEventLoop) -> None:
+        """The loop has a thread of its own, so that an async step that blocks cannot hold up a signal."""
+        worker.start()
+        start_thread("async", lambda: _run_loop(loop))
+        try:
+            self._supervise(worker)
+        finally:
+            loop.call_soon_threadsafe(loop.stop)
+
+    def _supervise(self, worker: Worker) -> None:
+        try:
+            worker.supervise()
+        finally:
+            self._workers.discard(worker)
+
+
+def _check_name(name: object, decorator: str) -> None:
+    if not isinstance(name, str):
+        raise TypeError(f"write @app.{decorator}(), with parentheses")
+
+
+def _run_loop(loop: asyncio.AbstractEventLoop) -> None:
+    """Runs until the loop is stopped, and then lets the remaining tasks unwind."""
+    asyncio.set_event_loop(loop)
+    loop.run_forever()
+    tasks = asyncio.all_tasks(loop)
+    for task in tasks:
+        task.cancel()
+    with suppress(RuntimeError):  # the interpreter is ending
+        loop.run_until_complete(asyncio.gather(*tasks, return_exceptions=True))
+        loop.close()

@@ -1,0 +1,290 @@
+"""Runs the functions of steps. An attempt and its result outlive the connection, until the host says forget."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import inspect
+import threading
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from functools import partial
+from queue import Empty, SimpleQueue
+from typing import Any
+
+from ._define import Step
+from ._errors import Failure
+from ._failure import describe, encode_failure
+from ._json import to_json
+from ._link import start_thread
+from ._ops import Append, Delete, Put, worker_effects
+from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
+from ._transport import logger
+from ._values import Message
+
+_MAX_HEARTBEAT_BYTES = 64 << 10
+_IDLE_THREAD_SECONDS = 60
+
+_current: contextvars.ContextVar[Attempt] = contextvars.ContextVar("edri.attempt")
+
+
+def attempt() -> Attempt:
+    """Returns the attempt of the step that calls it."""
+    try:
+        return _current.get()
+    except LookupError:
+        raise RuntimeError("edri.attempt() works only in a step that a workflow has started") from None
+
+
+class Attempt:
+    """One execution of a step's function. Any thread may use it."""
+
+    def __init__(self, step: Message) -> None:
+        self.number: int = step.get("attempt", 1)
+        """Counts from 1."""
+        self.effect_id: str = step.get("effectId", "")
+        """The same in every attempt: the idempotency key for other systems."""
+        self.run: str = step.get("run", "")
+        """The id of the run."""
+        self.details: Any = step.get("heartbeat")
+        """The details of the last heartbeat of earlier attempts, or None."""
+        self.canceled = threading.Event()
+        """Set when the function should stop. An async function is canceled as a task, too."""
+        self._name = step.get("name", "")
+        self._began, self._ended = time.monotonic(), 0.0
+        self._task: asyncio.Task[None] | None = None
+        self._lock = threading.Lock()
+        self._effects: dict[str, list[str]] = {}
+        self._beat = b""  # the fields of the last beat
+        self._beat_waits = False
+        self._result: bytes | None = None  # the fields of the result
+        self._asker: tuple[Outbox, int] | None = None
+
+    def commit(self, *effects: Append | Put | Delete) -> None:
+        """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
+        for effect in effects:
+            if not isinstance(effect, (Append, Put, Delete)):
+                raise TypeError(f"{effect!r} is not an effect of a step: use Append, Put or Delete")
+        encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
+        with self._lock:
+            if self._result is not None:
+                raise RuntimeError(f"step {self._name} has returned, and takes no more effects")
+            for kind, item in encoded:
+                self._effects.setdefault(kind, []).append(item)
+
+    def heartbeat(self, details: Any = None) -> None:
+        """Says that the step is alive. The next attempt gets the details, of up to 64 KiB; None keeps the last."""
+        beat = b"" if details is None else b',"details":' + to_json(details).encode()
+        too_large = len(beat) > _MAX_HEARTBEAT_BYTES + len(b',"details":')
+        with self._lock:
+            self._beat = beat if beat and not too_large else self._beat
+            self._send_beat()
+        if too_large:
+            raise Failure("edri.too_large", "the details of a heartbeat exceed 64 KiB", final=True)
+
+    def sleep(self, seconds: float) -> None:
+        """Sleeps in a step that is not async. Raises asyncio.CancelledError when the attempt is canceled."""
+        if self.canceled.wait(seconds):
+            raise asyncio.CancelledError
+
+    def _send_beat(self) -> None:
+        """Only one beat waits in the outbox, however often the function sends one."""
+        if self._asker and not self._beat_waits and self._result is None:
+            self._beat_waits = True
+            self._asker[0].put(partial(self._beat_line, self._asker[1]))
+
+    def _beat_line(self, id: int) -> bytes:
+        self._beat_waits = False
+        return b'{"beat":{"id":%d%b}}\n' % (id, self._beat)
+
+    def _attach(self, outbox: Outbox, id: int) -> None:
+        with self._lock:
+            self._asker, self._beat_waits = (outbox, id), False
+            if self._beat:
+                outbox.put(self._beat_line(id))
+            self._report()
+
+    def _report(self) -> None:
+        if self._asker and self._result is not None:
+            self._asker[0].put(b'{"result":{"id":%d,%b}}\n' % (self._asker[1], self._result))
+
+    def _cancel(self) -> None:
+        if self._result is None and not self.canceled.is_set():
+            self.canceled.set()
+            if task := self._task:
+                with suppress(RuntimeError):  # the loop is closed
+                    task.get_loop().call_soon_threadsafe(task.cancel)
+
+    def _succeed(self, value: Any) -> None:
+        try:
+            with self._lock:
+                effects = [f',"{kind}":[{",".join(items)}]' for kind, items in self._effects.items()]
+            result = f'"value":{to_json(value)}{"".join(effects)}'.encode()
+        except Exception as error:  # noqa: BLE001
+            return self._fail(Failure("edri.invalid", f"result of step {self._name}: {describe(error)}", final=True))
+        if len(result) > MAX_LINE_BYTES - 100:
+            return self._fail(Failure("edri.too_large", f"step {self._name} returns {len(result)} bytes", final=True))
+        self._finish(result)
+
+    def _fail(self, error: BaseException) -> None:
+        if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
+            error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
+        if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
+            logger.warning("step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
+        self._finish(b'"error":' + to_json(encode_failure(error)).encode())
+
+    def _finish(self, result: bytes) -> None:
+        with self._lock:
+            self._result, self._ended, self._effects, self._task = result, time.monotonic(), {}, None
+            self._report()
+
+
+class Attempts(Part):
+    kinds = ("step", "cancel", "forget")
+
+    def __init__(self, steps: Mapping[str, Step[..., Any]]) -> None:
+        self._steps = steps
+        self._threads = _Threads()
+        self._tasks: set[asyncio.Task[None]] = set()  # the loop keeps only weak references
+        # Only the link's thread changes these.
+        self._kept: dict[str, Attempt] = {}
+        self._asked: dict[int, tuple[str, Attempt]] = {}  # by the ids of this connection
+        self._ids: dict[str, int] = {}
+
+    def start(self, wire: Wire) -> None:
+        self._wire = wire
+
+    def hello(self) -> Message:
+        now = time.monotonic()
+        held = [(key, (a._ended or now) - a._began, a._result is not None) for key, a in self._kept.items()]
+        return {"held": [{"key": key, "ageMs": round(age * 1000), "done": done} for key, age, done in held]}
+
+    def receive(self, kind: str, message: Message) -> None:
+        if kind == "step":
+            self._begin(message)
+        elif kind == "forget":
+            self._forget(message["key"])
+        elif message["id"] in self._asked:
+            key, asked = self._asked[message["id"]]
+            asked._cancel()
+            if message.get("reason") in ("gone", "shutdown"):
+                self._forget(key)
+
+    def disconnected(self) -> None:
+        self._asked, self._ids = {}, {}
+
+    def idle(self) -> bool:
+        return self._wire.finished or not self._kept
+
+    def close(self) -> None:
+        self._wire.outbox.close()  # an attempt that gives up now has not failed
+        for kept in list(self._kept.values()):
+            kept._cancel()
+        self._threads.close()
+
+    def _forget(self, key: str) -> None:
+        self._asked.pop(self._ids.pop(key, -1), None)
+        if kept := self._kept.pop(key, None):
+            kept._cancel()
+
+    def _begin(self, message: Message) -> None:
+        key, id = message["key"], message["id"]
+        held = self._kept.pop(key, None) if message.get("attach") else None
+        self._forget(key)
+        begun = self._kept[key] = held or Attempt(message)
+        self._asked[id], self._ids[key] = (key, begun), id
+        begun._attach(self._wire.outbox, id)
+        if held:
+            return
+        step, arguments = self._steps.get(begun._name), message.get("input") or {}
+        if message.get("attach"):
+            begun._fail(Failure("edri.outcome_unknown", "the worker no longer has the attempt", final=True))
+        elif step is None:
+            begun._fail(Failure("edri.not_found", f"step {begun._name} belongs to another App than its workflow"))
+        elif step._code.is_async:
+            self._spawn(begun, partial(step._call, arguments))
+        else:
+            try:
+                self._threads.run(partial(contextvars.Context().run, self._call, begun, step, arguments))
+            except RuntimeError as error:  # the process may have no more threads
+                begun._fail(error)
+
+    def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message) -> None:
+        _current.set(begun)
+        try:
+            value = step._call(arguments)
+        except BaseException as error:  # noqa: BLE001
+            return begun._fail(error)
+        if inspect.isawaitable(value):  # a plain decorator around an async function
+            return self._spawn(begun, lambda: value)
+        begun._succeed(value)
+
+    def _spawn(self, begun: Attempt, function: Callable[[], Any]) -> None:
+        async def call() -> None:
+            _current.set(begun)
+            begun._task = asyncio.current_task()
+            try:
+                if begun.canceled.is_set():
+                    raise asyncio.CancelledError
+                value = await function()
+            except BaseException as error:  # noqa: BLE001
+                return begun._fail(error)
+            begun._succeed(value)
+
+        def create_task() -> None:
+            task = self._wire.loop.create_task(call())
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
+
+        self._wire.loop.call_soon_threadsafe(create_task)
+
+
+class _Threads:
+    """Gives each job a thread at once. The host limits the jobs.
+
+    Not a ThreadPoolExecutor: the process could not end while a step hangs, and a child forked there exits with an error.
+    """
+
+    def __init__(self) -> None:
+        self._jobs: SimpleQueue[Callable[[], None] | None] = SimpleQueue()
+        self._lock = threading.Lock()
+        self._idle = 0  # waiting threads, less the jobs in the queue
+        self._closed = False
+
+    def run(self, job: Callable[[], None]) -> None:
+        with self._lock:
+            if self._idle:
+                self._idle -= 1
+                return self._jobs.put(job)
+        start_thread("step", partial(self._work, [job]))
+
+    def close(self) -> None:
+        with self._lock:
+            self._closed = True
+            for _ in range(self._idle):
+                self._jobs.put(None)
+            self._idle = 0
+
+    def _work(self, first: list[Callable[[], None]]) -> None:
+        first.pop()()  # in a list, so that the thread does not keep its first job's input
+        while self._run_next():
+            pass
+
+    def _run_next(self) -> bool:
+        with self._lock:
+            if self._closed:
+                return False
+            self._idle += 1
+        while True:
+            try:
+                job = self._jobs.get(timeout=_IDLE_THREAD_SECONDS)
+                break
+            except Empty:
+                with self._lock:
+                    if self._idle:
+                        self._idle -= 1
+                        return False
+        if job:
+            job()
+        return job is not None

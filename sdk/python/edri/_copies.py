@@ -1,0 +1,159 @@
+"""Runs all copies on one thread, and watches that thread."""
+
+from __future__ import annotations
+
+import sys
+import threading
+import traceback
+from asyncio.events import _get_running_loop, _set_running_loop
+from collections.abc import AsyncGenerator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from queue import SimpleQueue
+from typing import Any
+
+from ._copy import Copy
+from ._define import Step, Workflow
+from ._guard import guard_thread
+from ._link import start_thread
+from ._loop import Dropped, Loop
+from ._parts import Outbox, Part, Wire
+from ._places import modules_of, place_of_frame, with_place
+from ._values import Message
+
+_UNWIND_SECONDS = 1
+_DEBUGGERS = {"bdb", "pydevd", "debugpy", "_pydevd_bundle"}
+
+
+@dataclass
+class _Job:
+    kind: str
+    copy: Copy
+    message: Message
+    outbox: Outbox
+    seconds: float = 0
+
+
+class Copies(Part):
+    kinds = ("turn", "look", "drop")
+
+    def __init__(
+        self,
+        workflows: Mapping[tuple[str, int], Workflow[Any, Any]],
+        steps: Mapping[str, Step[..., Any]],
+        stuck_after: float,
+    ) -> None:
+        self._workflows, self._steps, self._stuck_after = workflows, steps, stuck_after
+        self._copies: dict[int, Copy] = {}  # of this connection; the link's thread owns the dict
+        self._jobs: SimpleQueue[_Job | None] = SimpleQueue()
+        self._thread: threading.Thread | None = None
+        self._lock = threading.Lock()
+        self._playing: _Job | None = None
+
+    def start(self, wire: Wire) -> None:
+        self._wire = wire
+
+    def hello(self) -> Message:
+        self._thread = self._thread or start_thread("workflows", self._work)
+        return {"workflows": [workflow._hello for workflow in self._workflows.values()]}
+
+    def receive(self, kind: str, message: Message) -> None:
+        number = message["copy"]
+        if start := message.get("start"):
+            self._copies[number] = Copy(number, self._workflows[start["workflow"], start["version"]], start)
+        copy = self._copies.pop(number, None) if kind == "drop" else self._copies.get(number)
+        if copy:
+            copy.unwanted = copy.unwanted or kind == "drop"
+            self._jobs.put(_Job(kind, copy, message, self._wire.outbox))
+
+    def disconnected(self) -> None:
+        for number in list(self._copies):
+            self.receive("drop", {"copy": number})
+
+    def close(self) -> None:
+        self._jobs.put(None)
+        if self._thread:
+            self._thread.join(_UNWIND_SECONDS)  # else the interpreter's end would run `finally` blocks
+
+    def tick(self, seconds: float) -> None:
+        """Only the SDK knows which run is stuck. The others merely wait behind it."""
+        job = self._playing
+        frame = sys._current_frames().get(job.copy.thread) if job else None
+        self._wire.debugging = _pydevd_is_attached() or bool(frame and modules_of(frame) & _DEBUGGERS)
+        if not job or not frame:
+            return
+        job.seconds = 0 if self._wire.debugging else job.seconds + seconds
+        if job.seconds <= self._stuck_after:
+            return
+        text = f"the workflow has run for {self._stuck_after:g} s without waiting: move slow work into a step"
+        message, stack = with_place(place_of_frame(frame), text), "".join(traceback.format_stack(frame))
+        with self._lock:
+            if self._playing is not job:
+                return
+            self._playing, job.copy.unwanted, job.copy.dropped = None, True, True
+            _interrupt(job.copy.thread)
+        self._thread = start_thread("workflows", self._work)  # a call in C may block the old thread for ever
+        job.outbox.send("crash", {"copy": job.copy.number, "message": message, "stack": stack[-16000:]})
+
+    def _work(self) -> None:
+        sys.set_asyncgen_hooks(firstiter=_keep_generator)
+        try:
+            while (job := self._jobs.get()) and self._do(job):
+                pass
+        except Dropped:  # the watchdog's came late
+            pass
+        except BaseException as error:  # noqa: BLE001
+            self._wire.fail(error)
+
+    def _do(self, job: _Job) -> bool:
+        """Returns False if the watchdog has replaced this thread."""
+        copy = job.copy
+        if copy.dropped or (copy.unwanted and job.kind != "drop"):
+            return True
+        guard_thread()
+        _set_running_loop(copy)
+        copy.thread, self._playing = threading.get_ident(), job
+        answer = b""
+        if job.kind == "turn":
+            answer = copy.play(job.message)
+        elif job.kind == "look":
+            answer = copy.look(job.message, self._steps)
+        else:
+            copy.unwind()
+        with self._lock:
+            replaced = self._playing is not job
+            self._playing = self._playing if replaced else None
+        if replaced:
+            copy.unwind()
+        elif answer:
+            job.outbox.put(answer)
+        _set_running_loop(None)
+        return not replaced
+
+
+def _keep_generator(generator: AsyncGenerator[Any, Any]) -> None:
+    """An unfinished generator ends with its copy, and not when the collector finds it."""
+    if isinstance(loop := _get_running_loop(), Loop):
+        if len(loop.generators) % 64 == 63:
+            loop.generators = [kept for kept in loop.generators if getattr(kept, "ag_frame", None)]
+        loop.generators.append(generator)
+
+
+def _pydevd_is_attached() -> bool:
+    """The debuggers of VS Code and PyCharm are built on pydevd. They stop all threads."""
+    find = getattr(sys.modules.get("pydevd"), "get_global_debugger", None)
+    return bool(find and find())
+
+
+def _interrupt(thread: int) -> None:
+    """Raises Dropped in a thread, as soon as it runs Python code."""
+    with suppress(ImportError, AttributeError, Dropped):  # not each Python has this function
+        import ctypes
+
+        raise_in = ctypes.pythonapi.PyThreadState_SetAsyncExc
+        raise_in(ctypes.c_ulong(thread), ctypes.py_object(Dropped))
+        # Until some thread has got such an exception, Python 3.11 spins in each thread with a profile function.
+        # The stuck thread may never get it, so this thread takes one too.
+        if raise_in(ctypes.c_ulong(threading.get_ident()), ctypes.py_object(Dropped)):
+            while True:
+                pass

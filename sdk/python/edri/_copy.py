@@ -1,0 +1,215 @@
+"""One execution of a run's code: it plays the host's turns, and answers its looks."""
+
+from __future__ import annotations
+
+import inspect
+import random
+import traceback
+from asyncio.events import _set_running_loop
+from collections import deque
+from collections.abc import Callable, Mapping
+from functools import cached_property, partial
+from typing import Any
+
+from ._baton import call_on_thread
+from ._define import Function, Step, Workflow, present
+from ._errors import Failure
+from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
+from ._futures import Task
+from ._guard import guard_thread
+from ._json import to_json
+from ._loop import Dropped, Loop
+from ._places import place_of_error, with_place
+from ._values import Message
+
+_MAX_LINE_COMMANDS = 10_000
+
+
+class ContinueAsNew(BaseException):
+    """Raise it to end the run, and start the next run with the same id, this input and an empty history.
+
+    The next run gets the memo, the attributes and the signals that were not received.
+    """
+
+    def __init__(self, input: Any = None, *, version: int | None = None) -> None:
+        super().__init__(input)
+        self.input, self.version = input, version
+
+
+class Copy(Loop):
+    def __init__(self, number: int, workflow: Workflow[Any, Any], start: Message) -> None:
+        super().__init__()
+        self.number, self.workflow, self.start = number, workflow, start
+        self.unwanted = False
+        """The host has dropped the copy, so its waiting turns are skipped."""
+        self.mailbox: dict[str, deque[Any]] = {}
+        self.versions: dict[str, int] = {}
+        self.compensations: list[Callable[[], Any]] = []
+        self.queries: dict[str, Function] = {}
+        self.updates: dict[str, tuple[Function, Function | None]] = {}
+        self.updating: dict[str, Task[None]] = {}
+        # All tasks of the process are in one set, so their hashes must differ between runs.
+        self.spawned = int(start.get("seed", 0)) % (1 << 30) << 16
+        if start.get("trace"):
+            code = getattr(inspect.unwrap(workflow.function), "__code__", None)
+            self.trace = f"{code.co_filename}:{code.co_firstlineno}" if code else workflow.name
+
+    @cached_property
+    def random(self) -> random.Random:
+        return random.Random(int(self.start.get("seed", 0)))
+
+    def is_replaying(self) -> bool:
+        return self.dropped or (self.commands is not None and bool(self.turn.get("replay")))
+
+    def play(self, turn: Message) -> bytes:
+        """Gives the code the news one at a time, so that the history decides each race. Returns the answer."""
+        self.begin_turn(turn)
+        try:
+            for signal in turn.get("signals", ()):
+                self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
+            if "start" in turn:
+                self._main = self.create_task(self._run())
+            self.run_until_waiting()
+            for news in turn.get("news", ()):
+                if not self.ended:
+                    self._give(news)
+                    self.run_until_waiting()
+            if self.failed:
+                self._report_lost_bugs()
+        except BaseException as error:  # noqa: BLE001 - of a callback
+            self._crash_by(error)
+        commands, self.commands = self.commands or [], None
+        return self._answer(commands)
+
+    def look(self, look: Message, steps: Mapping[str, Step[..., Any]]) -> bytes:
+        try:
+            answer = b'"value":' + to_json(self._ask(look["kind"], look["name"], look.get("input"), steps)).encode()
+            if len(answer) > MAX_VALUE_BYTES:
+                raise Failure("edri.too_large", f"an answer of {len(answer)} bytes exceeds 1 MiB")
+        except BaseException as error:  # noqa: BLE001
+            answer = b'"error":' + to_json(encode_code_failure(error)).encode()
+        return b'{"did":{"copy":%d,%b}}\n' % (self.number, answer)
+
+    async def call(self, function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+        """Calls workflow code. In a workflow that is not async, a plain function gets a thread, so it can wait."""
+        if self.workflow._code.is_async or isinstance(function, Step) or inspect.iscoroutinefunction(function):
+            value = function(*args, **kwargs)
+        else:
+            value = await call_on_thread(self, self._prepare_thread, partial(function, *args, **kwargs))
+        return await value if inspect.isawaitable(value) else value
+
+    def _prepare_thread(self) -> None:
+        _set_running_loop(self)
+        guard_thread()
+
+    def _give(self, news: Message) -> None:
+        if "seq" in news:
+            if settle := self.operations.pop(news["seq"], None):
+                settle(news)
+        elif "update" in news:
+            self.updating[news["update"]["id"]] = self.create_task(self._update(news["update"]))
+        elif "cancel" in news:
+            for task in [self._main, *self.updating.values()]:
+                task.cancel()
+
+    async def _run(self) -> None:
+        code = self.workflow._code
+        try:
+            arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
+            self.end({"op": "return", "value": await self.call(code.call, *arguments)})
+        except BaseException as error:
+            if self.dropped:
+                raise
+            try:
+                if isinstance(first := leaves(error)[0], ContinueAsNew):
+                    self.end({"op": "continue", "value": first.input, **present(version=first.version)})
+                elif self._is_failure(error):
+                    self.create_task(self._fail(first))  # a task of its own, which no cancel reaches
+            except Exception as unsent:  # noqa: BLE001
+                self._crash_by(unsent)
+
+    async def _fail(self, failure: BaseException) -> None:
+        error, undo, failed = encode_code_failure(failure), self.compensations[::-1], []
+        if undo:
+            self.do({"op": "undo"})
+        for compensation in undo:
+            try:
+                await compensation()
+            except BaseException as raised:  # noqa: BLE001
+                if not self._is_failure(raised):
+                    return
+                failed.append(describe(leaves(raised)[0]))
+        if failed:
+            error["message"] += "; compensation: " + "\n".join(failed)
+        self.end({"op": "fail", "error": error})
+
+    async def _update(self, update: Message) -> None:
+        try:
+            handler, _ = _handler(self.updates, "update", update["name"])
+            arguments = handler.arguments(update.get("input"), "input of update " + update["name"])
+            self.do({"op": "answer", "id": update["id"], "value": await self.call(handler.call, *arguments)})
+        except BaseException as error:  # noqa: BLE001
+            if self._is_failure(error):
+                self.do({"op": "answer", "id": update["id"], "error": encode_code_failure(leaves(error)[0])})
+        finally:
+            self.updating.pop(update["id"], None)
+
+    def _ask(self, kind: str, name: str, value: Any, steps: Mapping[str, Step[..., Any]]) -> Any:
+        what = f"input of {kind} {name}"
+        if kind == "query":
+            query = _handler(self.queries, kind, name)
+            return query.call(*query.arguments(value, what))
+        if kind == "update":
+            handler, validate = _handler(self.updates, kind, name)
+            arguments = handler.arguments(value, what)
+            if validate:
+                validate.call(*arguments[: len(validate.signature.parameters)])
+        elif name in steps:
+            steps[name]._result(value)
+        return None
+
+    def _is_failure(self, error: BaseException) -> bool:
+        """Reports whether an exception is an ordinary failure. Any other exception pauses the run."""
+        for leaf in leaves(error):
+            if isinstance(leaf, InvalidSignal) or not isinstance(leaf, EXPECTED):
+                self._crash_by(leaf)
+                return False
+        return True
+
+    def _report_lost_bugs(self) -> None:
+        """A bug in a task that nobody awaits would leave the run waiting, without a reason."""
+        failed, self.failed = self.failed, []
+        for task in failed:
+            if task._log_traceback and (error := task.exception()):
+                self._is_failure(error)
+
+    def _crash_by(self, error: BaseException) -> None:
+        if isinstance(error, Dropped):
+            return
+        text = f"{type(error).__name__}: {describe(error)}"
+        if isinstance(error, ContinueAsNew):
+            text = "only the workflow's function can raise ContinueAsNew"
+        stack = "".join(traceback.format_exception(type(error), error, error.__traceback__))
+        signal = error.signal if isinstance(error, InvalidSignal) else ""
+        self.crash(with_place(place_of_error(error), text), stack, signal)
+
+    def _answer(self, commands: list[bytes]) -> bytes:
+        lines, first, size = [], 0, 0
+        for i, command in enumerate(commands):
+            if size > MAX_VALUE_BYTES or i - first == _MAX_LINE_COMMANDS:
+                lines.append(b'{"did":{"copy":%d,"more":true,"do":[%b]}}\n' % (self.number, b",".join(commands[first:i])))
+                first, size = i, 0
+            size += len(command)
+        awaits = b""
+        if self.watches and not self.ended:
+            names = sorted({watch._signal for watch in self.watches.values() if watch._signal})
+            awaits = b',"awaits":' + to_json([describe(name) for name in names[:20]]).encode()
+        lines.append(b'{"did":{"copy":%d,"do":[%b]%b}}\n' % (self.number, b",".join(commands[first:]), awaits))
+        return b"".join(lines)
+
+
+def _handler(handlers: Mapping[str, Any], kind: str, name: str) -> Any:
+    if name not in handlers:
+        has = "it has: " + ", ".join(sorted(handlers)) if handlers else "it has none"
+        raise Failure("edri.not_found", f'the run has no {kind} "{name}"; {has}')
+    return handlers[name]

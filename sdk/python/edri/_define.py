@@ -1,0 +1,217 @@
+"""Steps and workflows, as the decorators of App make them."""
+
+from __future__ import annotations
+
+import copy
+import functools
+import inspect
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from ._errors import Failure
+from ._futures import Future, Operation
+from ._loop import running_loop
+from ._typed import from_plain, hints
+from ._values import Message, nanoseconds
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec
+
+    P = ParamSpec("P")
+
+In = TypeVar("In")
+Out = TypeVar("Out")
+
+_VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
+
+
+@dataclass(frozen=True)
+class RetryPolicy:
+    """Says when a step or a request is tried again."""
+
+    attempts: int | None = None
+    """By default unlimited. With 1, a step runs at most once."""
+    initial: float = 1
+    """The wait after the first attempt. Each further wait is factor times as long."""
+    factor: float = 2
+    max: float | None = None
+    """The longest wait; by default 100 times initial."""
+    jitter: float = 0.2
+    """The fraction by which a wait may be randomly longer or shorter."""
+    non_retryable: Sequence[str | type[Exception]] = ()
+    """Types of failures. An exception's type is the name of its own class, not of a base class."""
+    pause: bool = False
+    """When a step has no attempt left, pause the run instead of raising the failure."""
+
+    def __post_init__(self) -> None:
+        if self.attempts is not None and self.attempts < 1:
+            raise ValueError(f"attempts {self.attempts}: use at least 1, or None for no limit")
+        if self.initial <= 0 or self.factor < 1 or not 0 <= self.jitter <= 1:
+            raise ValueError("initial must be above 0, factor at least 1, and jitter from 0 to 1")
+        if isinstance(self.non_retryable, (str, type)):
+            raise TypeError("non_retryable must be a list")
+
+
+def milliseconds(seconds: float | None) -> float | None:
+    return None if seconds is None else round(seconds * 1000, 3)
+
+
+def present(**fields: Any) -> Message:
+    return {name: value for name, value in fields.items() if value is not None and value != ""}
+
+
+def encode_retry(retry: RetryPolicy | None) -> Message | None:
+    if retry is None:
+        return None
+    if not isinstance(retry, RetryPolicy):
+        raise TypeError(f"retry is {retry!r}: pass an edri.RetryPolicy")
+    return present(
+        attempts=retry.attempts,
+        initialMs=milliseconds(retry.initial),
+        factor=retry.factor,
+        maxMs=milliseconds(retry.max),
+        jitter=retry.jitter or -1,
+        nonRetryable=[kind if isinstance(kind, str) else kind.__name__ for kind in retry.non_retryable],
+        pause=retry.pause,
+    )
+
+
+def step_options(
+    timeout: float | None, total: float | None, queue: float | None, heartbeat: float | None, retry: RetryPolicy | None
+) -> Message:
+    limits = {"timeoutMs": timeout, "totalMs": total, "waitMs": queue, "heartbeatMs": heartbeat}
+    if any(limit is not None and limit <= 0 for limit in limits.values()):
+        raise ValueError("a step's timeouts must be above 0, or None for no limit")
+    return present(retry=encode_retry(retry), **{name: milliseconds(limit) for name, limit in limits.items()})
+
+
+def decode(value: Any, annotation: Any, what: str) -> Any:
+    """Raises a final Failure if the value does not have the type."""
+    try:
+        return from_plain(value, annotation)
+    except ValueError as error:
+        raise Failure("edri.invalid", f"{what}: {error}", final=True) from None
+
+
+class Function:
+    """A function of the user, whose annotations say how to decode its values."""
+
+    def __init__(self, function: Callable[..., Any]) -> None:
+        self.call = function
+        self.is_async = inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
+
+    @functools.cached_property
+    def signature(self) -> inspect.Signature:
+        return inspect.signature(self.call)
+
+    @functools.cached_property
+    def types(self) -> dict[str, Any]:
+        """Are resolved at their first use, since a module may define a class below the function."""
+        return hints(self.call)
+
+    @property
+    def input_type(self) -> Any:
+        return self.types.get(next(iter(self.signature.parameters), ""), Any)
+
+    @property
+    def result_type(self) -> Any:
+        return self.types.get("return", Any)
+
+    def arguments(self, value: Any, what: str) -> list[Any]:
+        """Returns the arguments of a function that takes one input or none."""
+        return [decode(value, self.input_type, what)] if self.signature.parameters else []
+
+
+if TYPE_CHECKING:
+
+    class _Generic(Generic[P, Out]): ...
+
+else:
+
+    class _Generic:  # Python 3.9 has no ParamSpec
+        def __class_getitem__(cls, _):
+            return cls
+
+    P = None
+
+
+class Step(_Generic[P, Out]):
+    """Work that a workflow starts by calling it. Its arguments and its result travel as JSON."""
+
+    def __init__(self, name: str, function: Callable[P, Any], options: Message) -> None:
+        functools.update_wrapper(self, function, updated=())
+        self.name = name
+        self.function = function
+        """The undecorated function, for calls outside a workflow."""
+        self._code, self._options = Function(function), options
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError(f"step {name} is a generator: a step returns one result")
+
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Future[Out]:
+        """Starts the step, whether or not the code waits for it."""
+        loop = running_loop(f"step {self.name}", f"; elsewhere call {self.name}.function")
+        arguments = self._code.signature.bind(*args, **kwargs).arguments
+        return Operation(loop, {"op": "step", "name": self.name, "value": arguments, **self._options}, self._result)
+
+    def options(
+        self,
+        *,
+        timeout: float | None = None,
+        total_timeout: float | None = None,
+        queue_timeout: float | None = None,
+        heartbeat: float | None = None,
+        retry: RetryPolicy | None = None,
+    ) -> Step[P, Out]:
+        """Returns the same step with these options replaced. See App.step."""
+        step = copy.copy(self)
+        step._options = {**self._options, **step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)}
+        return step
+
+    def _replaced(self, function: Callable[..., Any]) -> Step[P, Out]:
+        """Returns the step with another function, which gets arguments of the same types."""
+        step, code = copy.copy(self), Function(function)
+        step._code, code.signature, code.types = code, self._code.signature, self._code.types
+        return step
+
+    def _result(self, value: Any) -> Any:
+        return decode(value, self._code.result_type, f"result of step {self.name}")
+
+    def _call(self, arguments: Message) -> Any:
+        code, decoded = self._code, self._code.signature.bind_partial()
+        for name, value in arguments.items():
+            annotation = Any if code.signature.parameters[name].kind in _VARIADIC else code.types.get(name, Any)
+            decoded.arguments[name] = decode(value, annotation, f"argument {name} of step {self.name}")
+        return code.call(*decoded.args, **decoded.kwargs)
+
+
+class Workflow(Generic[In, Out]):
+    """One version of a workflow. Pass it to a client's start, or to flow.child."""
+
+    def __init__(self, name: str, version: int, function: Callable[..., Any], options: Message) -> None:
+        self.name, self.version = name, version
+        self.function = function
+        """The undecorated function. Another workflow may call it as a part of its own code."""
+        self._code = Function(function)
+        self._hello = present(name=name, version=version, **options)
+        if version < 1:
+            raise ValueError(f"workflow {name}: versions count from 1")
+        try:
+            self._code.signature.bind(*[None][: len(self._code.signature.parameters)])
+        except TypeError:
+            raise TypeError(f"workflow {name} must take one input or none: use a dataclass for several") from None
+
+    @property
+    def result_type(self) -> Any:
+        """The annotation of the function's result."""
+        return self._code.result_type
+
+    @property
+    def _definition(self) -> Message:
+        """The workflow as an edri.v1.DefineWorkflow."""
+        hello = self._hello
+        return {
+            **{name: hello.get(name) for name in ("name", "version", "description", "retentionCount")},
+            "attributes": [{"name": name, "type": kind.upper()} for name, kind in sorted(hello["attributes"].items())],
+            "retentionAge": nanoseconds(hello.get("retentionMs", 0) / 1000),
+        }

@@ -1,0 +1,86 @@
+"""Notices when workflow code reads the clock, uses randomness, sleeps or connects.
+
+A profile function sees each call of a built-in function, however the code has imported it. It is set only on the
+threads of workflows. So nothing is patched, and steps and other code stay as they are.
+"""
+
+from __future__ import annotations
+
+import contextvars
+import datetime
+import gc
+import random
+import socket
+import sys
+import threading
+import traceback
+from asyncio.events import _get_running_loop
+from types import FrameType
+from typing import Any
+
+from ._loop import Dropped, Loop
+from ._places import modules_of, place_of_frame, with_place
+
+_CLOCK = "reads the clock, which differs in a replay: use flow.now()"
+_RANDOM = "uses randomness, which differs in a replay: use flow.random() or flow.new_id()"
+_SLEEP = "blocks all runs of this worker: use asyncio.sleep or flow.sleep"
+_NETWORK = "uses the network, and would do so in each replay: use a step"
+
+_CLOCKS = ("time", "monotonic", "perf_counter", "process_time", "clock_gettime")
+_FUNCTIONS = {
+    **{("time", name + unit): _CLOCK for name in _CLOCKS for unit in ("", "_ns")},
+    **{(module, name): _RANDOM for module in ("posix", "nt") for name in ("urandom", "getrandom")},
+    ("_uuid", "generate_time_safe"): _RANDOM,
+    ("time", "sleep"): _SLEEP,
+    ("_socket", "getaddrinfo"): _NETWORK,
+}
+_METHODS = {"now", "utcnow", "today", "random", "getrandbits", "seed", "connect", "connect_ex"}
+_NAMES = frozenset(_METHODS.union(name for _, name in _FUNCTIONS))
+_SHARED_RANDOM = getattr(random.random, "__self__", None)
+
+# What these packages read does not reach the workflow.
+_OBSERVERS = {"importlib", "logging", "loguru", "structlog", "opentelemetry", "sentry_sdk", "prometheus_client"}
+
+unchecked = contextvars.ContextVar("edri.unchecked", default=False)
+_collector = threading.local()
+
+
+def guard_thread() -> None:
+    """Guards the calling thread. Call it again after each turn: Python removes a profile function that raises."""
+    if sys.getprofile() is not _profile:
+        if _note_collection not in gc.callbacks:
+            gc.callbacks.append(_note_collection)
+        sys.setprofile(_profile)
+
+
+def _note_collection(phase: str, _: object) -> None:
+    """The collector runs the finalizers of any object, on any thread."""
+    _collector.runs = phase == "start"
+
+
+def _profile(frame: FrameType, event: str, function: Any) -> None:
+    if event == "c_call" and function.__name__ in _NAMES:
+        _check(frame, function)
+
+
+def _check(frame: FrameType, function: Any) -> None:
+    loop = _get_running_loop()
+    if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or getattr(_collector, "runs", False):
+        return
+    offense = _offense(frame, function)
+    if offense and not modules_of(frame) & _OBSERVERS:
+        message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {offense}")
+        loop.crash(message, "".join(traceback.format_stack(frame)))
+        raise Dropped
+
+
+def _offense(frame: FrameType, function: Any) -> str | None:
+    owner, name = getattr(function, "__self__", None), function.__name__
+    if isinstance(owner, type) and issubclass(owner, datetime.date):
+        return _CLOCK
+    if isinstance(owner, random.Random):
+        unseeded = name == "seed" and frame.f_locals.get("a", 0) is None
+        return _RANDOM if unseeded or owner is _SHARED_RANDOM else None
+    if isinstance(owner, socket.socket):
+        return _NETWORK
+    return _FUNCTIONS.get((getattr(function, "__module__", ""), name))

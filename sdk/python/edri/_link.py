@@ -1,0 +1,210 @@
+"""The connection to a host, and the next one when it is lost. docs/host-protocol.md has the messages."""
+
+from __future__ import annotations
+
+import logging
+import os
+import random
+import re
+import socket
+import threading
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+
+from ._errors import Error, NoToken
+from ._json import from_json
+from ._parts import Outbox, Part, Wire
+from ._servers import Server
+from ._transport import logger
+from ._values import Message
+from ._websocket import Refused, WebSocket
+
+_PING_SECONDS = 1
+_SILENCE_SECONDS = 5
+# The leader keeps a lost worker's runs for 2 s, so one dead address must not take all of that time.
+_HURRIED_SECONDS = 0.7
+_NO_HOST = (404, 405, 415)
+_PROXY_HINT = "a proxy must pass WebSockets: HTTP/1.1, and the headers Upgrade and Connection"
+
+
+def start_thread(name: str, target: Callable[[], object], *, pausable: bool = True) -> threading.Thread:
+    """Starts a thread that does not keep the process alive. Debuggers skip a thread that is not pausable."""
+    thread = threading.Thread(target=target, name="edri-" + name, daemon=True)
+    if not pausable:
+        vars(thread).update(pydev_do_not_trace=True, is_pydev_daemon_thread=True)
+    thread.start()
+    return thread
+
+
+class Link:
+    """One thread connects and reads. Each connection has another thread, which writes and pings."""
+
+    def __init__(self, servers: Sequence[Server], parts: Sequence[Part], wire: Wire, hello: Message) -> None:
+        self.fetching = False
+        """No node is a host, and the parts go on without one."""
+        self.connected = threading.Event()
+        """Set when the first host has answered."""
+        self._servers, self._parts, self._wire = list(servers), parts, wire
+        self._takers = {kind: part for part in parts for kind in part.kinds}
+        name = f"{socket.gethostname()}/{os.getpid()}"
+        self._hello = {"protocol": 1, "name": name, "instance": os.urandom(16).hex(), **hello}
+        self._closed = threading.Event()
+        self._stopping = False
+        self._socket: WebSocket | None = None
+        self._welcomes = 0  # how many hosts have answered hello
+
+    def run(self) -> None:
+        try:
+            self._run()
+        except BaseException as error:  # noqa: BLE001
+            self._wire.fail(error)
+        finally:
+            self._wire.finished = True
+
+    def stop(self) -> None:
+        """Says goodbye, on this connection and on each later one."""
+        self._stopping = True
+        self._wire.send("bye", {})
+
+    def close(self) -> None:
+        self._closed.set()
+        if connection := self._socket:
+            connection.interrupt()
+
+    def _run(self) -> None:
+        failures = 0  # rounds over all servers without a welcome
+        while not self._closed.is_set() and not self.fetching:
+            welcomes = self._welcomes
+            try:
+                if connection := self._connect(_HURRIED_SECONDS if welcomes and not failures else _SILENCE_SECONDS):
+                    self._converse(connection)
+                    return
+            except OSError as error:
+                failures = 0 if self._welcomes > welcomes else failures + 1
+                if not self._closed.is_set() and failures % 30 in (0, 3):
+                    logger.warning("worker: connecting again: %s", error)
+            self._closed.wait(min(1, 0.025 * 2 ** min(failures, 6)) * random.uniform(0.5, 1) if failures else 0.005)
+
+    def _connect(self, timeout: float) -> WebSocket | None:
+        """Tries each server once. Raises OSError if another round may help."""
+        failures: dict[str, Exception] = {}
+        leader = None
+        for server in list(self._servers):
+            self._servers.append(self._servers.pop(0))  # after a loss, the lost host comes last
+            try:
+                connection = self._open(server, timeout)
+            except (OSError, Refused, NoToken) as error:
+                failures[server.url] = error
+                continue
+            if self._welcomes or connection.headers["Edri-Leads"] != "true" or len(self._servers) == 1:
+                return connection
+            connection.close()
+            leader = server
+        if leader:
+            with suppress(Refused, NoToken):
+                return self._open(leader, timeout)
+        self._judge(failures)
+        return None
+
+    def _open(self, server: Server, timeout: float) -> WebSocket:
+        return WebSocket(server, "/v1/work", server.headers(), timeout)
+
+    def _judge(self, failures: dict[str, Exception]) -> None:
+        """Raises why no server took the connection, unless the parts go on without a host."""
+        reasons = "; ".join(f"{url}: {error}" for url, error in failures.items())
+        statuses = [error.status for error in failures.values() if isinstance(error, Refused)]
+        if 401 in statuses or 403 in statuses:
+            raise Error("unauthenticated" if 401 in statuses else "denied", reasons)
+        lasting = [status for status in statuses if status < 500 and status not in (408, 429)]
+        if self._welcomes or len(lasting) < len(self._servers):
+            raise ConnectionError(reasons)
+        if all(status in _NO_HOST for status in lasting):
+            self.fetching = all(part.unsupported() for part in self._parts)
+            if not self.fetching:
+                raise Error("not_found", f"no node hosts workers: upgrade the nodes; {_PROXY_HINT}; {reasons}")
+        else:
+            raise Error("invalid", f"no server takes a WebSocket: {_PROXY_HINT}; {reasons}")
+
+    def _converse(self, connection: WebSocket) -> None:
+        """Returns after the host's last goodbye. Raises OSError if the connection is lost."""
+        self._socket, outbox = connection, Outbox()
+        connection.set_timeout(_SILENCE_SECONDS)
+        writer = start_thread("writer", lambda: self._write(connection, outbox), pausable=False)
+        try:
+            hello = dict(self._hello)
+            for part in self._parts:
+                hello.update(part.hello())
+            outbox.send("hello", hello)
+            self._wire.outbox = outbox
+            if self._stopping:
+                outbox.send("bye", {})
+            if not self._closed.is_set():
+                self._read(connection)
+        finally:
+            outbox.close()
+            connection.interrupt()
+            writer.join()
+            self._socket = None
+            connection.close()
+            for part in self._parts:
+                part.disconnected()
+
+    def _write(self, connection: WebSocket, outbox: Outbox) -> None:
+        debugging = False
+        with suppress(OSError):  # the reader notices, after it has read the host's reason
+            while not outbox.closed:
+                lines = outbox.take(_PING_SECONDS)
+                if not lines or debugging != self._wire.debugging:
+                    debugging = self._wire.debugging
+                    lines += b'{"ping":{"debug":true}}\n' if debugging else b'{"ping":{}}\n'
+                connection.send(lines)
+
+    def _read(self, connection: WebSocket) -> None:
+        pieces: list[bytes] = []
+        while True:
+            pieces.append(connection.receive())
+            if b"\n" not in pieces[-1]:
+                continue
+            *lines, rest = b"".join(pieces).split(b"\n")
+            pieces = [rest]
+            for line in lines:
+                try:
+                    kind, message = from_json(line).popitem()
+                except RecursionError:
+                    self._refuse_nested(line)
+                    continue
+                if part := self._takers.get(kind):
+                    part.receive(kind, message)
+                elif kind == "hello":
+                    self._welcomes += 1
+                    self.connected.set()
+                    logger.info("worker: connected to %s", connection.url)
+                elif kind == "log":
+                    _log(message)
+                elif kind == "bye":
+                    return _end(message)
+
+    def _refuse_nested(self, line: bytes) -> None:
+        """A value that only Python cannot decode must not end the connection, again and again."""
+        text = "a value is nested too deeply for Python"
+        found = re.match(rb'\{"(\w+)":\{.*?"(?:copy|id)":(\d+)', line)
+        if found and found[1] in (b"turn", b"look"):
+            self._wire.send("crash", {"copy": int(found[2]), "message": text})
+        elif found and found[1] == b"step":
+            error = {"type": "edri.invalid", "message": text, "final": True}
+            self._wire.send("result", {"id": int(found[2]), "error": error})
+        elif found and found[1] == b"deliver":
+            self._wire.send("park", {"id": int(found[2]), "reason": text})
+
+
+def _log(entry: Message) -> None:
+    level = logging.ERROR if entry.get("level") == "error" else logging.WARNING
+    fields = "".join(f" {name}={value!r}" for name, value in entry.get("fields", {}).items())
+    logger.log(level, "%s:%s", entry.get("message"), fields)
+
+
+def _end(bye: Message) -> None:
+    if bye.get("retry"):
+        raise ConnectionError(f"the host ended the connection: {bye.get('code')}: {bye.get('message')}")
+    if bye.get("code"):
+        raise Error(bye["code"], bye.get("message", ""))

@@ -1,0 +1,301 @@
+"""An event loop without clock, sockets or threads. The same inputs give the same commands, on each version of Python.
+
+Histories depend on the order in which it runs callbacks. Never change that order.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import math
+import sys
+from asyncio.events import _get_running_loop
+from collections.abc import AsyncGenerator, Callable
+from contextlib import suppress
+from types import FrameType
+from typing import TYPE_CHECKING, Any, NoReturn, cast
+
+from ._errors import Failure
+from ._failure import MAX_VALUE_BYTES, decode_failure, describe
+from ._futures import Future, Operation, Task, Watch
+from ._json import to_json
+from ._places import place_of_frame
+from ._values import Message
+from ._wait_for import Waiter
+
+_OLD_WAIT_FOR = sys.version_info < (3, 12)
+# Code that catches Dropped gets it again, this often.
+_MAX_THROWS = 100
+
+
+class Dropped(BaseException):
+    """Unwinds the code of a copy that nobody needs. It is no Exception, so that the code does not catch it."""
+
+
+def running_loop(what: str, advice: str = "") -> Loop:
+    loop = _get_running_loop()
+    if not isinstance(loop, Loop):
+        raise RuntimeError(f"{what} works only in a workflow{advice}")  # noqa: TRY004
+    return loop
+
+
+class _Handle:
+    __slots__ = ("args", "callback", "context")
+
+    def __init__(self, callback: Callable[..., Any], args: tuple[Any, ...], context: contextvars.Context | None) -> None:
+        self.callback: Callable[..., Any] | None = callback
+        self.args, self.context = args, contextvars.copy_context() if context is None else context
+
+    def cancel(self) -> None:
+        self.callback = None
+
+    def cancelled(self) -> bool:
+        return self.callback is None
+
+
+class _Timer(_Handle):
+    __slots__ = ("loop", "seq")
+
+    loop: Loop
+    seq: int
+
+    def cancel(self) -> None:
+        self.callback = None
+        if self.seq in self.loop.operations:
+            self.loop.cancel_operation(self.seq, forget=True)
+
+    def settle(self, news: Message) -> None:
+        if "error" not in news:
+            self.loop.ready.append(self)
+        elif self.args and isinstance(self.args[0], Future) and not isinstance(self.args[0], Waiter):  # of sleep, wait or a Watch
+            self.args[0].set_exception(decode_failure(news["error"]))
+        else:
+            raise RuntimeError(f"a timer cannot be set: {decode_failure(news['error'])}")
+
+
+if TYPE_CHECKING:
+    # The stubs call each method abstract, also those for sockets and processes.
+    _Base = asyncio.BaseEventLoop
+else:
+    _Base = asyncio.AbstractEventLoop
+
+
+class Loop(_Base):
+    def __init__(self) -> None:
+        self.turn: Message = {}
+        self.commands: list[bytes] | None = None
+        """The commands of the turn that is played. None between turns, as in a query."""
+        self.operations: dict[int, Callable[[Message], None]] = {}
+        self.watches: dict[int, Watch[Any]] = {}
+        self.ready: list[_Handle] = []
+        self.owing: dict[Task[Any], object] = {}
+        """Tasks whose cancel was absorbed by a step that succeeded, with the wait in which that happened."""
+        self.generators: list[AsyncGenerator[Any, Any]] = []
+        self.failed: list[Task[Any]] = []
+        self.ended = self.dropped = False
+        self.thread = 0
+        """The thread that runs the code now."""
+        self.trace = ""
+        """If set, each command names its line. This line stands for commands that have none."""
+        self.hashed = self.watched = self.spawned = 0
+        self._seq = 0
+        self._last_begun: bytes | None = None
+        self._noted: set[str] = set()
+        self._tasks: dict[Task[Any], None] = {}
+
+    # Commands
+
+    def is_playing(self) -> bool:
+        return self.commands is not None and not self.ended and not self.dropped
+
+    def check_playing(self) -> None:
+        if self.dropped:
+            raise Dropped
+        if self.commands is None:
+            raise RuntimeError("a query or a validator must not change the run, nor wait")
+
+    def do(self, command: Message) -> None:
+        self.check_playing()
+        if self.trace:
+            command["at"] = place_of_frame(sys._getframe()) or self.trace
+        encoded = to_json(command).encode()  # at once, since the code may change the value later
+        if len(encoded) > MAX_VALUE_BYTES:
+            raise Failure("edri.too_large", f"a value of {len(encoded)} bytes exceeds 1 MiB", final=True)
+        if self.commands is not None and not self.ended:
+            self.commands.append(encoded)
+
+    def note(self, op: str) -> None:
+        """Tells the host, once in a turn, that the code reads the clock or the mailbox."""
+        if op not in self._noted and self.is_playing():
+            self._noted.add(op)
+            self.do({"op": op})
+
+    def end(self, command: Message) -> None:
+        self.do(command)
+        self.ended = True
+
+    def crash(self, message: str, stack: str, signal: str = "") -> None:
+        if self.is_playing():
+            self.end({"op": "crash", "message": describe(message), "stack": describe(stack[-16000:]), "signal": signal})
+
+    def begin(self, command: Message, settle: Callable[[Message], None]) -> int:
+        self.do(command)
+        self._seq += 1
+        self._last_begun = self.commands[-1] if self.commands else None
+        self.operations[self._seq] = settle
+        return self._seq
+
+    def cancel_operation(self, seq: int, forget: bool) -> None:
+        if not self.dropped:
+            self.do({"op": "cancel", "seq": seq})
+        if forget:
+            del self.operations[seq]
+
+    def withdraw(self, seq: int) -> bool:
+        if seq != self._seq or not self.commands or self.commands[-1] is not self._last_begun:
+            return False
+        self.commands.pop()
+        del self.operations[seq]
+        self._seq -= 1
+        return True
+
+    # Running the code
+
+    def begin_turn(self, turn: Message) -> None:
+        self.turn, self.commands, self._noted = turn, [], set()
+
+    def run_until_waiting(self) -> None:
+        """Runs the ready callbacks. Then it ends the oldest wait whose condition holds, and begins again."""
+        self._drain()
+        while self.watches and not self.ended:
+            self.watches = {n: watch for n, watch in sorted(self.watches.items()) if watch._is_awaited()}
+            if not any(watch._test() for watch in list(self.watches.values())):
+                return
+            self._drain()
+
+    def _drain(self) -> None:
+        """Goes depth first. So the order does not depend on how many callbacks a version of asyncio needs."""
+        stack: list[_Handle] = []
+        while (self.ready or stack) and not self.ended and not self.dropped:
+            stack += self.ready[::-1]
+            self.ready = []
+            handle = stack.pop()
+            if handle.callback is not None:
+                handle.context.run(handle.callback, *handle.args)
+            while self.owing and self._cancel_next_wait():
+                pass
+
+    def pass_cancel_on(self, ended: Operation[Any] | Task[Any]) -> None:
+        """Is called for an operation or a task that has ended although it was canceled."""
+        task = ended._canceler
+        if task is not None and task._fut_waiter is ended:
+            self.owing[task] = ended
+
+    def _cancel_next_wait(self) -> bool:
+        for task, wait in self.owing.items():
+            if task.done() or task._fut_waiter is not wait:
+                del self.owing[task]
+                if task.done():
+                    if not task.cancelled():
+                        self.pass_cancel_on(task)
+                elif not (isinstance(task._fut_waiter, Operation) and task._fut_waiter._withdraw()):
+                    task._cancel()
+                return True
+        return False
+
+    def unwind(self) -> None:
+        """Ends all code here and now. The collector would run `finally` blocks inside another run."""
+        self.dropped = True
+        for task in list(self._tasks):
+            coroutine: Any = task.get_coro()
+            for _ in range(_MAX_THROWS):
+                try:
+                    coroutine.throw(Dropped())
+                except BaseException:  # noqa: BLE001
+                    break
+        for generator in self.generators:
+            with suppress(BaseException):
+                generator.aclose().send(None)
+        for part in (self._tasks, self.operations, self.watches, self.owing, self.ready, self.generators):
+            part.clear()
+
+    # What asyncio needs
+
+    def call_soon(self, callback: Callable[..., Any], *args: Any, context: Any = None) -> Any:  # type: ignore[override]
+        handle = _Handle(callback, args, context)
+        self.ready.append(handle)
+        return handle
+
+    def call_later(self, delay: float, callback: Callable[..., Any], *args: Any, context: Any = None) -> Any:  # type: ignore[override]
+        timer = _Timer(Waiter.expire if args and isinstance(args[0], Waiter) else callback, args, context)
+        timer.loop, timer.seq = self, 0
+        if delay != math.inf:
+            # Whole milliseconds: call_at gets a sum of floats, which has lost finer digits.
+            timer.seq = self.begin({"op": "timer", "ms": max(0, round(round(delay, 5) * 1000))}, timer.settle)
+        return timer
+
+    def call_at(self, when: float, callback: Callable[..., Any], *args: Any, context: Any = None) -> Any:  # type: ignore[override]
+        return self.call_later(when - self.time(), callback, *args, context=context)
+
+    def time(self) -> float:
+        if _OLD_WAIT_FOR or "wait_for" not in _asyncio_callers():  # wait_for only sets a timer
+            self.note("clock")
+        return cast(float, self.turn["now"] / 1000)
+
+    def create_future(self) -> Future[Any]:
+        self.check_playing()
+        if _OLD_WAIT_FOR and (caller := sys._getframe(1)).f_code is asyncio.tasks.wait_for.__code__:
+            waiter = Waiter(loop=self)
+            waiter.caller = caller
+            return waiter
+        return Future(loop=self)
+
+    def create_task(self, coro: Any, **options: Any) -> Task[Any]:
+        callers = _asyncio_callers()
+        if self.commands is None or self.dropped or "wait" in callers or "as_completed" in callers:
+            coro.close()
+            self.check_playing()
+            raise TypeError("asyncio would start these coroutines in a random order: wrap each in asyncio.create_task")
+        if "wait_for" in callers and (waiter := callers["wait_for"].f_locals.get("waiter")):
+            waiter.coroutine = coro
+            return cast("Task[Any]", Future(loop=self))
+        self.spawned += 1
+        options = {name: options[name] for name in ("name", "context") if options.get(name) is not None}
+        task: Task[Any] = Task(coro, self, self.spawned, **options)
+        self._tasks[task] = None
+        task.add_done_callback(self._task_ended)
+        return task
+
+    def _task_ended(self, task: Task[Any]) -> None:
+        self._tasks.pop(task, None)
+        if task._log_traceback:
+            self.failed.append(task)
+
+    def get_debug(self) -> bool:
+        return False
+
+    def is_running(self) -> bool:
+        return True
+
+    def is_closed(self) -> bool:
+        return False
+
+    def call_exception_handler(self, context: dict[str, Any]) -> None:
+        """Is called by the collector, at no fixed point. Copy looks at failed tasks after each turn instead."""
+
+    def _refuse(self, *_: Any, **__: Any) -> NoReturn:
+        raise RuntimeError("a workflow cannot use threads, processes or sockets: do that in a step")
+
+    if not TYPE_CHECKING:
+        run_in_executor = call_soon_threadsafe = getaddrinfo = create_connection = sock_connect = _refuse
+        create_unix_connection = create_server = subprocess_exec = subprocess_shell = add_reader = _refuse
+
+
+def _asyncio_callers() -> dict[str, FrameType]:
+    """Returns the functions of asyncio through which the code has called a method of the loop."""
+    frames = {}
+    frame: FrameType | None = sys._getframe(2)
+    while frame and (frame.f_globals.get("__package__") == "asyncio" or frame.f_code is Loop.call_at.__code__):
+        frames[frame.f_code.co_name] = frame
+        frame = frame.f_back
+    return frames

@@ -1,0 +1,108 @@
+"""The parts of an App (workflows, steps, handlers), and their way to the host."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from queue import Empty, SimpleQueue
+from typing import Union
+
+from ._json import to_json
+from ._values import Message
+
+MAX_LINE_BYTES = 8 << 20
+
+Line = Union[bytes, Callable[[], bytes]]
+
+
+def encode_line(kind: str, message: Message) -> bytes:
+    return f'{{"{kind}":{to_json(message)}}}\n'.encode()
+
+
+class Outbox:
+    """The lines for one connection. After its end they are dropped, so no answer reaches the wrong host.
+
+    It needs no bound of its own: each line answers a message, and the host limits its open messages.
+    """
+
+    def __init__(self) -> None:
+        self.closed = False
+        self._lines: SimpleQueue[Line] = SimpleQueue()
+
+    def put(self, line: Line) -> None:
+        """Takes whole lines, or a function that returns them when they are sent."""
+        if not self.closed:
+            self._lines.put(line)
+
+    def send(self, kind: str, message: Message) -> None:
+        self.put(encode_line(kind, message))
+
+    def close(self) -> None:
+        self.closed = True
+        self._lines.put(b"")
+
+    def take(self, timeout: float) -> bytes:
+        """Returns all waiting lines, or none after the timeout."""
+        try:
+            lines = [self._lines.get(timeout=timeout)]
+        except Empty:
+            return b""
+        lines += [self._lines.get() for _ in range(self._lines.qsize())]
+        return b"".join([line if isinstance(line, bytes) else line() for line in lines])
+
+
+class Wire:
+    """What the parts of a running App share. Any thread may use it."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, fail: Callable[[BaseException], None]) -> None:
+        self.loop = loop
+        """Runs the async steps and handlers."""
+        self.fail = fail
+        """Ends the App with an exception."""
+        self.outbox = Outbox()
+        """The current connection's. Part.receive keeps it for an answer that comes later."""
+        self.outbox.close()
+        self.finished = False
+        """No connection follows."""
+        self.debugging = False
+        """A debugger may stop the code at any time."""
+
+    def send(self, kind: str, message: Message) -> None:
+        self.outbox.send(kind, message)
+
+
+class Part:
+    """One kind of work on the App's connection. No method may block or wait for the user's code."""
+
+    kinds: tuple[str, ...] = ()
+    """The host's messages that receive gets."""
+
+    def start(self, wire: Wire) -> None:
+        """Is called once, before the App has threads. It alone may block."""
+
+    def hello(self) -> Message:
+        """Returns fields for the next hello."""
+        return {}
+
+    def receive(self, kind: str, message: Message) -> None:
+        """Is called on the thread that reads the connection, as are hello, disconnected and unsupported."""
+
+    def disconnected(self) -> None:
+        """The connection has ended."""
+
+    def unsupported(self) -> bool:
+        """No node is a host. Returns whether the part goes on without one."""
+        return False
+
+    def tick(self, seconds: float) -> None:
+        """Says that the process has run for some more time. Time in which it was frozen does not count."""
+
+    def stop(self) -> None:
+        """Takes no new work."""
+
+    def idle(self) -> bool:
+        """Reports, after stop, whether all work has ended."""
+        return True
+
+    def close(self) -> None:
+        """Abandons the remaining work."""

@@ -1,0 +1,42 @@
+"""Finds the line of the user's code in a stack."""
+
+from __future__ import annotations
+
+import os
+import traceback
+from collections.abc import Iterable
+from types import FrameType
+
+_SDK = os.path.dirname(__file__) + os.sep
+_STANDARD = os.path.dirname(os.__file__) + os.sep
+
+
+def place(frames: Iterable[tuple[FrameType, int]]) -> str:
+    """Returns FILE:LINE of the first frame of the application, else of an installed package, else nothing."""
+    installed = ""
+    for frame, line in frames:
+        file = frame.f_code.co_filename
+        if file.startswith(_SDK) or (file.startswith("<") and frame.f_code.co_name == "__init__"):
+            continue  # dataclasses generate __init__
+        if "site-packages" in file or "dist-packages" in file:
+            installed = installed or f"{file}:{line}"
+        elif not file.startswith((_STANDARD, "<frozen")):
+            return f"{file}:{line}"
+    return installed
+
+
+def place_of_frame(frame: FrameType) -> str:
+    return place(traceback.walk_stack(frame))
+
+
+def place_of_error(error: BaseException) -> str:
+    return place(reversed(list(traceback.walk_tb(error.__traceback__))))
+
+
+def with_place(where: str, text: str) -> str:
+    return f"{where}: {text}" if where else text
+
+
+def modules_of(frame: FrameType) -> set[str]:
+    """Returns the top-level packages whose code is in a stack."""
+    return {str(f.f_globals.get("__name__")).partition(".")[0] for f, _ in traceback.walk_stack(frame)}

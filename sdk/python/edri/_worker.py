@@ -1,0 +1,129 @@
+"""One run of an App: it starts the parts and the link, gives them the time, and ends them."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+import threading
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from queue import Empty, SimpleQueue
+from types import FrameType
+
+from ._link import Link, start_thread
+from ._parts import Part, Wire
+from ._servers import Server
+from ._transport import logger
+from ._values import Message
+
+_TICK_SECONDS = 0.25
+_STOPPING_TICK_SECONDS = 0.02
+# The host needs twice the grace at most. A host that is gone needs longer than that.
+_GOODBYE_SECONDS = 5
+
+
+class Worker:
+    def __init__(
+        self, servers: Sequence[Server], parts: Sequence[Part], loop: asyncio.AbstractEventLoop, hello: Message
+    ) -> None:
+        self._parts = parts
+        self._grace = hello["graceMs"] / 1000
+        self._orders: SimpleQueue[str | BaseException] = SimpleQueue()  # a signal handler may put into it
+        self._wire = Wire(loop, self._orders.put)
+        self._link = Link(servers, parts, self._wire, hello)
+        self.connected = self._link.connected
+        self._reader: threading.Thread | None = None
+
+    def stop(self) -> None:
+        """Lets running work finish."""
+        self._orders.put("stop")
+
+    def abort(self) -> None:
+        self._orders.put("abort")
+
+    def start(self) -> None:
+        try:
+            for part in self._parts:
+                part.start(self._wire)
+        except BaseException:
+            self._close()
+            raise
+        self._reader = start_thread("link", self._link.run, pausable=False)
+
+    def supervise(self) -> None:
+        """Returns when the work has ended. Raises the exception that ended it."""
+        try:
+            while (order := self._next_order(_TICK_SECONDS)) is None and not self._is_dismissed():
+                pass
+            if order != "abort":
+                self._drain()
+        finally:
+            self._close()
+
+    def _is_dismissed(self) -> bool:
+        return self._wire.finished and not self._link.fetching
+
+    def _drain(self) -> None:
+        self._link.stop()
+        logger.info("worker: stopping when the running work has finished; a second signal ends it at once")
+        for part in self._parts:
+            part.stop()
+        deadline = time.monotonic() + 2 * self._grace + _GOODBYE_SECONDS
+        while self._next_order(_STOPPING_TICK_SECONDS) != "abort":
+            if self._wire.outbox.closed and all(part.idle() for part in self._parts):
+                self._next_order(0)  # the link may have ended with an error
+                return
+            if time.monotonic() > deadline:
+                logger.warning("worker: stopping with unfinished work; other workers continue it")
+                return
+
+    def _next_order(self, timeout: float) -> str | None:
+        with suppress(Empty):
+            order = self._orders.get(timeout=timeout)
+            if isinstance(order, BaseException):
+                raise order
+            return order
+        for part in self._parts:
+            part.tick(timeout)
+        return None
+
+    def _close(self) -> None:
+        self._link.close()
+        if self._reader:
+            self._reader.join(_TICK_SECONDS)  # the parts hear of the connection's end first, unless it still connects
+        for part in self._parts:
+            part.close()
+
+
+@contextmanager
+def stopping_on_signals(worker: Worker, takes: Callable[[object], bool]) -> Iterator[list[int]]:
+    """The first SIGTERM or Ctrl-C stops the worker, and the second aborts it. Yields the signals that came.
+
+    takes says whether to replace a signal's present handler.
+    """
+    received: list[int] = []
+    process = os.getpid()
+    numbers = (signal.SIGINT, signal.SIGTERM) if threading.current_thread() is threading.main_thread() else ()
+    before = {int(n): signal.getsignal(n) for n in numbers if takes(signal.getsignal(n))}
+
+    def handle(number: int, _: FrameType | None) -> None:
+        if os.getpid() != process:  # a child that a step has forked must end as usual
+            signal.signal(number, before[number])
+            signal.raise_signal(number)
+            return
+        received.append(number)
+        if len(received) == 1:
+            worker.stop()
+        else:
+            worker.abort()
+
+    for number in before:
+        signal.signal(number, handle)
+    try:
+        yield received
+    finally:
+        for number, handler in before.items():
+            if signal.getsignal(number) is handle:
+                signal.signal(number, handler)

@@ -1,0 +1,313 @@
+"""What the code of a workflow calls. docs/python-workflows.md is the manual.
+
+Functions that wait return a Future. Await it, or call its get() in a workflow that is not async.
+All durations are in seconds.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import random as _random
+import uuid
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass
+from datetime import datetime
+from functools import partial
+from typing import Any, Literal, TypeVar, cast, overload
+
+from . import _guard
+from ._copy import ContinueAsNew, Copy
+from ._define import Function, RetryPolicy, Workflow, decode, encode_retry, milliseconds, present
+from ._errors import Failure
+from ._failure import InvalidSignal
+from ._futures import Future, Operation, Task, Watch
+from ._loop import running_loop
+from ._reader import decode_structured
+from ._types import type_name
+from ._values import Recorded, decode_time
+
+__all__ = [
+    "ContinueAsNew",
+    "Future",
+    "Info",
+    "Task",
+    "child",
+    "compensate",
+    "drain_updates",
+    "first",
+    "info",
+    "logger",
+    "new_id",
+    "next_event",
+    "now",
+    "on_query",
+    "on_update",
+    "pending",
+    "random",
+    "receive",
+    "request",
+    "sleep",
+    "spawn",
+    "unchecked",
+    "until",
+    "upsert",
+    "version",
+]
+
+T = TypeVar("T")
+In = TypeVar("In")
+F = TypeVar("F", bound="asyncio.Future[Any]")
+
+logger = logging.getLogger("edri.flow")
+"""Is silent in a replay."""
+logger.addFilter(lambda _: not (isinstance(c := asyncio._get_running_loop(), Copy) and c.is_replaying()))
+
+
+@dataclass(frozen=True)
+class Info:
+    """Describes the current run."""
+
+    id: str
+    workflow: str
+    version: int
+    parent: str
+    """ID/NUMBER, or empty."""
+    memo: Any
+    scheduled_for: datetime | None
+    """The time for which a schedule has started the run."""
+    position: int
+    """No event that the run causes is before this position. See next_event."""
+    events: int
+    """The length of the history. Continue as new long before it reaches 50,000."""
+
+
+def info() -> Info:
+    """Describes the current run."""
+    copy = _copy("info")
+    start, workflow = copy.start, copy.workflow
+    return Info(
+        id=start["id"],
+        workflow=workflow.name,
+        version=workflow.version,
+        parent=start.get("parent", ""),
+        memo=start.get("memo"),
+        scheduled_for=_time(start["scheduledFor"]) if start.get("scheduledFor") else None,
+        position=int(start.get("position", 0)),
+        events=copy.turn.get("events", 0),
+    )
+
+
+def now() -> datetime:
+    """Returns the run's time, in UTC. It stands still until the code waits."""
+    copy = _copy("now")
+    copy.note("clock")
+    return _time(copy.turn["now"])
+
+
+def random() -> _random.Random:
+    """Returns the run's random numbers, which are the same in each replay."""
+    copy = _copy("random")
+    copy.check_playing()  # each number changes the next
+    return copy.random
+
+
+def new_id() -> str:
+    """Returns a random UUID, the same in each replay."""
+    return str(uuid.UUID(int=random().getrandbits(128), version=4))
+
+
+def version(change: str, lowest: int, highest: int) -> int:
+    """Returns the branch that this run takes at a change of the code.
+
+    That is highest for a run that comes here for the first time, and lowest for a run that passed here before the
+    code had this call.
+    """
+    copy = _copy("version")
+    copy.check_playing()
+    if change not in copy.versions:
+        copy.versions[change] = copy.turn.get("marks", {}).get(change, lowest if copy.is_replaying() else highest)
+        copy.do({"op": "version", "name": change, "is": copy.versions[change], "min": lowest, "max": highest})
+    if not lowest <= copy.versions[change] <= highest:
+        raise RuntimeError(f"the run has version {copy.versions[change]} of {change!r}, not {lowest} to {highest}")
+    return copy.versions[change]
+
+
+def upsert(**attributes: Any) -> None:
+    """Sets attributes that the workflow has declared. None removes an attribute."""
+    _copy("upsert").do({"op": "upsert", "attributes": attributes})
+
+
+@contextmanager
+def unchecked() -> Iterator[None]:
+    """Lets a block read the clock or use randomness, as for a metric. The values must not steer the workflow."""
+    token = _guard.unchecked.set(True)
+    try:
+        yield
+    finally:
+        _guard.unchecked.reset(token)
+
+
+def sleep(seconds: float) -> Future[None]:
+    """Starts a durable timer. In a workflow, asyncio.sleep does the same."""
+    return Operation(_copy("sleep"), {"op": "timer", "ms": milliseconds(max(0, seconds))}, lambda _: None)
+
+
+def until(condition: Callable[[], object], *, timeout: float | None = None) -> Future[None]:
+    """Waits until a function of the code's variables is true. Raises TimeoutError after the timeout."""
+    return Watch(_copy("until"), condition, lambda: None, timeout)
+
+
+@overload
+def receive(name: str, cls: type[T], *, timeout: float | None = None) -> Future[T]: ...
+@overload
+def receive(name: str, cls: Any = Any, *, timeout: float | None = None) -> Future[Any]: ...
+def receive(name: str, cls: Any = Any, *, timeout: float | None = None) -> Future[Any]:
+    """Waits for the next signal with this name, and returns its input. Raises TimeoutError after the timeout.
+
+    It takes a signal only while the code waits for it, so a lost race or a canceled wait loses none.
+    An input that does not fit cls is taken, and raises the Failure edri.invalid. Uncaught, that pauses the run.
+    """
+    copy = _copy("receive")
+
+    def take() -> Any:
+        copy.do({"op": "take", "name": name})
+        try:
+            return decode(copy.mailbox[name].popleft(), cls, "input of signal " + name)
+        except Failure as failure:
+            invalid = InvalidSignal(failure.type, failure.message, final=True)
+            invalid.signal = name
+            raise invalid from None
+
+    return Watch(copy, partial(pending, name), take, timeout, name)
+
+
+def pending(name: str) -> int:
+    """Returns how many signals with this name the code has not received."""
+    copy = _copy("pending")
+    copy.note("peek")
+    return len(copy.mailbox.get(name, ()))
+
+
+def on_query(name: str, handler: Callable[..., Any]) -> None:
+    """Answers a query, also after the run's end. The handler takes one input or none, and changes nothing."""
+    copy = _copy("on_query")
+    copy.check_playing()
+    copy.queries[name] = _plain_function(handler, "the handler of a query")
+
+
+def on_update(name: str, handler: Callable[..., Any], *, validate: Callable[..., object] | None = None) -> None:
+    """Answers an update. The handler takes one input or none, and may do all that a workflow may.
+
+    validate gets the input first, and changes nothing. If it raises, the update is refused and leaves no trace.
+    """
+    copy = _copy("on_update")
+    copy.check_playing()
+    copy.updates[name] = Function(handler), _plain_function(validate, "a validator") if validate else None
+
+
+def drain_updates() -> Future[None]:
+    """Accepts no more updates, and waits for the running handlers. Call it before ContinueAsNew."""
+    copy = _copy("drain_updates")
+    copy.do({"op": "drain"})
+    return until(lambda: not copy.updating)
+
+
+def compensate(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> None:
+    """Has a step or a function called if the run fails or is canceled. The last compensation runs first."""
+    copy = _copy("compensate")
+    copy.check_playing()
+    copy.compensations.append(partial(copy.call, function, *args, **kwargs))
+
+
+@overload
+def spawn(function: Callable[..., Awaitable[T]], /, *args: Any, **kwargs: Any) -> Task[T]: ...
+@overload
+def spawn(function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Task[T]: ...
+def spawn(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Task[Any]:
+    """Runs a function concurrently. It is asyncio.create_task for workflows that are not async."""
+    copy = _copy("spawn")
+    return copy.create_task(copy.call(function, *args, **kwargs))
+
+
+def first(*futures: F) -> Task[F]:
+    """Waits until any of the futures is done, and returns the leftmost done future. The others go on."""
+
+    async def race() -> F:
+        if not any(future.done() for future in futures):
+            await asyncio.wait(futures, return_when=asyncio.FIRST_COMPLETED)
+        return next(future for future in futures if future.done())
+
+    return _copy("first").create_task(race())
+
+
+def child(
+    workflow: Workflow[In, T] | str,
+    input: In | None = None,
+    *,
+    id: str = "",
+    on_close: Literal["terminate", "cancel", "abandon"] = "terminate",
+    reuse: Literal["always", "if_failed", "never"] = "always",
+    conflict: Literal["fail", "terminate"] = "fail",
+    delay: float | None = None,
+    timeout: float | None = None,
+    attributes: Mapping[str, Any] | None = None,
+    memo: Any = None,
+) -> Future[T]:
+    """Starts a run, and waits for its result. on_close says what happens to the child if this run ends first."""
+    name, result = (workflow, Any) if isinstance(workflow, str) else (workflow.name, workflow.result_type)
+    options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, memo=memo)
+    options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
+    command = {"op": "child", "name": name, "value": input, **options}
+    return Operation(_copy("child"), command, lambda value: decode(value, result, "result of child " + name))
+
+
+def request(
+    type: str,
+    data: Any = None,
+    *,
+    returns: type[T] | None = None,
+    stream: str = "",
+    subject: str = "",
+    timeout: float = 30,
+    retry: RetryPolicy | None = None,
+) -> Future[T]:
+    """Sends a request to a handler, and returns the data of its response as an instance of returns.
+
+    timeout limits each attempt. By default a timeout or a temporary problem is retried for ever.
+    """
+    options = present(value=data, stream=stream, subject=subject, timeoutMs=milliseconds(timeout))
+    command = {"op": "request", "name": type, **options, **present(retry=encode_retry(retry))}
+    return Operation(_copy("request"), command, lambda value: decode(value, returns or Any, "response to " + type))
+
+
+def next_event(
+    type: str | type[Any],
+    *,
+    match: Mapping[str, str] | None = None,
+    stream_prefix: str = "",
+    filter: Mapping[str, Any] | None = None,
+    after: int = 0,
+) -> Future[Recorded]:
+    """Waits for an event. match has the values that it must have, by attribute or JSON pointer.
+
+    By default only new events count. With after=info().position, it also finds an event that a step has caused.
+    """
+    options = present(match=match, streamPrefix=stream_prefix, filter=filter, after=str(after or ""))
+    return Operation(_copy("next_event"), {"op": "event", "name": type_name(type), **options}, decode_structured)
+
+
+def _copy(function: str) -> Copy:
+    return cast(Copy, running_loop("flow." + function))
+
+
+def _time(ms: int) -> datetime:
+    return decode_time(ms * 1_000_000)
+
+
+def _plain_function(function: Callable[..., Any], what: str) -> Function:
+    code = Function(function)
+    if code.is_async:
+        raise TypeError(f"{what} cannot wait: make it a plain function")
+    return code
