@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
 
@@ -42,6 +43,9 @@ type Config struct {
 	Tunnels *tunnels.Tunnels
 	// Rates returns the node's samples of the last hour; nil: it has none.
 	Rates func() []*edriv1.RateSample
+	// Host serves the socket of a worker in another language with the rights of a principal, until ctx
+	// ends, and closes it; nil: such workers are not served.
+	Host func(ctx context.Context, socket io.ReadWriteCloser, principal string)
 	// Limits are the node's; they bound the size of requests. Default:
 	// event.DefaultLimits.
 	Limits event.Limits

@@ -68,6 +68,7 @@ func (s *service) handler() http.Handler {
 	s.mountCloudEvents(mux)
 	s.mountReflection(mux)
 	s.mountHealth(mux)
+	s.mountHost(mux)
 	if s.cfg.Metrics != nil {
 		mux.Handle("GET /metrics", ForReadersOf(core.PartMetrics, s.cfg.Metrics))
 	}

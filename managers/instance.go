@@ -54,6 +54,7 @@ type instance struct {
 	cause   error // of end; nil: not called
 	pending map[uint64]expected
 	lastID  uint64
+	idStep  uint64 // between two ids
 	// tunnels is nil unless the hello asked for some. draining: the process has exited.
 	tunnels  map[uint64]*workerTunnel
 	draining bool
@@ -81,7 +82,7 @@ type expected struct {
 
 func newInstance(p *pool, number int) *instance {
 	return &instance{
-		pool: p, number: number, title: p.process.name(),
+		pool: p, number: number, title: p.process.name(), idStep: 1,
 		ending: make(chan struct{}), exited: make(chan struct{}), hello: make(chan struct{}),
 		pending: make(map[uint64]expected), gets: make(chan struct{}, maxGets),
 	}
@@ -186,7 +187,13 @@ func (i *instance) finish() error {
 	if i.said != "" {
 		reason = fmt.Sprintf("%s; its last words: %s", reason, i.said)
 	}
-	i.gone = errors.New(reason)
+	i.failLocked(errors.New(reason))
+	return i.gone
+}
+
+// failLocked ends all deliveries and tunnels, also later ones.
+func (i *instance) failLocked(why error) {
+	i.gone = why
 	for id := range i.tunnels {
 		i.answerTunnelLocked(id, answer{err: i.gone})
 	}
@@ -196,7 +203,6 @@ func (i *instance) finish() error {
 		d.answer <- answer{err: i.gone}
 		delete(i.pending, id)
 	}
-	return i.gone
 }
 
 // deliver gives the process a delivery and waits for its answer. A process that has
@@ -215,11 +221,7 @@ func (i *instance) deliver(ctx context.Context, d *Delivery, files []fileMessage
 			<-ended
 		}
 	}()
-	var left time.Duration
-	if deadline, ok := ctx.Deadline(); ok {
-		left = max(time.Until(deadline), time.Millisecond)
-	}
-	m := newDeliver(id, d, left)
+	m := newDeliver(id, d, timeLeft(ctx))
 	m.Deliver.Files = files
 	if err := i.send(m); err != nil {
 		i.end(fmt.Errorf("write delivery: %w", err))
@@ -233,6 +235,14 @@ func (i *instance) deliver(ctx context.Context, d *Delivery, files []fileMessage
 	}
 }
 
+// timeLeft returns the time until the deadline; 0: there is none.
+func timeLeft(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return max(time.Until(deadline), time.Millisecond)
+	}
+	return 0
+}
+
 // expect makes room for an answer, of which there will be one.
 func (i *instance) expect(attempt int) (id uint64, answers <-chan answer, err error) {
 	i.mu.Lock()
@@ -240,7 +250,7 @@ func (i *instance) expect(attempt int) (id uint64, answers <-chan answer, err er
 	if i.gone != nil {
 		return 0, nil, i.gone
 	}
-	i.lastID++
+	i.lastID += i.idStep
 	one := make(chan answer, 1)
 	i.pending[i.lastID] = expected{one, attempt}
 	return i.lastID, one, nil
@@ -256,6 +266,9 @@ func (i *instance) send(m hostMessage) error {
 }
 
 func (i *instance) sendLine(line []byte) error {
+	if socket := i.pool.socket; socket != nil {
+		return socket.Send(line)
+	}
 	i.writing.Lock()
 	defer i.writing.Unlock()
 	_, err := i.stdin.Write(line)

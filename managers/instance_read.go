@@ -87,6 +87,8 @@ func (i *instance) accept(m workerMessage, size int) error {
 		return errors.New("hello must come first")
 	case m.Heartbeat != nil:
 		return nil
+	case m.Ack != nil && m.Ack.Ops != nil && i.pool.socket == nil:
+		return errors.New(`unknown field "ops"`)
 	case m.Get != nil:
 		i.get(m.Get)
 		return nil
@@ -106,7 +108,10 @@ func (i *instance) get(g *workerGet) {
 	}
 	i.tasks.Go(func() {
 		defer func() { <-i.gets }()
-		if err := i.send(g.read(i.reading, i.pool.keys)); err != nil && i.reading.Err() == nil {
+		i.pool.mu.Lock()
+		keys := i.pool.keys
+		i.pool.mu.Unlock()
+		if err := i.send(g.read(i.reading, keys)); err != nil && i.reading.Err() == nil {
 			i.end(fmt.Errorf("write the value of a key: %w", err))
 		}
 	})

@@ -21,6 +21,8 @@ import (
 // workerTunnel is the state that a tunnel's goroutines share with the reader of its process's output.
 type workerTunnel struct {
 	id uint64
+	// keep counts the bytes of the queue in the budget of a socket.
+	keep func(bytes int)
 
 	mu      sync.Mutex
 	changed sync.Cond
@@ -52,7 +54,7 @@ type tunnelLine struct {
 }
 
 func newWorkerTunnel(id uint64) *workerTunnel {
-	t := &workerTunnel{id: id, window: firstWindow}
+	t := &workerTunnel{id: id, keep: func(int) {}, window: firstWindow}
 	t.changed.L = &t.mu
 	return t
 }
@@ -78,6 +80,7 @@ func (t *workerTunnel) push(line tunnelLine) (err error) {
 			err = fmt.Errorf("it has ended the output of tunnel %d", t.id)
 		case !t.over:
 			t.queue, t.queued = append(t.queue, line), t.queued+line.bytes
+			t.keep(line.bytes)
 			t.closed, t.answered = t.closed || halfClose, line.end != nil && !halfClose
 		}
 	})
@@ -93,6 +96,7 @@ func (t *workerTunnel) pop() (line tunnelLine, ok bool) {
 		if ok = !t.over; ok {
 			line, t.queue[0], t.queue = t.queue[0], tunnelLine{}, t.queue[1:]
 			t.queued, t.owed = t.queued-line.bytes, t.owed+line.bytes
+			t.keep(-line.bytes)
 		}
 	})
 	return line, ok
@@ -103,6 +107,7 @@ func (t *workerTunnel) finish(failure error) {
 	t.change(func() {
 		if !t.over {
 			t.over, t.failure, t.queue = true, failure, nil
+			t.keep(-t.queued)
 		}
 	})
 }
@@ -167,9 +172,12 @@ func (i *instance) openTunnel(deliver hostMessage, written func()) (*workerTunne
 	if i.draining {
 		return nil, errors.New("worker process has ended")
 	}
-	i.lastID++
+	i.lastID += i.idStep
 	deliver.Deliver.ID = i.lastID
 	t := newWorkerTunnel(i.lastID)
+	if socket := i.pool.socket; socket != nil {
+		deliver.Deliver.Subscription, t.keep = i.pool.subscription, socket.Keep
+	}
 	i.tunnels[t.id] = t
 	i.tasks.Go(func() {
 		defer written()

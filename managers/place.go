@@ -50,7 +50,10 @@ type placeKey struct{}
 // Where ctx ends before there is one, handle says so. Uploaded files are copied first, so that a
 // large file takes neither a place nor the delivery's time.
 func (p *pool) await(ctx context.Context, d *Delivery) context.Context {
-	at := &place{alone: p.isAlone(d), given: make(chan *instance, 1), files: copyFiles(ctx, d)}
+	at := &place{given: make(chan *instance, 1)}
+	if p.socket == nil { // an SDK may be on another machine, and its handlers need not share a process
+		at.alone, at.files = p.isAlone(d), copyFiles(ctx, d)
+	}
 	p.mu.Lock()
 	p.line = append(p.line, at)
 	p.placeLocked()
@@ -92,6 +95,9 @@ func (p *pool) handle(ctx context.Context, d *Delivery) (Effects, error) {
 		}
 		if at.files != nil && at.files.err != nil {
 			return Effects{}, at.files.err
+		}
+		if p.socket != nil {
+			return i.deliverOnSocket(ctx, d)
 		}
 		a := i.deliver(ctx, d, files)
 		p.note(d, a.nak)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/edri-io/edri/internal/foreign"
 )
 
 // Waits before a process is started again. The first holds after one that has answered
@@ -22,7 +24,7 @@ const (
 type pool struct {
 	manager      *Manager
 	process      Process
-	keys         KeyReader // nil: keys cannot be read
+	socket       *foreign.Socket // stands in the place of the process; nil: none
 	subscription string
 	source       string
 	logger       *slog.Logger
@@ -30,7 +32,8 @@ type pool struct {
 	cancel      context.CancelFunc
 	supervisors sync.WaitGroup // one for each instance
 
-	mu sync.Mutex
+	mu   sync.Mutex
+	keys KeyReader // nil: keys cannot be read
 	// ready are the instances that said hello and were not given up.
 	ready []*instance
 	// answers has the types of unrecorded requests that the last hello named.

@@ -32,6 +32,7 @@ type hostMessage struct {
 	Frame   *frameMessage   `json:"frame,omitempty"`
 	End     *hostEnd        `json:"end,omitempty"`
 	Window  *windowMessage  `json:"window,omitempty"`
+	Abort   *abortMessage   `json:"abort,omitempty"`
 	Ping    *struct{}       `json:"ping,omitempty"`
 	Stop    *struct{}       `json:"stop,omitempty"`
 }
@@ -44,6 +45,11 @@ type hostHello struct {
 	Tunnels      int    `json:"tunnels,omitempty"`
 }
 
+// abortMessage ends a delivery on a socket.
+type abortMessage struct {
+	ID uint64 `json:"id"`
+}
+
 type deliverMessage struct {
 	ID       uint64 `json:"id"`
 	Attempt  int    `json:"attempt"`
@@ -52,10 +58,12 @@ type deliverMessage struct {
 	// answered.
 	TimeoutMs int64 `json:"timeoutMs,omitempty"`
 	// Deadline is until when a request may be answered.
-	Deadline string          `json:"deadline,omitempty"`
-	Tunnel   *tunnelMessage  `json:"tunnel,omitempty"`
-	Files    []fileMessage   `json:"files,omitempty"`
-	Event    json.RawMessage `json:"event"`
+	Deadline string `json:"deadline,omitempty"`
+	// Subscription is only on a socket.
+	Subscription string          `json:"subscription,omitempty"`
+	Tunnel       *tunnelMessage  `json:"tunnel,omitempty"`
+	Files        []fileMessage   `json:"files,omitempty"`
+	Event        json.RawMessage `json:"event"`
 }
 
 // encode returns the line of a message.
@@ -136,6 +144,8 @@ type workerAck struct {
 	Delete  []workerDelete  `json:"delete"`
 	Respond json.RawMessage `json:"respond"`
 	HTTP    *Reply          `json:"http"`
+	// Ops are only on a socket.
+	Ops json.RawMessage `json:"ops"`
 }
 
 type workerAppend struct {

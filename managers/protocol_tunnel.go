@@ -139,6 +139,9 @@ func (w *windowMessage) check() error {
 // tunnelEffects returns the effects of a tunnel's commit or ack. Events get their default ids when they
 // are committed: the id of a delivery's effect would be the same in each commit.
 func (a *workerAck) tunnelEffects(o origin) (Effects, error) {
+	if a.Ops != nil {
+		return Effects{}, errors.New("the ack of a tunnel has ops; use append, put and delete")
+	}
 	e, err := a.effects(o)
 	for i := range e.Appends {
 		if made := &e.Appends[i].Event; made.ID == o.id(fmt.Sprint(i)) {

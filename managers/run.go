@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/checking"
+	"github.com/edri-io/edri/internal/foreign"
 )
 
 // run is a manager while it runs on a cluster.
@@ -218,6 +219,9 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 	if err == nil {
 		r.cfg.Logger.Debug("event handled", r.fields(&d, "took", time.Since(began))...)
 		return Settlement{Verb: Ack, Effects: effects}
+	}
+	if own, ok := err.(*foreign.Settlement); ok {
+		return Settlement{Verb: Verb(own.Verb), Reason: own.Reason}
 	}
 	s := settlementOf(ctx, err)
 	switch {

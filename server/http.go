@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/host"
 )
 
 // openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the
@@ -26,6 +27,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	if err != nil {
 		return err
 	}
+	s.hosting.Host = host.New(s.logger)
 	streams, endStreams := context.WithCancel(context.Background()) // ended by stop
 	handler, err := api.Handler(api.Config{
 		Node:        s.node,
@@ -39,6 +41,7 @@ func (s *Server) openHTTP(hosts []string) error {
 		Links:       s.connector,
 		Tunnels:     s.machines.Tunnels,
 		Rates:       s.rates.list,
+		Host:        s.serveWorker,
 		Limits:      s.cfg.Limits,
 		Version:     ReadBuild().Version,
 		Registerer:  registry,

@@ -85,7 +85,8 @@ type Server struct {
 	targets    *targets
 	http       *http.Server
 	serving    atomic.Pointer[http.Server] // http, once it serves
-	endStreams context.CancelFunc          // also makes the node say that it is not ready
+	hosting    hosting
+	endStreams context.CancelFunc // also makes the node say that it is not ready
 
 	started atomic.Bool
 	failed  sync.Once
@@ -322,6 +323,7 @@ func (s *Server) stopParts(running *runningManagers) error {
 		s.logger.Warn("requests are cut off", "error", err)
 		err = ignoreClosed(s.http.Close())
 	}
+	s.hosting.wait()
 	s.tasks.Wait()
 	ctx, cancel = context.WithTimeout(context.Background(), handOver)
 	defer cancel()

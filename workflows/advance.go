@@ -53,6 +53,7 @@ func (r *live) advance() *Advance {
 		}
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
+		r.forgetBatch()
 		r.batch = nil
 		return nil
 	}
@@ -322,7 +323,7 @@ func (r *live) act() (again bool) {
 		switch {
 		case t != nil && o.canceled:
 			t.cancel(errStepCanceled)
-		case t != nil:
+		case t != nil, r.attach(o):
 		case o.lost:
 			r.results = append(r.results, r.resultOf(o, outcomeUnknown(o.name)))
 			again = true

@@ -93,6 +93,9 @@ func (m *machine) callCode() {
 	}
 	m.noteCall(kept, m.halt != nil)
 	m.call = call{}
+	if m.code != nil {
+		m.code.events = m.events
+	}
 }
 
 // giveLate calls the code with a late input. It reports false for an update that was not
@@ -135,6 +138,10 @@ func (m *machine) validate(data []byte) *Error {
 
 // turn lets the code run until it waits.
 func (m *machine) turn() {
+	if m.code != nil {
+		m.code.run()
+		return
+	}
 	if m.halt == nil {
 		m.co.turn(m.halted)
 	}

@@ -20,12 +20,17 @@ func Version(ctx Context, change string, lowest, highest int) int {
 	m := ctx.s.m
 	m.enterChanging()
 	version := m.version(change, lowest, highest)
+	m.checkVersion(change, version, lowest, highest)
+	return version
+}
+
+// checkVersion halts the machine if the code has no branch for a version.
+func (m *machine) checkVersion(change string, version, lowest, highest int) {
 	if version < lowest || version > highest {
 		d := &Divergence{Revision: m.replay.seen, Recorded: fmt.Sprintf("version %d of change %q", version, change),
 			Asked: fmt.Sprintf("versions %d to %d", lowest, highest)}
 		m.fail(&fault{reason: reasonDivergence, details: d, err: d})
 	}
-	return version
 }
 
 // version is Version for changes of this package too, whose names begin with "edri.".

@@ -62,6 +62,11 @@ type Worker struct {
 	Rules uint32
 	// Epoch is the cluster epoch to which the definitions and the held runs belong; zero: any.
 	Epoch event.Epoch
+	// Instance is a secret that names a worker in another language, over all its hosts; empty: none.
+	Instance string
+	// Resumes says that the instance has come from another host. The leader ends its earlier session,
+	// and assigns it the runs of that session again.
+	Resumes bool
 }
 
 // Load is how busy a worker is. The leader gives runs to workers with free slots first.

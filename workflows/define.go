@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
 )
 
 // Function is one version of a workflow's code: a Go function from In to Out. Both are
@@ -38,6 +39,8 @@ type definition struct {
 	// call calls the code. The result is JSON.
 	call func(ctx Context, input json.RawMessage) (json.RawMessage, error)
 	err  error // of Define
+	// worker has the code, in the place of call; nil: it is Go code.
+	worker foreign.Worker
 }
 
 // Define defines one version of a workflow. Versions count from 1. One Runner can have several
@@ -52,12 +55,7 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 	if len(options) > 0 {
 		d.options = options[0]
 	}
-	switch err := event.CheckName("workflow", name); {
-	case err != nil:
-		d.err = err
-	case version == 0:
-		d.err = event.Errorf(event.CodeInvalid, "workflow %s: version 0 is invalid; versions count from 1", name)
-	case code == nil:
+	if d.err = d.check(); d.err == nil && code == nil {
 		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code; pass a function to Define", name)
 	}
 	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
@@ -72,6 +70,14 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 		return encode("result of workflow "+name, out)
 	}
 	return &Function[In, Out]{d}
+}
+
+func (d *definition) check() error {
+	err := event.CheckName("workflow", d.name)
+	if err == nil && d.version == 0 {
+		return event.Errorf(event.CodeInvalid, "workflow %s: version 0 is invalid; versions count from 1", d.name)
+	}
+	return err
 }
 
 func (d *definition) definition() *definition { return d }

@@ -96,6 +96,10 @@ func DrainUpdates(ctx Context) error {
 
 // query answers a query.
 func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *Error) {
+	if m.code != nil {
+		result, err := m.code.look("query", name, input)
+		return result, toError(err)
+	}
 	handle := m.queries[name]
 	if handle == nil {
 		return nil, unknownHandler("query", name, m.queries)
@@ -113,6 +117,10 @@ func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *E
 
 // reject asks the validator of an update; nil: it is accepted.
 func (m *machine) reject(u UpdateReceived) *Error {
+	if m.code != nil {
+		_, err := m.code.look("update", u.Name, u.Input)
+		return toError(err)
+	}
 	handler, ok := m.updates[u.Name]
 	if !ok {
 		return unknownHandler("update", u.Name, m.updates)
@@ -122,6 +130,9 @@ func (m *machine) reject(u UpdateReceived) *Error {
 
 // look calls f, which may only look.
 func (m *machine) look(f func() error) *Error {
+	if m.code != nil {
+		return toError(f())
+	}
 	var err error
 	panicked, _ := m.co.look(func() { err = f() })
 	if m.co.stuck {
@@ -152,6 +163,11 @@ func unknownHandler[T any](what, name string, known map[string]T) *Error {
 // applyUpdate starts the handler of an update that was accepted.
 func (m *machine) applyUpdate(u UpdateReceived) {
 	m.openUpdates = append(m.openUpdates, u.ID)
+	if m.code != nil {
+		accepted := u // u itself stays on the stack
+		m.code.news = append(m.code.news, news{Update: &accepted})
+		return
+	}
 	m.co.spawn(func() {
 		handler, ok := m.updates[u.Name]
 		var result json.RawMessage

@@ -135,6 +135,10 @@ func (o *op) identity() []byte {
 func (m *machine) applyStarted(s Started) {
 	m.begun = s
 	m.unread = s.Signals
+	if m.code != nil {
+		m.code.starts = true
+		return
+	}
 	m.co.spawn(m.main)
 }
 

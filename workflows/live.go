@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/internal/replayrules"
 )
 
@@ -24,6 +25,7 @@ import (
 type live struct {
 	h         *host
 	def       *definition
+	foreign   foreign.Run   // has the attempts of foreign code; nil: it is Go code
 	committed atomic.Uint64 // run.Advance, for whoever asks
 
 	mu     sync.Mutex // of the mailbox
@@ -86,6 +88,9 @@ type pending struct {
 func newLive(h *host, def *definition, a *Assign) *live {
 	r := &live{h: h, def: def, run: a.Run, tasks: make(map[uint64]*task), steps: 1}
 	r.run.Rules = a.Run.rules()
+	if def.worker != nil {
+		r.foreign = def.worker.Hold(a.Run.Number, a.Run.ID, def.name, def.version)
+	}
 	return r
 }
 
@@ -151,6 +156,10 @@ func (r *live) goOn() {
 		}
 		if r.act() {
 			continue
+		}
+		if r.foreign != nil {
+			r.foreign.ForgetUnclaimed()
+			r.evicted = r.evicted || r.m.underway == 0 && r.def.worker.Full()
 		}
 		switch atRest := len(r.tasks) == 0; {
 		case r.m.underway == 0 && !r.draining && !r.evicted:
@@ -308,6 +317,9 @@ func (r *live) end() bool {
 	}
 	if r.m != nil {
 		r.h.dismiss(r.m)
+	}
+	if r.foreign != nil {
+		r.foreign.Close()
 	}
 	r.weigh()
 	r.h.forget(r)

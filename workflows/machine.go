@@ -39,6 +39,8 @@ type machine struct {
 	def *definition
 	run Run // as it was when the machine was made
 	co  *coroutines
+	// code stands in the place of the coroutines; nil: it is Go code.
+	code *foreignCode
 
 	// The code's side.
 	begun       Started
@@ -91,11 +93,19 @@ func newMachine(def *definition, run Run, limit time.Duration) *machine {
 	m := &machine{def: def, run: run, co: newCoroutines(limit), ops: make(map[uint64]*op)}
 	m.root = &scope{m: m}
 	m.co.panicked = m.panicked
+	if def.worker != nil {
+		m.code = newForeignCode(m, def.worker.Open())
+	}
 	return m
 }
 
 // close ends the coroutines of the code, which gets nothing done by that.
-func (m *machine) close() bool { return m.co.close() }
+func (m *machine) close() bool {
+	if m.code != nil {
+		m.code.copy.Drop()
+	}
+	return m.co.close()
+}
 
 // halted says that the machine takes no more inputs.
 func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
@@ -166,6 +176,9 @@ func (m *machine) stuck() {
 
 // enter begins each call of the API: it holds the caller to be the code that runs.
 func (m *machine) enter() *coroutine {
+	if m.code != nil {
+		return &foreignCaller
+	}
 	m.co.leaveIfClosing()
 	running := m.co.running.Load()
 	// Looking at the stack costs: while the past is replayed, that there is somebody who

@@ -51,6 +51,7 @@ func (r *live) advanced(a *Advanced) {
 	}
 	r.h.stats.advances.Add(1)
 	sent := r.sent
+	r.forgetBatch()
 	r.settle()
 	r.run.Advance, r.replayDue = sent.Advance, r.h.forgetful
 	r.committed.Store(sent.Advance)

@@ -44,14 +44,19 @@ const maxAwaitedSignals = 20
 
 // awaitedSignals returns the names of the signals that the code waits for, in their order.
 func (m *machine) awaitedSignals() []string {
+	if m.code != nil {
+		return m.code.awaits
+	}
 	var names []string
 	for _, co := range m.co.list {
-		for _, name := range co.signals {
-			if event.CheckName("signal", name) == nil { // else none can come
-				names = append(names, name)
-			}
-		}
+		names = append(names, co.signals...)
 	}
+	return shownSignals(names)
+}
+
+// shownSignals sorts names in place, and returns those that an advance shows.
+func shownSignals(names []string) []string {
+	names = slices.DeleteFunc(names, func(name string) bool { return event.CheckName("signal", name) != nil }) // none can come
 	slices.Sort(names)
 	names = slices.Compact(names)
 	return names[:min(len(names), maxAwaitedSignals)]

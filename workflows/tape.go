@@ -19,6 +19,7 @@ import (
 type tape struct {
 	inputs, asked []recorded
 	calls         []taped
+	bytes         int // of the inputs
 }
 
 // taped is a call: where its inputs and records end, and how it was made.
@@ -67,7 +68,7 @@ func (t *tape) isFull(next string) bool {
 }
 
 func (t *tape) input(r recorded) {
-	t.inputs = append(t.inputs, r)
+	t.inputs, t.bytes = append(t.inputs, r), t.bytes+len(r.data)
 	t.calls = append(t.calls, taped{inputs: len(t.inputs), asked: len(t.asked)})
 }
 
@@ -97,12 +98,19 @@ func (t *tape) join(r recorded) error {
 }
 
 func (t *tape) clear() {
-	t.inputs, t.asked, t.calls = t.inputs[:0], t.asked[:0], t.calls[:0]
+	t.inputs, t.asked, t.calls, t.bytes = t.inputs[:0], t.asked[:0], t.calls[:0], 0
 }
 
 // replayAll feeds a history, and the machine is live then. Now is the time of calls that the
 // history does not have. An error is one of reading it.
 func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.Time) error {
+	if m.code != nil {
+		return m.code.replay(history, now)
+	}
+	return m.replayHistory(history, now)
+}
+
+func (m *machine) replayHistory(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	var t tape
 	canceling := false
 	for e, err := range history {
@@ -138,6 +146,9 @@ func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.T
 					return nil
 				}
 				t.clear()
+			}
+			if m.code != nil && !t.shorten(tapeBytes, func(n int, next recorded) bool { return m.play(&t, 0, n, next) }) {
+				return nil
 			}
 			t.input(r)
 		}
@@ -216,6 +227,9 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	}
 	_, asked := t.begins(from)
 	m.replay.expected, m.replay.more = t.asked[asked:t.calls[to-1].asked], next
+	if m.code != nil {
+		m.code.marks = marksOf(m.replay.expected)
+	}
 	for i := from; i < to; i++ {
 		begin, _ := t.begins(i)
 		if cut := t.inputs[begin]; i > from && m.end != nil && m.endAt != 0 && m.endAt < cut.revision {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -42,8 +43,12 @@ type task struct {
 	attempt int
 	step    *stepCall
 	asked   time.Time
-	before  json.RawMessage // details of heartbeats of the attempts before; nil: none
-	after   time.Duration   // that it waits first
+	before  json.RawMessage  // details of heartbeats of the attempts before; nil: none
+	after   time.Duration    // that it waits first
+	foreign *foreign.Attempt // nil: it is Go code
+	// attached: foreign code began the attempt at another host, and it has run for age.
+	attached bool
+	age      time.Duration
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -70,8 +75,9 @@ type result struct {
 	out          json.RawMessage
 	err          *Error
 	effects      managers.Effects
-	heartbeat    json.RawMessage // details of the last
-	goesOn       bool            // it has not ended, or its end does not count
+	heartbeat    json.RawMessage  // details of the last
+	goesOn       bool             // it has not ended, or its end does not count
+	foreign      *foreign.Attempt // that has ended; nil: none, or Go code
 }
 
 func (r *result) hasEffects() bool { return len(r.effects.Appends)+len(r.effects.Keys) > 0 }
@@ -100,15 +106,27 @@ type again struct {
 
 // begin begins an attempt.
 func (r *live) begin(o *op, again *again) {
-	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, asked: o.asked, before: o.heartbeat}
+	t := r.newTask(o)
+	if r.foreign != nil {
+		t.foreign = &foreign.Attempt{Seq: o.seq, Number: o.attempt}
+	}
 	if again != nil {
 		t.after = again.after
 		if again.heartbeat != nil {
 			t.before = again.heartbeat
 		}
 	}
+	r.start(t)
+}
+
+func (r *live) newTask(o *op) *task {
+	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, asked: o.asked, before: o.heartbeat}
 	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
-	r.tasks[o.seq] = t
+	return t
+}
+
+func (r *live) start(t *task) {
+	r.tasks[t.seq] = t
 	r.h.wakes(r)
 	r.h.tasks.Go(t.run)
 }
@@ -128,7 +146,7 @@ func (t *task) run() {
 	stats := &t.r.h.stats
 	stats.steps.Add(1)
 	defer stats.steps.Add(-1)
-	t.began = t.r.h.clock.now()
+	t.began = t.r.h.clock.now().Add(-t.age)
 	ctx, release := t.limited()
 	defer release()
 	defer t.stopHeartbeats()
@@ -145,6 +163,14 @@ func (t *task) run() {
 
 // acquire waits for a slot, and reports whether the step can begin.
 func (t *task) acquire() bool {
+	if t.attached { // it runs already, with a slot or without
+		select {
+		case t.r.h.slots <- struct{}{}:
+			t.hasSlot = true
+		default:
+		}
+		return true
+	}
 	if !t.awaitSlot() {
 		return false
 	}
@@ -193,7 +219,7 @@ func (t *task) limited() (context.Context, func()) {
 	var releases []func()
 	ctx := t.ctx
 	limit := func(d time.Duration, which string) {
-		limited, cancel := context.WithTimeoutCause(ctx, d, timeoutError(which))
+		limited, cancel := context.WithTimeoutCause(ctx, d-t.age, timeoutError(which))
 		ctx, releases = limited, append(releases, cancel)
 	}
 	if o.StartToClose > 0 {
@@ -285,7 +311,7 @@ func (t *task) complete() error {
 // report gives the result to the run, once.
 func (t *task) report(out json.RawMessage, err error) {
 	t.once.Do(func() {
-		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.said()}
+		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.said(), foreign: t.foreign}
 		if err == nil {
 			res.out, res.effects = out, t.effects
 		} else {

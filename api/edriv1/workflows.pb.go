@@ -1679,7 +1679,12 @@ type WorkRequest struct {
 	Asked []uint64 `protobuf:"varint,11,rep,packed,name=asked,proto3" json:"asked,omitempty"`
 	// From feature level 2 on, which a worker knows by the first run that it is assigned: leaders
 	// of before end a stream that has it.
-	Load          *WorkLoad `protobuf:"bytes,9,opt,name=load,proto3" json:"load,omitempty"`
+	Load *WorkLoad `protobuf:"bytes,9,opt,name=load,proto3" json:"load,omitempty"`
+	// Of the first: a secret that names a worker in another language, over all its hosts.
+	Instance string `protobuf:"bytes,20,opt,name=instance,proto3" json:"instance,omitempty"`
+	// Of the first: the instance has come from another host. The leader ends its earlier stream,
+	// and assigns it the runs of that stream again.
+	Resumes       bool `protobuf:"varint,21,opt,name=resumes,proto3" json:"resumes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1782,6 +1787,20 @@ func (x *WorkRequest) GetLoad() *WorkLoad {
 		return x.Load
 	}
 	return nil
+}
+
+func (x *WorkRequest) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *WorkRequest) GetResumes() bool {
+	if x != nil {
+		return x.Resumes
+	}
+	return false
 }
 
 // WorkLoad is how busy a worker is.
@@ -1901,9 +1920,11 @@ func (x *WorkflowVersion) GetVersion() uint32 {
 }
 
 type HeldRun struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	Advance       uint64                 `protobuf:"varint,2,opt,name=advance,proto3" json:"advance,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Number uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// The last one that the worker knows to be committed. 2^63: it has only attempts of the run,
+	// which is to be assigned to it again.
+	Advance       uint64 `protobuf:"varint,2,opt,name=advance,proto3" json:"advance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2982,7 +3003,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x0fWaitRunsRequest\x12+\n" +
 	"\x04runs\x18\x01 \x03(\v2\x17.edri.v1.WaitRunRequestR\x04runs\">\n" +
 	"\vRunOutcomes\x12/\n" +
-	"\boutcomes\x18\x01 \x03(\v2\x13.edri.v1.RunOutcomeR\boutcomes\"\xec\x02\n" +
+	"\boutcomes\x18\x01 \x03(\v2\x13.edri.v1.RunOutcomeR\boutcomes\"\xa2\x03\n" +
 	"\vWorkRequest\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x126\n" +
 	"\tworkflows\x18\x02 \x03(\v2\x18.edri.v1.WorkflowVersionR\tworkflows\x12$\n" +
@@ -2993,7 +3014,9 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\aanswers\x18\a \x03(\v2\x14.edri.v1.QueryAnswerR\aanswers\x12\x14\n" +
 	"\x05rules\x18\b \x01(\rR\x05rules\x12\x14\n" +
 	"\x05asked\x18\v \x03(\x04R\x05asked\x12%\n" +
-	"\x04load\x18\t \x01(\v2\x11.edri.v1.WorkLoadR\x04load\"R\n" +
+	"\x04load\x18\t \x01(\v2\x11.edri.v1.WorkLoadR\x04load\x12\x1a\n" +
+	"\binstance\x18\x14 \x01(\tR\binstance\x12\x18\n" +
+	"\aresumes\x18\x15 \x01(\bR\aresumes\"R\n" +
 	"\bWorkLoad\x12\x14\n" +
 	"\x05steps\x18\x01 \x01(\rR\x05steps\x12\x1a\n" +
 	"\bassigned\x18\x02 \x01(\x04R\bassigned\x12\x14\n" +

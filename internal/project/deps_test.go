@@ -32,6 +32,7 @@ var layers = map[string][]string{
 	"internal/origin":     {"event"},
 	"internal/cehttp":     {"event"},
 	"internal/hosted":     {"managers"},
+	"internal/host":       {"event", "internal/...", "internal/hosted", "managers", "workflows", "api/edriv1/..."},
 	"internal/linkfields": {"event", "client"},
 	"internal/story":      {"event", "log", "workflows"},
 	"internal/sse":        {"event"},
@@ -69,17 +70,17 @@ var layers = map[string][]string{
 	"client/clienttest":       {"event", "managers/managerstest", "workflows", "workflows/workflowstest", "client"},
 	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":          {"api/edriv1/..."},
-	"api":                     {"event", "internal/...", "internal/story", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
+	"api":                     {"event", "internal/host", "internal/...", "internal/story", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"client":                  {"event", "internal/abort", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/internal/...":    {"event"},
 	"gateway/live":            {"event", "internal/...", "client"},
 	"gateway":                 {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
 	"bench":                   {"event", "managers", "workflows", "client", "gateway"},
 	"server/login":            {"event", "store"},
-	"server": {"event", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
+	"server": {"event", "internal/host", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":         {"internal/freeport", "server"},
-	"cmd/...":                   {"event", "internal/explain", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
+	"cmd/...":                   {"event", "internal/host", "internal/explain", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":          {"internal/spelling"},
 	"cmd/internal/certs":        {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/testnode":     {"internal/freeport", "internal/virtual", "consensus", "server"},
@@ -104,6 +105,7 @@ var testLayers = map[string][]string{
 	"event":               {"api/edriv1/..."},
 	"core":                {"core/coretest", "api/edriv1/...", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine", machineList},
 	"consensus":           {"core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron", machineList},
+	"internal/host":       {"schema", "client", "workflows/workflowstest", "server/servertest"},
 	"internal/project":    {"event", machineList},
 	"router":              {"api/edriv1/..."},
 	"registry":            {"api/edriv1/..."},
@@ -147,7 +149,7 @@ var external = map[string][]string{
 	"github.com/robfig/cron/v3":              {"cron"},
 	"github.com/tidwall/btree":               {"store", "log"},
 	"github.com/klauspost/compress":          {"log", "router/connector", "gateway", "cmd/internal/importer"},
-	"github.com/coder/websocket":             {"gateway/internal/ws"},
+	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/host"},
 	"github.com/coreos/go-oidc/v3":           {"server/login"},
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
 	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway", "server", "cmd/..."},
@@ -413,7 +415,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/host" || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

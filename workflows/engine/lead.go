@@ -70,8 +70,10 @@ type task struct {
 	// none. alone: it stands in the dispatcher's alone.
 	until int64
 	alone bool
-	since int64 // when it was queued
-	given int64 // when its worker was given it; 0: the worker had it before
+	// instance is the workflows.Worker.Instance that had it when it was left alone.
+	instance string
+	since    int64 // when it was queued
+	given    int64 // when its worker was given it; 0: the worker had it before
 }
 
 // run is the leader's goroutine.

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -16,6 +17,7 @@ type Session struct {
 	rules      uint32
 	ready      chan struct{}
 	near       bool // see JoinNear
+	instance   string
 
 	// Under the dispatcher's mu.
 	credits int
@@ -58,7 +60,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 	}
 	s := &Session{
 		dispatcher: d, name: w.Name, workflows: slices.Clone(w.Workflows), ready: make(chan struct{}, 1),
-		near: near, rules: w.Rules, credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
+		near: near, instance: w.Instance, rules: w.Rules, credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
 	}
 	d.sessions[s] = true
 	for _, of := range s.pools() {
@@ -66,7 +68,15 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		q.workers = append(q.workers, s)
 	}
 	d.versions.joined(s)
+	if w.Resumes {
+		d.replace(s)
+	}
+	var attached []uint64
 	for _, h := range w.Held {
+		if h.Advance == foreign.Attach {
+			attached = append(attached, h.Number)
+			continue
+		}
 		r, err := viewRun(v, h.Number)
 		if err != nil && event.CodeOf(err) != event.CodeNotFound {
 			return nil, err
@@ -75,6 +85,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 			s.tell(workflows.Message{Revoke: &workflows.Revoke{Number: h.Number, Reason: "the run has ended, or is another worker's"}})
 		}
 	}
+	d.resume(s, w.Resumes, attached)
 	d.inbox.Add(func() {}) // there may be something to give out
 	return s, nil
 }
@@ -230,6 +241,7 @@ func (d *dispatcher) leave(s *Session, graceful bool) {
 			continue
 		}
 		d.leaveAlone(t, until)
+		t.instance = s.instance
 	}
 	s.held = nil
 	for id, q := range d.queries {

@@ -1,0 +1,115 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/host"
+)
+
+const (
+	// leadsHeader tells an SDK that it would spare the leader by connecting to another node.
+	leadsHeader = "Edri-Leads"
+	// leaderlessTime is how long a node without a leader keeps its workers. Then they try the other nodes.
+	leaderlessTime = 5 * time.Second
+)
+
+// mountHost serves workers in other languages. The upgrade needs no right: the host makes its calls as the
+// caller, and each of them is checked.
+func (s *service) mountHost(mux *http.ServeMux) {
+	if s.cfg.Host == nil {
+		return
+	}
+	refuse := refusal()
+	mux.HandleFunc("GET "+host.Path, func(w http.ResponseWriter, r *http.Request) {
+		c := callerOf(r.Context())
+		err := host.Check(r)
+		if err == nil && s.cfg.Lifetime.Err() != nil {
+			err = event.Errorf(event.CodeUnavailable, "the node is stopping")
+		}
+		if err != nil {
+			c.refused(err)
+			refuse(w, r, err)
+			return
+		}
+		if s.leadsOthers() {
+			w.Header().Set(leadsHeader, "true")
+		}
+		socket := host.Accept(w, r)
+		if socket == nil {
+			return
+		}
+		ctx, release := s.untilStop(r.Context())
+		defer release()
+		ctx, stop := whileAllowed(ctx) // the leader knows only the principal, and not its credential
+		defer stop()
+		ctx, end := s.whileLed(ctx)
+		defer end()
+		if f := flowOf(ctx); f != nil {
+			socket = heldSocket{socket, ctx, f}
+		}
+		s.cfg.Host(ctx, socket, cmp.Or(c.principal, Anonymous))
+	})
+}
+
+func (s *service) leadsOthers() bool {
+	if id, _ := s.cfg.Node.Leader(); id != s.cfg.Node.ServerID() {
+		return false
+	}
+	status, err := s.cfg.Node.Status()
+	return err == nil && len(status.Members) > 1
+}
+
+// whileLed returns a context that ends if the node has had no leader for leaderlessTime.
+func (s *service) whileLed(ctx context.Context) (_ context.Context, stop func()) {
+	ctx, end := context.WithCancelCause(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		ticker := time.NewTicker(time.Second)
+		defer ticker.Stop()
+		for alone := time.Duration(0); alone < leaderlessTime; alone += time.Second {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+			}
+			if id, _ := s.cfg.Node.Leader(); id != "" {
+				alone = -time.Second
+			}
+		}
+		end(event.Errorf(event.CodeUnavailable, "this node has had no leader for %v", leaderlessTime))
+	}()
+	return ctx, func() { end(nil); <-done }
+}
+
+// heldSocket holds a worker's connection to the limits of its roles. Each read counts as a request.
+type heldSocket struct {
+	io.ReadWriteCloser
+	ctx  context.Context
+	flow *flow
+}
+
+// Read implements io.Reader.
+func (s heldSocket) Read(p []byte) (int, error) {
+	s.flow.await(s.ctx)
+	n, err := s.ReadWriteCloser.Read(p)
+	s.flow.count(1, n)
+	return n, err
+}
+
+// Write implements io.Writer.
+func (s heldSocket) Write(p []byte) (int, error) {
+	s.flow.count(0, len(p))
+	return s.ReadWriteCloser.Write(p)
+}
+
+// Close implements io.Closer.
+func (s heldSocket) Close() error {
+	s.flow.end()
+	return s.ReadWriteCloser.Close()
+}

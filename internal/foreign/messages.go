@@ -1,0 +1,169 @@
+package foreign
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+// Ms is a number of milliseconds.
+type Ms float64
+
+// Duration returns the time. Beyond 200 years, which no option allows, all times are the same.
+func (ms Ms) Duration() time.Duration {
+	const most = float64(200 * 365 * 24 * time.Hour)
+	return time.Duration(max(-most, min(float64(ms)*float64(time.Millisecond), most)))
+}
+
+// Error is a workflows.Error.
+type Error struct {
+	Type    string          `json:"type"`
+	Message string          `json:"message"`
+	Details json.RawMessage `json:"details,omitempty"`
+	Final   bool            `json:"final,omitempty"`
+}
+
+// Workflow is a workflow in a hello.
+type Workflow struct {
+	Name           string            `json:"name"`
+	Version        uint32            `json:"version"`
+	Description    string            `json:"description"`
+	Attributes     map[string]string `json:"attributes"`
+	RetentionMs    Ms                `json:"retentionMs"`
+	RetentionCount uint64            `json:"retentionCount"`
+	CrashFails     bool              `json:"crashFails"`
+}
+
+// Subscription is a subscription in a hello.
+type Subscription struct {
+	Name        string       `json:"name"`
+	Concurrency int          `json:"concurrency"`
+	TimeoutMs   Ms           `json:"timeoutMs"`
+	Version     uint32       `json:"version"`
+	Answers     List[string] `json:"answers"`
+	Tunnels     int          `json:"tunnels"`
+}
+
+// Did answers a turn with commands, or a look with a value or an error.
+type Did struct {
+	Copy   uint64          `json:"copy"`
+	Do     List[Command]   `json:"do"`
+	More   bool            `json:"more"`
+	Awaits List[string]    `json:"awaits"`
+	Value  json.RawMessage `json:"value"`
+	Error  *Error          `json:"error"`
+
+	// Stuck is set instead of the rest if the SDK's watchdog has answered.
+	Stuck *Crash `json:"-"`
+	// Bytes is about the memory that the commands take.
+	Bytes int `json:"-"`
+}
+
+// Crash says that a copy is stuck.
+type Crash struct {
+	Copy    uint64 `json:"copy"`
+	Message string `json:"message"`
+	Stack   string `json:"stack"`
+}
+
+// Command has the fields of all commands. An option is added here, and where workflows makes the call.
+type Command struct {
+	Op      string          `json:"op"`
+	At      string          `json:"at"`
+	Name    string          `json:"name"`
+	ID      string          `json:"id"`
+	Seq     uint64          `json:"seq"`
+	Value   json.RawMessage `json:"value"`
+	Error   *Error          `json:"error"`
+	Message string          `json:"message"`
+
+	Ms          Ms    `json:"ms"`
+	TimeoutMs   Ms    `json:"timeoutMs"`
+	TotalMs     Ms    `json:"totalMs"`
+	WaitMs      Ms    `json:"waitMs"`
+	HeartbeatMs Ms    `json:"heartbeatMs"`
+	Retry       Retry `json:"retry"`
+
+	Stream  string `json:"stream"`
+	Subject string `json:"subject"`
+
+	Match        map[string]string `json:"match"`
+	StreamPrefix string            `json:"streamPrefix"`
+	Filter       json.RawMessage   `json:"filter"`
+	After        uint64            `json:"after,string"`
+
+	Reuse      string          `json:"reuse"`
+	Conflict   string          `json:"conflict"`
+	OnClose    string          `json:"onClose"`
+	DelayMs    Ms              `json:"delayMs"`
+	Attributes json.RawMessage `json:"attributes"`
+	Memo       json.RawMessage `json:"memo"`
+
+	Is      int    `json:"is"`
+	Min     int    `json:"min"`
+	Max     int    `json:"max"`
+	Version uint32 `json:"version"`
+
+	Stack  string `json:"stack"`
+	Signal string `json:"signal"`
+}
+
+// Retry is a workflows.Retry.
+type Retry struct {
+	Attempts     int          `json:"attempts"`
+	InitialMs    Ms           `json:"initialMs"`
+	MaxMs        Ms           `json:"maxMs"`
+	Factor       float64      `json:"factor"`
+	Jitter       float64      `json:"jitter"`
+	NonRetryable List[string] `json:"nonRetryable"`
+	Pause        bool         `json:"pause"`
+}
+
+// Result is how an attempt has ended.
+type Result struct {
+	ID     uint64          `json:"id"`
+	Value  json.RawMessage `json:"value"`
+	Error  *Error          `json:"error"`
+	Append json.RawMessage `json:"append"`
+	Put    json.RawMessage `json:"put"`
+	Delete json.RawMessage `json:"delete"`
+}
+
+// MaxItems is the length of the longest List.
+const MaxItems = 10_000
+
+// List is a JSON array that is counted before it is decoded. Otherwise a line of short items would
+// take a hundred times its size in memory.
+type List[T any] []T
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (l *List[T]) UnmarshalJSON(array []byte) error {
+	if err := CheckItems(array, 1); err != nil {
+		return err
+	}
+	return json.Unmarshal(array, (*[]T)(l))
+}
+
+// CheckItems refuses JSON that has more than MaxItems items at a depth, which counts from 1.
+func CheckItems(data []byte, at int) error {
+	commas, depth, inText := 0, 0, false
+	for i := 0; i < len(data) && len(data) > 2*MaxItems; i++ {
+		switch c := data[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inText = !inText
+		case inText:
+		case c == '[' || c == '{':
+			depth++
+		case c == ']' || c == '}':
+			depth--
+		case c == ',' && depth == at:
+			commas++
+		}
+	}
+	if commas >= MaxItems {
+		return fmt.Errorf("a list has more than %d items", MaxItems)
+	}
+	return nil
+}

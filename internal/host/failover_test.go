@@ -1,0 +1,164 @@
+package host_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func onceThenAgain(f *flow) {
+	once, other := f.begin(`"op":"step","name":"once","retry":{"attempts":1},"timeoutMs":60000`), f.begin(`"op":"step","name":"other"`)
+	f.returns("[%s,%s]", f.get(once), f.get(other))
+}
+
+// twoSteps returns the next two steps, once first.
+func twoSteps(s *sdk) (once, other body) {
+	if once, other = s.next("step"), s.next("step"); once.Name != "once" {
+		return other, once
+	}
+	return once, other
+}
+
+func holding(hello string, ageMs int, steps ...body) string {
+	var held []string
+	for _, b := range steps {
+		held = append(held, fmt.Sprintf(`{"key":%q,"ageMs":%d}`, b.Key, ageMs))
+	}
+	return hello + `,"held":[` + strings.Join(held, ",") + `]`
+}
+
+func TestALostWorkerCommitsNoFailureOfItsOwn(t *testing.T) {
+	for _, how := range []string{"cut", "silent", "garbage"} {
+		t.Run(how, func(t *testing.T) {
+			inMemory(t, func(t *testing.T, h *harness) {
+				s := h.connect(script{code: onceThenAgain, mute: how == "silent"})
+				h.start("r", "")
+				twoSteps(s)
+				began := time.Now()
+				switch how {
+				case "cut":
+					s.cut()
+				case "silent":
+					contains(t, s.next("bye").line, "silent for 5 s", `"retry":true`)
+					equal(t, time.Since(began), 6*time.Second)
+				case "garbage":
+					s.say("print('hello')")
+					contains(t, s.next("bye").line, `"code":"invalid"`, "print('hello')")
+				}
+				h.connect(script{
+					hello: strings.Replace(workflowW, "i1", "i2", 1), code: onceThenAgain,
+					step: func(b body) string { return fmt.Sprintf(`"value":%d`, b.Attempt) },
+				})
+				h.returns("r", `["edri.outcome_unknown",2]`)
+				equal(t, h.kinds("r"), "started step.started worker.lost step.completed completed")
+			})
+		})
+	}
+}
+
+func TestAttemptsOutliveTheirHost(t *testing.T) {
+	for _, how := range []string{"cut", "stopped", "frozen", "no instance"} {
+		t.Run(how, func(t *testing.T) {
+			inMemory(t, func(t *testing.T, h *harness) {
+				hello := workflowW
+				if how == "no instance" { // as after a change of the leader, which forgets the instances
+					hello = strings.Replace(hello, "i1", "", 1)
+				}
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				old := h.dial(ctx, script{hello: hello, code: onceThenAgain}).greet()
+				synctest.Wait()
+				h.start("r", "")
+				once, other := twoSteps(old)
+				time.Sleep(10 * time.Second)
+				switch how {
+				case "stopped":
+					stop()
+					contains(t, old.next("bye").line, "the host is stopping", `"retry":true`)
+				case "frozen":
+				default:
+					old.cut()
+				}
+				synctest.Wait()
+
+				s := h.connect(script{hello: holding(hello, 10_000, once, other), code: onceThenAgain})
+				old.cut()
+				once2, other2 := twoSteps(s)
+				equal(t, fmt.Sprint(once2.Attach, other2.Attach, once2.Key, other2.Key), fmt.Sprint(true, true, once.Key, other.Key))
+				time.Sleep(40 * time.Second)
+				s.say(`{"result":{"id":%d,"value":1,"append":[{"stream":"out","event":{"type":"t"}}]}}`, once2.ID)
+				equal(t, s.next("forget").Key, once.Key)
+				s.say(`{"result":{"id":%d,"value":2}}`, other2.ID)
+				h.returns("r", "[1,2]")
+				equal(t, h.kinds("r"), "started step.started step.completed step.completed completed")
+				equal(t, len(h.Stream("out")), 1)
+			})
+		})
+	}
+}
+
+func TestAnAttachedAttemptKeepsItsAge(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		old := h.connect(script{code: onceThenAgain})
+		h.start("r", "")
+		once, _ := twoSteps(old)
+		old.cut()
+		s := h.connect(script{hello: holding(workflowW, 45_000, once), code: onceThenAgain})
+		began := time.Now()
+		_, other := twoSteps(s)
+		equal(t, fmt.Sprint(other.Attach, other.Attempt), "false 1") // the SDK has never got it
+		equal(t, s.next("cancel").Reason, "timeout")
+		equal(t, time.Since(began), 15*time.Second)
+	})
+}
+
+func TestHeldAttemptsThatNobodyNeedsAreForgotten(t *testing.T) {
+	for _, why := range []string{"late", "ended", "committed", "other epoch", "other workflow", "no key"} {
+		t.Run(why, func(t *testing.T) {
+			inMemory(t, func(t *testing.T, h *harness) {
+				old := h.connect(script{code: onceThenAgain})
+				h.start("r", "")
+				_, other := twoSteps(old)
+				switch why {
+				case "ended":
+					h.must(h.Terminate("r", ""))
+				case "committed":
+					old.say(`{"result":{"id":%d}}`, other.ID)
+				case "other epoch":
+					other.Key = "ff" + other.Key[2:]
+				case "other workflow":
+					other.Key += "x"
+				case "no key":
+					other.Key = "00000000/1/x"
+				}
+				synctest.Wait()
+				if old.cut(); why == "late" {
+					time.Sleep(3 * time.Second)
+				}
+				s := h.connect(script{hello: holding(workflowW, 0, other), code: onceThenAgain, step: func(b body) string {
+					if b.Attach {
+						t.Errorf("%s was attached", b.Key)
+					}
+					return `"value":1`
+				}})
+				for s.next("forget").Key != other.Key {
+				}
+			})
+		})
+	}
+}
+
+func TestAttemptsOfAnOlderVersionOutliveTheirHost(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		both := `"instance":"i1","workflows":[{"name":"w","version":1},{"name":"w","version":2}]`
+		old := h.connect(script{code: onceThenAgain})
+		h.start("r", "")
+		once, other := twoSteps(old)
+		old.cut()
+		h.connect(script{hello: holding(both, 0, once, other), code: onceThenAgain, step: func(b body) string { return fmt.Sprintf(`"value":%t`, b.Attach) }})
+		h.returns("r", "[true,true]")
+	})
+}

@@ -1,0 +1,180 @@
+package host
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows"
+)
+
+// errDone ends a connection whose work has stopped gracefully.
+var errDone = errors.New("the worker has stopped")
+
+// Host has what the connections of one process share. An idle Host has no goroutine.
+type Host struct {
+	logger *slog.Logger
+	limits limits
+	// conns counts the connections, and bytes what they kept at their last ticks.
+	conns, bytes atomic.Int64
+}
+
+// New returns a Host. The logger learns of connections; the runner's warnings go to each SDK.
+func New(logger *slog.Logger) *Host { return &Host{logger: logger, limits: defaultLimits} }
+
+// conn is one connection of an SDK.
+type conn struct {
+	host   *Host
+	socket io.ReadWriteCloser
+	life   context.Context
+	end    context.CancelCauseFunc // the first cause counts
+	// stop ends stopping, which asks the runner and the members to stop gracefully.
+	stopping context.Context
+	stop     context.CancelFunc
+	began    time.Time
+
+	out    outbox
+	budget budget
+	pulse  pulse
+	// starved says that credits are held back.
+	starved atomic.Bool
+
+	hello   *hello
+	members foreign.Members // nil: the hello names no subscription
+	epoch   event.Epoch
+	name    string // makes this connection's keys unique
+	// replays has a token for each replay of a large history.
+	replays chan struct{}
+
+	mu       sync.Mutex
+	last     uint64 // number of a copy or an attempt
+	copies   map[uint64]*codeCopy
+	calls    map[uint64]*call   // attempts without a result, by id
+	held     map[uint64][]claim // attempts from another host, until their run is assigned
+	inboxes  map[uint64]*inbox  // of the assigned runs
+	sessions map[*session]struct{}
+}
+
+var _ foreign.Worker = (*conn)(nil)
+
+// Serve serves one connection until it ends, and closes it. If ctx ends, the SDK is told its cause, and to
+// try another host. The runner's context has the values of ctx. For subscriptions, the cluster must be a
+// managers.Cluster too. The error is nil after a graceful stop.
+func (h *Host) Serve(ctx context.Context, socket io.ReadWriteCloser, cluster workflows.Cluster) error {
+	c := &conn{
+		host: h, socket: socket, began: time.Now(), name: rand.Text()[:6], replays: make(chan struct{}, largeReplays),
+		copies: map[uint64]*codeCopy{}, calls: map[uint64]*call{}, held: map[uint64][]claim{},
+		inboxes: map[uint64]*inbox{}, sessions: map[*session]struct{}{},
+	}
+	c.out.init()
+	c.life, c.end = context.WithCancelCause(context.WithoutCancel(ctx))
+	c.stopping, c.stop = context.WithCancel(c.life)
+	defer context.AfterFunc(ctx, func() { c.end(stopped{whyStopped(ctx)}) })()
+	h.conns.Add(1)
+	defer h.conns.Add(-1)
+
+	var tasks sync.WaitGroup
+	tasks.Go(c.write)
+	tasks.Go(c.watch)
+	lines := newLines(c)
+	err := c.greet(lines)
+	if err == nil {
+		tasks.Go(func() { c.end(c.read(lines)) })
+		err = c.work(c.stopping, cluster)
+	}
+	c.end(err)
+	tasks.Wait()
+	return c.report(context.Cause(c.life))
+}
+
+// stopped is the cause of a connection that the host ends for a reason of its own.
+type stopped struct{ why *event.Error }
+
+func (s stopped) Error() string { return s.why.Error() }
+func (s stopped) Unwrap() error { return s.why }
+
+func whyStopped(ctx context.Context) *event.Error {
+	if why := (*event.Error)(nil); errors.As(context.Cause(ctx), &why) {
+		return why
+	}
+	return event.Errorf(event.CodeUnavailable, "the host is stopping")
+}
+
+// report logs the end of a connection, and returns the result of Serve.
+func (c *conn) report(cause error) error {
+	if cause == errDone {
+		cause = nil
+	}
+	switch {
+	case c.hello == nil:
+		c.host.logger.Debug("a connection has brought no worker", "error", cause)
+	case cause == nil:
+		c.host.logger.Debug("worker has left its host", "worker", c.hello.Name)
+	default:
+		c.host.logger.Info("worker has lost its host", "worker", c.hello.Name, "error", cause)
+	}
+	return cause
+}
+
+// work runs the runner and the members until all have returned, and returns errDone. The first failure ends
+// the connection.
+func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) {
+	runner, err := c.newRunner()
+	if err != nil {
+		return err
+	}
+	if reader, ok := cluster.(managers.EpochReader); ok {
+		if c.epoch, err = reader.Epoch(ctx); err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	if ctx.Err() != nil {
+		return errDone
+	}
+	c.send("hello", hostHello{Protocol: protocol, Features: features})
+	c.takeHeld()
+
+	var parts sync.WaitGroup
+	run := func(part func() error) {
+		parts.Go(func() {
+			if err := part(); err != nil {
+				c.end(err)
+			}
+			c.stop()
+		})
+	}
+	if runner != nil {
+		run(func() error { return runner.Run(ctx, hostedCluster{cluster, c}) })
+	}
+	for i, s := range c.hello.Subscriptions {
+		run(func() error {
+			if err := c.members.Run(ctx, i, cluster); err != nil {
+				return subscriptionError{s.Name, err}
+			}
+			return nil
+		})
+	}
+	parts.Wait()
+	return errDone
+}
+
+// newRunner returns the runner of the hello's workflows; nil: it has none.
+func (c *conn) newRunner() (*workflows.Runner, error) {
+	h := c.hello
+	if len(h.Workflows) == 0 {
+		return nil, nil
+	}
+	code := make([]workflows.Defined, len(h.Workflows))
+	for i, w := range h.Workflows {
+		code[i] = foreign.Define(w, c).(workflows.Defined)
+	}
+	return workflows.NewRunner(workflows.Config{Name: h.Name, CacheSize: h.Runs, Steps: h.Steps, Grace: h.GraceMs.Duration(), Logger: c.logger()}, code...)
+}

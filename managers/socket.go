@@ -1,0 +1,165 @@
+package managers
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
+)
+
+// An SDK speaks the worker protocol on its socket to a host (docs/host-protocol.md). Each of its subscriptions
+// has a manager with one instance, which has no process. The ids of an instance's deliveries leave its index
+// as the remainder, so that an answer needs no other address.
+
+func init() { foreign.Join, foreign.DecodeEffects = joinSocket, decodeResultEffects }
+
+// socketMembers are the instances of one socket, by the index of their subscriptions.
+type socketMembers struct {
+	instances []*instance
+	lose      context.CancelFunc
+}
+
+func joinSocket(socket foreign.Socket) (foreign.Members, error) {
+	members := new(socketMembers)
+	var alive context.Context
+	alive, members.lose = context.WithCancel(context.Background()) // ended by Lose
+	for n, s := range socket.Subscriptions {
+		i, err := newSocketInstance(&socket, s)
+		if err != nil {
+			members.lose()
+			return nil, event.Errorf(event.CodeInvalid, "subscription %.200q: %s", s.Name, event.AsError(err).Message)
+		}
+		i.alive, i.reading = alive, alive
+		i.lastID, i.idStep = uint64(n), uint64(len(socket.Subscriptions))
+		members.instances = append(members.instances, i)
+	}
+	return members, nil
+}
+
+func newSocketInstance(socket *foreign.Socket, s foreign.Subscription) (*instance, error) {
+	hello := workerHello{Protocol: protocolVersion, Concurrency: s.Concurrency, Tunnels: s.Tunnels, Answers: s.Answers}
+	if err := hello.check(); err != nil {
+		return nil, err
+	}
+	m, err := New(s.Name, Config{
+		Subscription: event.Subscription{Version: s.Version}, Existing: true, Tunnels: s.Tunnels,
+		Timeout: s.TimeoutMs.Duration(), Grace: socket.Grace, Member: socket.Member, Logger: socket.Logger,
+	})
+	if err != nil {
+		return nil, err
+	}
+	p := newPool(m, Process{Command: []string{"socket"}, Instances: 1}, nil)
+	p.socket = socket
+	i := newInstance(p, 0)
+	i.tunnels = make(map[uint64]*workerTunnel) // so late answers are ignored, see isPastLocked
+	close(i.hello)
+	p.greeted(i, max(1, s.Concurrency), s.Tunnels, s.Answers)
+	return i, nil
+}
+
+// Run implements foreign.Members.
+func (s *socketMembers) Run(ctx context.Context, index int, cluster any) error {
+	c, ok := cluster.(Cluster)
+	if !ok {
+		return event.Errorf(event.CodeInvalid, "this host serves no subscriptions")
+	}
+	p := s.instances[index].pool
+	p.mu.Lock()
+	p.keys, _ = c.(KeyReader)
+	p.mu.Unlock()
+	r := &run{Manager: p.manager, pools: []*pool{p}, rest: p}
+	defer r.serving.begin(ctx, r.cfg.Grace)()
+	return r.ended(ctx, r.consume(ctx, c, event.Epoch{}))
+}
+
+// Take implements foreign.Members.
+func (s *socketMembers) Take(line []byte) error {
+	m, err := decodeMessage(line)
+	if err != nil {
+		return err
+	}
+	return s.instances[m.id()%uint64(len(s.instances))].accept(m, len(line)+1)
+}
+
+// id returns the id of a message that has one.
+func (m *workerMessage) id() uint64 {
+	for _, end := range []*workerEnd{m.Nak, m.Park, m.Skip} {
+		if end != nil {
+			return end.ID
+		}
+	}
+	switch {
+	case m.Ack != nil:
+		return m.Ack.ID
+	case m.Get != nil:
+		return m.Get.ID
+	}
+	id, _ := m.tunnelID()
+	return id
+}
+
+// Lose implements foreign.Members.
+func (s *socketMembers) Lose(why error) {
+	s.lose()
+	for _, i := range s.instances {
+		i.pool.retire(i)
+		i.drainTunnels()
+		i.mu.Lock()
+		i.failLocked(why)
+		i.mu.Unlock()
+	}
+}
+
+// deliverOnSocket is deliver for an SDK, which can be told to give up a single delivery.
+func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, error) {
+	socket := i.pool.socket
+	id, answers, err := i.expect(d.Attempt)
+	if err != nil {
+		return Effects{}, err
+	}
+	socket.Keep(len(d.Data))
+	defer socket.Keep(-len(d.Data))
+	m := newDeliver(id, d, timeLeft(ctx))
+	m.Deliver.Subscription = i.pool.subscription
+	_ = i.send(m) // if the connection has ended, Lose answers
+	var a answer
+	select {
+	case a = <-answers:
+	case <-ctx.Done():
+		i.mu.Lock()
+		delete(i.pending, id)
+		i.mu.Unlock()
+		if i.alive.Err() == nil {
+			_ = i.send(hostMessage{Abort: &abortMessage{ID: id}})
+		}
+		return Effects{}, fmt.Errorf("the handler did not answer: %w", ctx.Err())
+	}
+	switch {
+	case a.err != nil:
+		return Effects{}, a.err
+	case a.ack.Ops == nil:
+		return a.ack.effects(origin{source: i.pool.source, delivery: d})
+	case len(a.ack.Append)+len(a.ack.Put)+len(a.ack.Delete)+len(a.ack.Respond) > 0 || a.ack.HTTP != nil:
+		return Effects{}, errors.New("the ack has ops and other effects; give only one of the two")
+	}
+	return Effects{}, socket.AckWith(a.ack.Ops)
+}
+
+// decodeResultEffects reads the effects of a step's result as those of an ack.
+func decodeResultEffects(r *foreign.Result, source string) (any, error) {
+	var a workerAck
+	if err := errors.Join(decodeList(r.Append, &a.Append), decodeList(r.Put, &a.Put), decodeList(r.Delete, &a.Delete)); err != nil {
+		return nil, err
+	}
+	return a.tunnelEffects(origin{source: source, delivery: &Delivery{}})
+}
+
+func decodeList[T any](array json.RawMessage, into *[]T) error {
+	if len(array) == 0 {
+		return nil
+	}
+	return (*foreign.List[T])(into).UnmarshalJSON(array)
+}

@@ -1,0 +1,261 @@
+package workflows
+
+import (
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
+)
+
+// Foreign code is a workflow's code in another language, behind a socket (docs/host-protocol.md). Its
+// machine has no coroutines. Where Go code would run, the machine sends a turn, waits for the commands,
+// and makes each command's ordinary call. So histories, replay and limits are those of Go code.
+
+func init() { foreign.Define = defineForeign }
+
+func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
+	options := Options{
+		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
+	}
+	if len(w.Attributes) > 0 {
+		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
+	}
+	for name, typ := range w.Attributes {
+		options.Attributes[name] = AttributeType(typ)
+	}
+	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
+	d.err = d.check()
+	return d
+}
+
+// foreignCaller stands for the coroutine that makes the calls of foreign code. It never changes.
+var foreignCaller coroutine
+
+// foreignCode is a machine's side of a copy. It belongs to the machine.
+type foreignCode struct {
+	m     *machine
+	copy  foreign.Copy
+	scope scope // never canceled: the SDK decides what a cancel reaches
+
+	// What the next turn brings.
+	starts    bool
+	news      []news
+	shown     int // how many of m.unread the copy has
+	cancelled bool
+	marks     map[string]int // of the call that is replayed
+	events    int            // of the history, when the call began
+
+	awaits []string // names of signals
+	// opBytes and outBytes are about the memory of the open ops, and of the records in m.out.
+	opBytes, outBytes int
+
+	guesses *guesses // nil: no turns go ahead
+	trace   *trace   // nil: commands do not say their lines
+}
+
+// foreignTurn is the message turn, without its copy.
+type foreignTurn struct {
+	Now     int64            `json:"now"`
+	Events  int              `json:"events"`
+	Replay  bool             `json:"replay,omitempty"`
+	Marks   map[string]int   `json:"marks,omitempty"`
+	Start   *foreignStart    `json:"start,omitempty"`
+	Signals []SignalReceived `json:"signals,omitempty"`
+	News    []news           `json:"news,omitempty"`
+}
+
+type foreignStart struct {
+	Workflow     string          `json:"workflow"`
+	Version      uint32          `json:"version"`
+	ID           string          `json:"id"`
+	Seed         string          `json:"seed"`
+	Position     string          `json:"position"`
+	Input        json.RawMessage `json:"input,omitempty"`
+	Memo         json.RawMessage `json:"memo,omitempty"`
+	Parent       string          `json:"parent,omitempty"`
+	ScheduledFor int64           `json:"scheduledFor,omitempty"`
+	Trace        bool            `json:"trace,omitempty"`
+}
+
+// news is the end of an op, an update, or the run's cancel.
+type news struct {
+	Seq    uint64          `json:"seq,omitempty"`
+	Value  json.RawMessage `json:"value,omitempty"`
+	Error  *Error          `json:"error,omitempty"`
+	Update *UpdateReceived `json:"update,omitempty"`
+	Cancel *Note           `json:"cancel,omitempty"`
+}
+
+func newForeignCode(m *machine, copy foreign.Copy) *foreignCode {
+	return &foreignCode{m: m, copy: copy, scope: scope{m: m}}
+}
+
+// run lets the code run until it waits. An op that ends at once makes another turn.
+func (c *foreignCode) run() {
+	m := c.m
+	for !m.halted() {
+		t, ok := c.nextTurn()
+		if !ok {
+			return
+		}
+		if c.guesses != nil && c.guesses.of == c {
+			c.guesses.add(t)
+			return
+		}
+		if body := mustMarshal(t); !c.wentAhead(body) && m.halt == nil {
+			c.copy.Send("turn", body)
+		}
+		for more := true; more && m.halt == nil; {
+			more = c.obey(c.receive(), t.Replay)
+		}
+	}
+}
+
+// nextTurn takes all that has come for the code, and reports whether that is anything.
+func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
+	m := c.m
+	if m.cancelled && !c.cancelled {
+		c.cancelled, c.news = true, append(c.news, news{Cancel: &Note{Reason: m.root.err.Message}})
+	}
+	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects(), Signals: m.unread[c.shown:], News: c.news}
+	if t.Replay {
+		t.Marks = c.marks
+	}
+	if c.starts {
+		t.Start = &foreignStart{
+			Workflow: m.def.name, Version: m.def.version, ID: m.run.ID, Seed: m.begun.Seed, Position: strconv.FormatUint(uint64(m.position), 10),
+			Input: m.begun.Input, Memo: m.begun.Memo, Parent: m.begun.Parent, Trace: c.trace != nil,
+		}
+		if at := m.begun.ScheduledFor; !at.IsZero() {
+			t.Start.ScheduledFor = at.UnixMilli()
+		}
+		m.begun.Input = nil // the copy keeps it
+	}
+	c.starts, c.shown, c.news = false, len(m.unread), nil
+	return t, t.Start != nil || len(t.Signals)+len(t.News) > 0
+}
+
+// receive returns the copy's next answer. If there is none, it halts the machine and returns an empty one.
+func (c *foreignCode) receive() *foreign.Did {
+	d, err := c.copy.Receive()
+	switch {
+	case err != nil:
+		c.m.fail(&fault{reason: "worker lost", err: err})
+	case d.Stuck != nil:
+		c.crash(reasonStuck, ErrorTimeout, d.Stuck.Message, d.Stuck.Stack)
+	default:
+		return d
+	}
+	return &foreign.Did{}
+}
+
+func (c *foreignCode) crash(reason, typ, text, stack string) {
+	c.m.fail(&fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &Error{Type: typ, Message: cut(text, maxMessage)}})
+}
+
+// obey makes the calls of an answer, and reports whether more of the answer follows.
+func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
+	m := c.m
+	if len(m.out) == m.call.to {
+		c.outBytes = 0
+	}
+	records := len(m.out)
+	for i := 0; i < len(d.Do) && !m.halted(); i++ {
+		c.do(&d.Do[i], replay, d.Bytes/len(d.Do))
+	}
+	if len(m.out) > records {
+		c.outBytes += d.Bytes
+	}
+	c.awaits = slices.Clone(shownSignals(d.Awaits))
+	_, unread := m.unreceived()
+	if !c.copy.Keep(c.opBytes + c.outBytes + unread + len(m.begun.Memo)) {
+		c.crash(reasonPanic, ErrorTooLarge, "the run's open operations take too much of the host's memory; pass references instead of large values, or start fewer at a time", "")
+	}
+	return d.More
+}
+
+// watch tells the code of an op's end. bytes is about the op's memory.
+func (c *foreignCode) watch(o *op, bytes int) {
+	c.opBytes += bytes
+	c.trace.opened(o.seq)
+	o.then = func() {
+		c.opBytes -= bytes
+		if !o.canceled || o.kind == opStep || o.kind == opChild { // the SDK ends the others when it cancels them
+			c.news = append(c.news, newsOf(o))
+		}
+		if o.step != nil { // m.todo may keep the op for a while
+			o.result, o.step = nil, &stepCall{stepSpec: o.step.stepSpec}
+		}
+	}
+	if o.done {
+		o.then()
+	}
+}
+
+func newsOf(o *op) news {
+	n := news{Seq: o.seq, Value: o.result, Error: toError(o.err)}
+	if e, ok := o.value.(event.Recorded); ok {
+		n.Value = e.AppendJSON(nil)
+	}
+	if o.kind == opRequest && len(n.Value) > 0 && !isJSON(n.Value) {
+		n.Value, n.Error = nil, invalid("result of %s: is no JSON", o.name)
+	}
+	return n
+}
+
+func isJSON(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
+
+// look asks the code without changing it. The error is an *Error.
+func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMessage, error) {
+	if len(input) > 0 && !isJSON(input) {
+		return nil, invalid("input of %s %s: is no JSON", kind, name)
+	}
+	c.copy.Send("look", mustMarshal(struct {
+		Kind  string          `json:"kind"`
+		Name  string          `json:"name"`
+		Input json.RawMessage `json:"input,omitempty"`
+	}{kind, name, input}))
+	halted := c.m.halt
+	d := c.receive()
+	switch {
+	case c.m.halt != halted:
+		return nil, toError(c.m.halt.err)
+	case d.More:
+		c.crash(reasonPanic, ErrorPanic, "the SDK has split its answer to a look", "")
+		return nil, errors.New("the worker's answer is not in the protocol")
+	case d.Error != nil:
+		return nil, errorOf(d.Error)
+	}
+	return encode("result of "+kind+" "+name, valueOf(d.Value))
+}
+
+// errorOf returns the error that an SDK has sent, or left out.
+func errorOf(e *foreign.Error) *Error {
+	if e == nil {
+		return &Error{Type: anonymous}
+	}
+	made := &Error{Type: e.Type, Message: e.Message, Details: e.Details, Final: e.Final}
+	if made.Type == "" {
+		made.Type = anonymous
+	}
+	if string(made.Details) == "null" {
+		made.Details = nil
+	}
+	if made.Details != nil {
+		made.Details = mustMarshal(made.Details) // as large as in a history
+	}
+	return made.bounded()
+}
+
+// valueOf returns a value for encode, which makes no JSON of an absent one.
+func valueOf(raw json.RawMessage) any {
+	if len(raw) == 0 {
+		return struct{}{}
+	}
+	return raw
+}

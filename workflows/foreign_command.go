@@ -1,0 +1,203 @@
+package workflows
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
+)
+
+// do makes the call that Go code would have made. replay is as in the turn that the command answers,
+// and bytes about the command's memory.
+func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
+	defer func() {
+		if p := recover(); p != nil { // as for a call of Go code
+			c.crash(reasonPanic, ErrorPanic, fmt.Sprintf("command %s: %v", cut(do.Op, event.MaxNameBytes), p), "")
+		}
+	}()
+	c.trace.begin(do.At)
+	if o := c.open(do); o != nil {
+		c.watch(o, bytes)
+	} else if !c.end(do) {
+		c.change(do, replay)
+	}
+	if c.m.halt == nil {
+		c.trace.done()
+	}
+}
+
+// open begins the op of a command; nil: the command begins none.
+func (c *foreignCode) open(do *foreign.Command) *op {
+	ctx, value := Context{&c.scope}, valueOf(do.Value)
+	switch do.Op {
+	case "step":
+		step := foreignStep(c, do.Name, StepOptions{
+			Retry: retryOf(&do.Retry), ScheduleToStart: do.WaitMs.Duration(), StartToClose: do.TimeoutMs.Duration(),
+			ScheduleToClose: do.TotalMs.Duration(), Heartbeat: do.HeartbeatMs.Duration(),
+		})
+		return step.Start(ctx, value).o
+	case "timer":
+		return After(ctx, do.Ms.Duration()).o
+	case "request":
+		options := RequestOptions{Stream: do.Stream, Subject: do.Subject, Timeout: do.TimeoutMs.Duration(), Retry: retryOf(&do.Retry)}
+		return NewRequest[any, any](do.Name, options).Start(ctx, value).o
+	case "event":
+		match := Match{Type: do.Name, StreamPrefix: do.StreamPrefix, Values: do.Match, After: event.Position(do.After)}
+		if err := decodeOption("filter", do.Filter, &match.Filter); err != nil {
+			return c.refuse(opEvent, do.Name, err)
+		}
+		return NextEvent(ctx, match).o
+	case "child":
+		options := ChildOptions{
+			ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict), OnClose: ClosePolicy(do.OnClose),
+			Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(),
+		}
+		if len(do.Memo) > 0 && string(do.Memo) != "null" {
+			options.Memo = do.Memo
+		}
+		if err := decodeOption("attributes", do.Attributes, &options.Attributes); err != nil {
+			return c.refuse(opChild, do.Name, err)
+		}
+		return startChild[any](ctx, do.Name, value, options).o
+	}
+	return nil
+}
+
+// refuse numbers an op that fails at once.
+func (c *foreignCode) refuse(kind opKind, name string, err error) *op {
+	o := c.m.open(&c.scope, kind, name)
+	o.resolve(nil, err)
+	return o
+}
+
+// decodeOption decodes a filter or attributes, which take far more memory than their JSON.
+func decodeOption(what string, data json.RawMessage, into any) error {
+	if len(data) > 2*maxAttributes {
+		return tooLarge(what, len(data), 2*maxAttributes)
+	}
+	if err := decode(data, into); err != nil {
+		return undecodable(what, err)
+	}
+	return nil
+}
+
+func retryOf(r *foreign.Retry) Retry {
+	policy := Retry{
+		Attempts: max(0, r.Attempts), Initial: r.InitialMs.Duration(), Max: r.MaxMs.Duration(),
+		Factor: r.Factor, Jitter: r.Jitter, NonRetryable: r.NonRetryable,
+	}
+	if r.Pause {
+		policy.Exhausted = Pause
+	}
+	return policy
+}
+
+// end carries out a command that ends the code, and reports whether it is one.
+func (c *foreignCode) end(do *foreign.Command) bool {
+	m := c.m
+	var result json.RawMessage
+	var err error
+	var next *continued
+	switch do.Op {
+	case "return":
+		result, err = encode("result of workflow "+m.def.name, valueOf(do.Value))
+	case "fail":
+		err = errorOf(do.Error)
+	case "continue":
+		next = &continued{do.Value, do.Version}
+	case "crash":
+		if do.Signal == "" {
+			c.crash(reasonPanic, ErrorPanic, do.Message, do.Stack)
+			return true
+		}
+		e := invalid("%s", cut(do.Message, maxMessage))
+		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, cut(do.Signal, event.MaxNameBytes)}, err: e})
+		return true
+	default:
+		return false
+	}
+	m.answerOpenUpdates()
+	m.finish(result, err, next)
+	return true
+}
+
+// change carries out the remaining commands. It panics at an invalid one.
+func (c *foreignCode) change(do *foreign.Command, replay bool) {
+	m := c.m
+	switch do.Op {
+	case "cancel":
+		if o := m.ops[do.Seq]; o != nil && !o.canceled {
+			if do.Message == "" {
+				do.Message = "by the workflow's code"
+			}
+			o.cancel(canceled(note(do.Message)))
+		}
+	case "clock":
+		m.time()
+	case "peek":
+		m.signals()
+	case "take":
+		if _, ok, _ := (Channel[json.RawMessage]{m, do.Name}).take(); !ok {
+			panic(fmt.Sprintf("the run has no signal %.200q", do.Name))
+		}
+		c.shown--
+	case "version":
+		c.version(do, replay)
+	case "upsert":
+		var attributes map[string]any
+		if err := decodeOption("attributes", do.Attributes, &attributes); err != nil {
+			panic(err)
+		}
+		Upsert(Context{&c.scope}, attributes)
+	case "answer":
+		c.answer(do)
+	case "drain":
+		m.drainsUpdates = true
+	case "undo":
+		m.undoing = true
+	default:
+		panic("this host does not know it; upgrade edri")
+	}
+}
+
+// version records the version that the SDK has chosen from the turn's marks, unless the run passed this
+// point before the code had the change.
+func (c *foreignCode) version(do *foreign.Command, replay bool) {
+	if err := event.CheckName("change", do.Name); err != nil {
+		panic(err)
+	}
+	if _, marked := c.marks[do.Name]; marked || !replay {
+		c.m.emit(KindVersionMarked, mustMarshal(VersionRecord{do.Name, do.Is}), nil)
+	}
+	if c.m.halt == nil {
+		c.m.checkVersion(do.Name, do.Is, do.Min, do.Max)
+	}
+}
+
+// marksOf returns the versions among the records of a call.
+func marksOf(records []recorded) (marks map[string]int) {
+	for _, r := range records {
+		var v VersionRecord
+		if r.kind == KindVersionMarked && decode(r.data, &v) == nil {
+			if marks == nil {
+				marks = map[string]int{}
+			}
+			marks[v.Change] = v.Version
+		}
+	}
+	return marks
+}
+
+func (c *foreignCode) answer(do *foreign.Command) {
+	if !slices.Contains(c.m.openUpdates, do.ID) {
+		panic(fmt.Sprintf("the run has no open update %.200q", do.ID))
+	}
+	if do.Error != nil {
+		c.m.answer(do.ID, nil, errorOf(do.Error))
+		return
+	}
+	result, err := encode("result of update "+do.ID, valueOf(do.Value))
+	c.m.answer(do.ID, result, toError(err))
+}

@@ -1,0 +1,217 @@
+package workflows
+
+import (
+	"iter"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+)
+
+// guesses are the turns that a history is likely to make. A second machine makes them, the shadow. It has
+// no code: it opens an op when the history shows the op's end.
+type guesses struct {
+	real *foreignCode
+	of   *foreignCode // the shadow's; nil until there is a call to guess
+	tape tape
+	// open are the timers, requests and waits for events that the history has not ended.
+	open map[uint64]opKind
+	// position is that of the history's first event, and large is set once the history is.
+	position event.Position
+	large    func()
+
+	planned   []foreignTurn // not sent yet
+	sent      [][]byte      // and not made by the machine yet
+	sentBytes int
+	right     int // turns that the machine has made as they were guessed
+	limit     int // turns that may still be sent; negative: all
+}
+
+func newGuesses(real *foreignCode, limit int) *guesses { return &guesses{real: real, limit: limit} }
+
+// readAhead returns the same history, of which it has read some more.
+func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[event.Recorded, error] {
+	return func(yield func(event.Recorded, error) bool) {
+		var queue []event.Recorded
+		queued, read := 0, 0
+		for e, err := range history {
+			if err != nil {
+				yield(e, err)
+				return
+			}
+			if read += len(e.Data); read > aheadBytes && g.large == nil {
+				g.large = g.real.copy.Replaying()
+			}
+			g.read(&e)
+			for queue, queued = append(queue, e), queued+len(e.Data); len(queue) > aheadEvents || queued > aheadBytes; {
+				first := queue[0]
+				queue[0], queue, queued = event.Recorded{}, queue[1:], queued-len(first.Data)
+				if !yield(first, nil) {
+					return
+				}
+			}
+		}
+		g.guess(len(g.tape.calls) - 1) // the last call may be new
+		for _, e := range queue {
+			if !yield(e, nil) {
+				return
+			}
+		}
+	}
+}
+
+// end is called after the replay.
+func (g *guesses) end() {
+	if g.large != nil {
+		g.large()
+	}
+}
+
+// read takes the next event, as replayHistory does.
+func (g *guesses) read(e *event.Recorded) {
+	kind, ok := strings.CutPrefix(e.Type, HistoryPrefix)
+	if !ok || g.limit == 0 {
+		return
+	}
+	if m := g.real.m; kind == KindStarted && g.position == 0 {
+		if g.position = e.Position; m.run.ID == "" {
+			m.run.ID = strings.TrimPrefix(e.Stream, HistoryStream(""))
+		}
+	}
+	t, r := &g.tape, recorded{kind: kind, data: e.Data, time: e.Time, revision: e.Revision}
+	switch classOf(kind) {
+	case classAsked:
+		t.ask(r)
+	case classCall:
+		_ = t.join(r) // the machine reports it
+	case classInput:
+		if t.isFull(kind) {
+			g.guess(len(t.calls))
+			t.clear()
+		}
+		t.shorten(tapeBytes/2, func(calls int, _ recorded) bool { g.guess(calls); return true })
+		t.input(r)
+	}
+}
+
+// guess makes the turns of the tape's first calls.
+func (g *guesses) guess(calls int) {
+	if calls <= 0 || g.limit == 0 {
+		return
+	}
+	if g.of == nil {
+		real := g.real.m
+		shadow := &machine{def: real.def, run: real.run, co: newCoroutines(0), ops: map[uint64]*op{}, position: g.position, seq: math.MaxUint64}
+		shadow.root, shadow.code = &scope{m: shadow}, newForeignCode(shadow, nil)
+		g.of, g.open = shadow.code, map[uint64]opKind{}
+		g.of.guesses, g.of.trace = g, g.real.trace.anew()
+	}
+	m, t := g.of.m, &g.tape
+	for i := 0; i < calls && m.halt == nil; i++ {
+		input, asked := t.begins(i)
+		call := &t.calls[i]
+		records := t.asked[asked:call.asked]
+		m.call.at, m.call.notes, g.of.marks = call.at, call.notes, marksOf(records)
+		for _, r := range t.inputs[input:call.inputs] {
+			m.give(g.prepare(r, records))
+		}
+		m.time()
+		m.events += len(records)
+		m.callCode()
+		m.unread, m.openUpdates, m.todo, g.of.shown = nil, nil, nil, 0
+		for _, r := range records {
+			g.note(r)
+		}
+	}
+}
+
+// prepare returns an input for the shadow, and opens the op that it ends. records are those of its call.
+// In the place of an input that the code does not hear of, it returns one that changes nothing.
+func (g *guesses) prepare(r recorded, records []recorded) input {
+	in := input{kind: r.kind, time: r.time, data: r.data, at: r.revision}
+	silent, undone := input{kind: KindRetryRequested, time: r.time}, g.real.m.replay.undone[r.revision]
+	switch r.kind {
+	case KindStarted, KindSignal, KindUpdate, KindCancelRequested:
+		return in
+	case KindStepCompleted, KindStepFailed, KindStepResolved:
+		var step StepRecord
+		if decode(r.data, &step) != nil || step.RetryIn != "" || step.Blocks || undone || step.Seq == 0 {
+			return silent
+		}
+		if r.kind != KindStepResolved {
+			in.step = &step
+		}
+		g.expect(opStep, step.Seq, step.Name)
+		return in
+	case KindWorkerLost:
+		if !undone {
+			return in // it ends the steps that run at most once
+		}
+	case KindChildCompleted, KindChildFailed:
+		g.expect(opChild, identityOf(r.data).Seq, "")
+		return in
+	case KindTimerFired, KindEvent, KindResponse, KindRequestExpired:
+		seq := identityOf(r.data).Seq
+		kind, open := g.open[seq]
+		again := func(r recorded) bool { return r.kind == KindTimerSet && identityOf(r.data).Seq == seq }
+		if open && (kind != opRequest || r.kind != KindTimerFired && !slices.ContainsFunc(records, again)) {
+			delete(g.open, seq)
+			g.expect(kind, seq, "")
+			return in
+		}
+	}
+	return silent
+}
+
+// The ops of a shadow have one attempt.
+var (
+	shadowStep    = &stepCall{stepSpec: &stepSpec{options: StepOptions{Retry: Retry{Attempts: 1}}}}
+	shadowRequest = &requestCall{options: RequestOptions{Retry: Retry{Attempts: 1}}}
+)
+
+func (g *guesses) expect(kind opKind, seq uint64, name string) {
+	m := g.of.m
+	o := &op{m: m, scope: &g.of.scope, kind: kind, seq: seq, name: name, attempt: 1, step: shadowStep, request: shadowRequest}
+	o.then = func() { g.of.news = append(g.of.news, newsOf(o)) }
+	m.ops[seq] = o
+}
+
+// note takes a record that the code has asked for.
+func (g *guesses) note(r recorded) {
+	id := identityOf(r.data)
+	switch _, open := g.open[id.Seq]; r.kind {
+	case KindStepStarted:
+		g.expect(opStep, id.Seq, id.Name)
+	case KindTimerSet:
+		if !open { // else it is the wait before a request's next attempt
+			g.open[id.Seq] = opTimer
+		}
+	case KindRequestSent:
+		g.open[id.Seq] = opRequest
+	case KindEventAwaited:
+		g.open[id.Seq] = opEvent
+	case KindTimerCanceled, KindRequestDropped, KindEventDropped:
+		delete(g.open, id.Seq)
+	}
+}
+
+// add takes a turn of the shadow.
+func (g *guesses) add(t foreignTurn) { g.planned = append(g.planned, t) }
+
+// send sends more turns ahead, once half of those before are used.
+func (g *guesses) send() {
+	if len(g.sent) > aheadEvents/2 || g.sentBytes > aheadBytes/2 {
+		return
+	}
+	for len(g.planned) > 0 && g.limit != 0 && len(g.sent) < aheadEvents && g.sentBytes < aheadBytes {
+		body := mustMarshal(&g.planned[0])
+		g.planned[0], g.planned = foreignTurn{}, g.planned[1:]
+		g.sent, g.sentBytes = append(g.sent, body), g.sentBytes+len(body)
+		g.limit--
+		g.real.copy.Send("turn", body)
+	}
+	if g.limit == 0 {
+		g.planned = nil
+	}
+}

@@ -1,0 +1,173 @@
+package workflows
+
+import (
+	"bytes"
+	"errors"
+	"iter"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// A replay of foreign code would cost one round trip for each turn. So the turns are guessed from the
+// history (foreign_guess.go) and sent ahead. The machine still makes each turn itself. If one differs from
+// its guess, the replay begins again with a new copy, and only the right turns go ahead. So guesses affect
+// only speed.
+
+const (
+	// aheadEvents and aheadBytes bound how far the history is read ahead of the machine, and the turns
+	// that wait for their answers.
+	aheadEvents = 4096
+	aheadBytes  = 2 << 20
+	// tapeBytes is the size at which a replay plays the first half of its tape, because it keeps too much.
+	// The inputs of one call are far smaller than the other half.
+	tapeBytes = 32 << 20
+)
+
+var errWrongGuess = errors.New("a turn differs from its guess")
+
+// replay is replayAll for foreign code. It may replace the machine's state and its code.
+func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.Time) error {
+	m := c.m
+	var diverged *fault
+	for limit := -1; ; {
+		g := newGuesses(c, limit)
+		c.guesses = g
+		err := m.replayHistory(g.readAhead(history), now)
+		g.end()
+		c.guesses = nil
+		var t *trace
+		switch {
+		case err != nil:
+			return err
+		case m.halt != nil && m.halt.err == errWrongGuess, m.halt == nil && len(g.sent) > 0:
+			if t = c.trace.anew(); limit < 0 {
+				limit = g.right
+			} else {
+				limit = 0 // the code does not repeat itself
+			}
+		case diverged != nil:
+			m.halt = c.trace.explain(m.halt, diverged)
+			return nil
+		case m.halt != nil && m.halt.reason == reasonDivergence:
+			diverged, t, limit = m.halt, new(trace), g.right
+		default:
+			return nil
+		}
+		c = c.restart()
+		c.trace = t
+	}
+}
+
+// restart makes the machine as it was before its replay, with a new copy.
+func (c *foreignCode) restart() *foreignCode {
+	m := c.m
+	c.copy.Drop()
+	*m = machine{def: m.def, run: m.run, co: newCoroutines(0), ops: make(map[uint64]*op), replay: replay{undone: m.replay.undone}}
+	m.root = &scope{m: m}
+	m.code = newForeignCode(m, m.def.worker.Open())
+	return m.code
+}
+
+// wentAhead reports whether a turn has been sent as a guess. It halts the machine if another one was.
+func (c *foreignCode) wentAhead(body []byte) bool {
+	g := c.guesses
+	if g == nil {
+		return false
+	}
+	if g.send(); len(g.sent) == 0 {
+		g.limit = 0 // the guesses lag behind, or have ended
+		return false
+	}
+	if !bytes.Equal(body, g.sent[0]) {
+		c.m.fail(&fault{err: errWrongGuess})
+		return false
+	}
+	g.sentBytes -= len(body)
+	g.sent[0], g.sent = nil, g.sent[1:]
+	g.right++
+	return true
+}
+
+// trace has the lines of the user's code that made the commands. A nil trace notes nothing.
+type trace struct {
+	current, last string // of the command that is being carried out, and of the last one
+	ops           map[uint64]string
+}
+
+func (t *trace) anew() *trace {
+	if t == nil {
+		return nil
+	}
+	return new(trace)
+}
+
+func (t *trace) begin(at string) {
+	if t != nil {
+		t.current = cut(at, event.MaxNameBytes)
+	}
+}
+
+func (t *trace) opened(seq uint64) {
+	if t == nil || len(t.ops) >= maxAskedEvents {
+		return
+	}
+	if t.ops == nil {
+		t.ops = map[uint64]string{}
+	}
+	t.ops[seq] = t.current
+}
+
+func (t *trace) done() {
+	if t != nil && t.current != "" {
+		t.last, t.current = t.current, ""
+	}
+}
+
+// explain adds the line to the divergence of a traced replay. If that replay has not diverged, the code
+// is not deterministic, and the first fault holds.
+func (t *trace) explain(again, first *fault) *fault {
+	if again == nil || again.reason != reasonDivergence {
+		return first
+	}
+	d := again.details.(*Divergence)
+	switch at := t.ops[d.Seq]; {
+	case t.current != "":
+		d.Asked += " at " + t.current
+	case at != "" && d.Asked != describe("", nil):
+		d.Asked += " at " + at
+	case t.last != "":
+		d.Asked += " after " + t.last
+	}
+	return again
+}
+
+// shorten has the first half of a large tape played, and removes it. play reports whether the replay
+// goes on, and so does shorten.
+func (t *tape) shorten(most int, play func(calls int, next recorded) bool) bool {
+	if t.bytes < most {
+		return true
+	}
+	n, played := 0, 0
+	for n < len(t.calls)-1 && (played < t.bytes/2 || t.isReset(n)) {
+		begin, _ := t.begins(n)
+		for _, r := range t.inputs[begin:t.calls[n].inputs] {
+			played += len(r.data)
+		}
+		n++
+	}
+	if n == 0 || t.isReset(n) {
+		return true
+	}
+	inputs, asked := t.begins(n)
+	if !play(n, t.inputs[inputs]) {
+		return false
+	}
+	clear(t.inputs[:inputs])
+	t.inputs, t.asked, t.calls, t.bytes = t.inputs[inputs:], t.asked[asked:], t.calls[n:], t.bytes-played
+	for i := range t.calls {
+		t.calls[i].inputs -= inputs
+		t.calls[i].asked -= asked
+	}
+	return true
+}

@@ -1,0 +1,93 @@
+package workflows
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/managers"
+)
+
+// foreignStep returns a step whose function the SDK has.
+func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any] {
+	return Step[any, any]{&stepSpec{
+		name: name, options: options, err: event.CheckName("step", name), call: attemptForeign,
+		check: func(result json.RawMessage) error {
+			_, err := c.look("result", name, result)
+			return err
+		},
+	}}
+}
+
+// attemptForeign stands for the function of a foreign step.
+func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
+	t := taskOf(ctx)
+	a := t.foreign
+	a.Name, a.EffectID, a.Input, a.Heartbeat = t.step.name, EffectID(ctx), input, t.before
+	a.Why = func() string { return whyCanceled(context.Cause(ctx)) }
+	a.Beat = func(details json.RawMessage) {
+		if string(details) == "null" {
+			details = nil
+		}
+		_ = Heartbeat(ctx, valueOf(details)) // the SDK tells its code of details that are too large
+	}
+	r, err := t.r.foreign.Attempt(ctx, a)
+	switch {
+	case err != nil:
+		return nil, err
+	case r.Error != nil && r.Error.Type == ErrorCanceled && ctx.Err() != nil:
+		return nil, ctx.Err()
+	case r.Error != nil:
+		return nil, errorOf(r.Error)
+	case len(r.Append)+len(r.Put)+len(r.Delete) > 0:
+		effects, err := foreign.DecodeEffects(r, sourceOf(t.r.run.Type))
+		if err != nil {
+			return nil, invalid("effects: %v", err)
+		}
+		t.effects = effects.(managers.Effects)
+	}
+	return encode("result of step "+t.step.name, valueOf(r.Value))
+}
+
+func whyCanceled(cause error) string {
+	switch {
+	case errors.As(cause, new(timeoutError)):
+		return foreign.Timeout
+	case errors.Is(cause, errStepCanceled):
+		return foreign.Canceled
+	case errors.Is(cause, errShutdown):
+		return foreign.Shutdown
+	}
+	return foreign.Gone
+}
+
+// attach goes on with an attempt that the SDK has from another host, and reports whether there is one.
+func (r *live) attach(o *op) bool {
+	if r.foreign == nil {
+		return false
+	}
+	a := &foreign.Attempt{Seq: o.seq, Number: o.attempt}
+	age, ok := r.foreign.Claim(a)
+	if !ok {
+		return false
+	}
+	t := r.newTask(o)
+	t.foreign, t.attached, t.age = a, true, age
+	t.state.Store(taskBegun)
+	if o.canceled {
+		t.cancel(errStepCanceled)
+	}
+	r.start(t)
+	return true
+}
+
+// forgetBatch lets the SDK forget the results that were fed: they are committed, or nobody waits for them.
+func (r *live) forgetBatch() {
+	for i := 0; r.foreign != nil && i < len(r.batch); i++ {
+		if res := r.batch[i].result; res != nil && res.foreign != nil {
+			r.foreign.Forget(res.foreign)
+		}
+	}
+}
