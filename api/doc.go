@@ -17,6 +17,7 @@
 //	Access         roles, tokens and revoked keys
 //	Cluster        status, members, retention and erasure
 //	Admin          backups
+//	Inspect        the caller's identity, rates, counts of runs, and stories of events
 //
 // The other routes are:
 //

@@ -15,9 +15,6 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// maxIndent is how many levels of a story are indented. A long chain would leave the screen.
-const maxIndent = 16
-
 func (a *app) eventsStoryCommand() *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
@@ -72,10 +69,7 @@ func renderStory(s client.Story, chosen event.Position, all bool) []byte {
 		if l.Note != "" {
 			text += "  " + l.Note
 		}
-		if depth > maxIndent && l.Event != nil {
-			text += fmt.Sprintf("  (caused by %d)", l.Event.Parent)
-		}
-		fmt.Fprintf(&out, "%c %10s  %10s  %s%s\n", mark, position, l.After, strings.Repeat("  ", min(depth, maxIndent)), printable(text))
+		fmt.Fprintf(&out, "%c %10s  %10s  %s%s\n", mark, position, l.After, strings.Repeat("  ", depth), printable(text))
 		for _, child := range l.Children {
 			write(child, depth+1)
 		}

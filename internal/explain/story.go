@@ -11,6 +11,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
+// maxStoryDepth is how many levels of events a tree has. Deeper events stand in the last level, and name their cause.
+const maxStoryDepth = 10
+
 // StoryLine is one line of a story's tree: an event, or a subscription that has not handled the event above it.
 type StoryLine struct {
 	// Event is nil in the line of a subscription.
@@ -25,6 +28,9 @@ type StoryLine struct {
 	// After is the time since the chosen event, with a sign; empty if it is not known.
 	After    string
 	Children []*StoryLine
+
+	parent *StoryLine
+	depth  int
 }
 
 // TellStory returns the tree of a story. Unless all is true, it leaves out the bookkeeping of runs from
@@ -50,6 +56,10 @@ func TellStory(s client.Story, chosen event.Position, all bool) *StoryLine {
 			line := eventLine(e)
 			line.Chosen, line.After = e.Position == chosen, signed(e.Stamp.Sub(at))
 			parent := cmp.Or(lines[e.Parent], lines[0])
+			if parent.depth == maxStoryDepth {
+				parent, line.Note = parent.parent, strings.TrimPrefix(fmt.Sprintf("%s, caused by %d", line.Note, e.Parent), ", ")
+			}
+			line.parent, line.depth = parent, parent.depth+1
 			lines[e.Position], parent.Children = line, append(parent.Children, line)
 		}
 	}

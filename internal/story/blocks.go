@@ -11,16 +11,24 @@ import (
 // blockSize is how many positions are read at a time where no index helps.
 const blockSize = 256
 
+// Ids are compared by hashes of 63 bits with a random seed, so no two of a window are alike.
 var seed = maphash.MakeSeed()
 
-// block has what links the events of blockSize positions without a correlation id.
+// block has what links the events of blockSize positions.
 type block struct {
-	// ids are the hashes of the ids of all events that have no correlation id; 0: another event.
-	ids [blockSize]uint64
-	// caused are the events with edricause. loose are the events with only a causationid.
+	// The hashes of the events' ids and correlation ids; 0: there is none.
+	ids, correlations [blockSize]uint64
+	// caused are the events with edricause. loose are the other events with a causationid.
 	caused []Event
 	loose  []*entry
 	taken  bool // by the search for consequences
+}
+
+func hashOf(text []byte) uint64 {
+	if len(text) == 0 {
+		return 0
+	}
+	return maphash.Bytes(seed, text) | 1
 }
 
 // block returns the block with a position. It is empty if the search has reached its bounds.
@@ -35,15 +43,16 @@ func (s *search) block(p event.Position) (*block, error) {
 	}
 	s.blocks[first] = b
 	return b, s.each(log.Query{From: first, To: first + blockSize - 1}, func(r *log.Record) (bool, error) {
+		h, err := event.ScanHeader(r.Event)
+		if err != nil {
+			return false, err
+		}
+		b.ids[r.Position-first], b.correlations[r.Position-first] = hashOf(h.ID), hashOf(h.Correlation)
 		if r.Cause != 0 {
 			b.caused = append(b.caused, Event{Position: r.Position, Parent: r.Cause})
+			return true, nil
 		}
-		h, err := event.ScanHeader(r.Event)
-		if err != nil || len(h.Correlation) > 0 {
-			return true, err
-		}
-		b.ids[r.Position-first] = maphash.Bytes(seed, h.ID) | 1
-		if _, has := h.Attribute(event.AttrCausation); !has || r.Cause != 0 {
+		if _, has := h.Attribute(event.AttrCausation); !has || !s.spend(0, 1) {
 			return true, nil
 		}
 		e, err := s.entryOf(r)
@@ -52,23 +61,21 @@ func (s *search) block(p event.Position) (*block, error) {
 	})
 }
 
-// withID returns the last event with an id and no correlation id, in the window before a position; 0: none.
-func (s *search) withID(id string, before event.Position) (event.Position, error) {
-	want := maphash.String(seed, id) | 1
-	for p := before - 1; p > 0 && p+window >= before; p -= p%blockSize + 1 {
-		b, err := s.block(p)
+// withID returns the last event with an id in the window before a position, and the hash of its correlation
+// id; 0: there is none.
+func (s *search) withID(id string, before event.Position) (found event.Position, correlation uint64, err error) {
+	want := hashOf([]byte(id))
+	for end := before; end > 1 && end+window > before; end = end - 1 - (end-1)%blockSize {
+		b, err := s.block(end - 1)
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
-		first := p - p%blockSize
-		for i, have := range slices.Backward(b.ids[:p-first+1]) {
-			if have == want { // 63 bits with a random seed: no two ids of a window are alike
-				return first + event.Position(i), nil
+		last := (end - 1) % blockSize
+		for i, have := range slices.Backward(b.ids[:last+1]) {
+			if have == want {
+				return end - 1 - last + event.Position(i), b.correlations[i], nil
 			}
 		}
-		if first == 0 {
-			break
-		}
 	}
-	return 0, nil
+	return 0, 0, nil
 }

@@ -41,9 +41,9 @@ func (s *search) causeOf(e *entry, linked map[event.Position]*entry) (event.Posi
 		return e.cause, nil
 	case e.child:
 		return s.starter(e)
-	case e.correlation == "" && e.causation != "":
-		return s.withID(e.causation, e.position)
-	case e.correlation == "", e.kind == workflows.KindStarted && e.before == 0:
+	case e.correlation == "":
+		return s.nearby(e)
+	case e.kind == workflows.KindStarted && e.before == 0:
 		return 0, nil
 	}
 	if may, err := s.mayBeCaused(e); !may || err != nil {
@@ -63,10 +63,36 @@ func (s *search) causeOf(e *entry, linked map[event.Position]*entry) (event.Posi
 	if own := linked[e.position]; own != nil && own.cause != 0 {
 		return own.cause, nil
 	}
+	if cause, err := s.nearby(e); cause != 0 || err != nil || !e.wantsRoot() {
+		return cause, err
+	}
+	return s.rootOf(e, linked)
+}
+
+// nearby returns the event that a causationid names, if it stands shortly before.
+func (s *search) nearby(e *entry) (event.Position, error) {
 	if e.causation == "" {
 		return 0, nil
 	}
-	return s.rootOf(e, linked)
+	cause, _, err := s.withID(e.causation, e.position)
+	return cause, err
+}
+
+// rootOf returns the event without a correlation id whose id is the correlation id of e. It stands shortly
+// before e, or before the first event of the correlation.
+func (s *search) rootOf(e *entry, linked map[event.Position]*entry) (event.Position, error) {
+	first := e.position
+	for p, other := range linked {
+		if other.correlation == e.correlation {
+			first = min(first, p)
+		}
+	}
+	for _, before := range []event.Position{e.position, first} {
+		if root, correlation, err := s.withID(e.correlation, before); root != 0 && correlation == 0 || err != nil {
+			return root, err
+		}
+	}
+	return 0, nil
 }
 
 // mayBeCaused spares most events the read of their correlation: without a causationid, only a run can have
@@ -77,25 +103,6 @@ func (s *search) mayBeCaused(e *entry) (bool, error) {
 	}
 	before, err := s.get(e.position - 1)
 	return before != nil && before.stamp == e.stamp && before.correlation == e.correlation, err
-}
-
-// rootOf returns the cause of an event if that has no correlation id. It stands shortly before the
-// event, or before the first event of the correlation.
-func (s *search) rootOf(e *entry, linked map[event.Position]*entry) (event.Position, error) {
-	if !e.wantsRoot() {
-		return 0, nil
-	}
-	first := e.position
-	for p, other := range linked {
-		if other.correlation == e.correlation {
-			first = min(first, p)
-		}
-	}
-	root, err := s.withID(e.correlation, e.position)
-	if root != 0 || err != nil {
-		return root, err
-	}
-	return s.withID(e.correlation, first)
 }
 
 // childWithin is how far a child's first event is from its parent's child.started. The end of an earlier

@@ -16,7 +16,8 @@ type follower struct {
 	// waiting has the events whose causes are not in the story so far, by their causes.
 	waiting map[event.Position][]event.Position
 	entries map[event.Position]*entry
-	keys    map[string]bool // the correlations that were read
+	linked  map[event.Position]*entry // see causeOf
+	keys    map[string]bool           // the correlations that were read
 }
 
 // consequences adds all that followed from the chosen event.
@@ -24,6 +25,7 @@ func (s *search) consequences(chosen *entry) error {
 	f := &follower{
 		search: s, steps: map[event.Position]int{s.chosen: 0}, queue: []Event{{Position: s.chosen}},
 		waiting: map[event.Position][]event.Position{}, entries: map[event.Position]*entry{s.chosen: chosen}, keys: map[string]bool{},
+		linked: map[event.Position]*entry{},
 	}
 	for ; len(f.queue) > 0; f.queue = f.queue[1:] {
 		next := f.queue[0]
@@ -121,7 +123,12 @@ func (f *follower) correlation(e *entry) error {
 		if e.correlation == "" && next.position > e.position {
 			l.root = e.position
 		}
-		l.add(next)
+		if l.add(next); l.root != 0 && next.cause == l.root && next.causation != "" && next.causation != key { // only a fallback
+			if next.cause, err = f.nearby(next); err != nil {
+				return err
+			}
+			next.cause = cmp.Or(next.cause, l.root)
+		}
 		f.entries[next.position] = next
 		f.link(next.cause, next.position)
 		if next.also != 0 && next.cause < f.chosen {
@@ -161,15 +168,31 @@ func (f *follower) positions(from, to event.Position) error {
 			f.link(e.Parent, e.Position)
 		}
 		for _, e := range b.loose {
-			if e.position <= f.chosen {
-				continue
-			}
-			cause, err := f.withID(e.causation, e.position)
-			if err != nil {
+			if err := f.linkLoose(e); err != nil {
 				return err
 			}
-			f.link(cause, e.position)
 		}
 	}
+	return nil
+}
+
+// linkLoose links an event whose causationid names an event of another correlation.
+func (f *follower) linkLoose(e *entry) error {
+	if e.position <= f.chosen || !f.spend(lookupCost, 0) {
+		return nil
+	}
+	cause, correlation, err := f.withID(e.causation, e.position)
+	switch own := hashOf([]byte(e.correlation)); {
+	case err != nil || cause < f.chosen:
+		return err
+	case own == 0:
+	case own == correlation, correlation == 0 && e.causation == e.correlation:
+		return nil // its correlation links it
+	default: // an event of its own correlation may have the same id
+		if cause, err = f.causeOf(e, f.linked); err != nil {
+			return err
+		}
+	}
+	f.link(cause, e.position)
 	return nil
 }

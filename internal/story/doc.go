@@ -12,8 +12,8 @@
 //	other event of a run's history      the first event of its run; also the response or the awaited
 //	                                    event that it records, if the run is not in the story
 //	request or effect of a run          the request.sent or step.completed in the same commit
-//	has causationid                     the last earlier event with that id and the same correlation id, or
-//	                                    without one; a copy from a link falls back on the event whose id is
+//	has causationid                     the last earlier event with that id and the same correlation id, else
+//	                                    with any; a copy from a link falls back on the event whose id is
 //	                                    its correlation id
 //
 // # Search

@@ -122,8 +122,8 @@ func (h *history) draw(t *rapid.T) {
 			h.joined(stream, h.inherited(cause), cause)
 		}
 	case 5:
-		if h.events[cause].correlation == "" {
-			h.joined(stream, "", cause)
+		if !strings.Contains(h.events[cause].id, "/") { // its producer does not pass the correlation id on
+			h.joined(stream, rapid.SampledFrom([]string{"", own}).Draw(t, "correlation"), cause)
 		}
 	case 6: // it only shares the correlation
 		h.add(made{stream: stream, correlation: h.inherited(cause)}, nil)
@@ -263,6 +263,21 @@ func TestFarConsequencesAreFoundByCorrelationAndBySettlement(t *testing.T) {
 	s, err := Of(t.Context(), Source{Journal: v, Settled: func(*log.Record) ([]event.Position, error) { return []event.Position{alone - 1}, nil }}, root)
 	if err != nil || len(s.Events) != 4 || s.Events[3].Position != alone {
 		t.Errorf("with the settlement, the story is %v, %v", edges(s), err)
+	}
+}
+
+func TestEventsWithTheSameIDStayInTheirCorrelations(t *testing.T) {
+	t.Parallel()
+	h := newHistory(t, t.TempDir())
+	defer h.journal.Close()
+	first, second := h.add(made{stream: "a", id: "1", correlation: "x"}, nil), h.add(made{stream: "b", id: "1", correlation: "y"}, nil)
+	h.joined("a", "x", first)
+	h.joined("b", "y", second)
+	for p := event.Position(1); p <= 4; p++ {
+		s, err := h.tell(p, nil)
+		if want := h.want(p, func(string) bool { return false }); err != nil || !reflect.DeepEqual(edges(s), want) {
+			t.Errorf("story of %d is %v, %v; want %v", p, edges(s), err, want)
+		}
 	}
 }
 
