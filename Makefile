@@ -52,6 +52,11 @@ test: ## Run all tests (about 10 minutes on two cores)
 	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 25m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 5m ./...); done
 
+.PHONY: axe
+axe: ## Install axe, with which make test checks the console's accessibility (needs npm)
+	mkdir -p $(BIN)/.axe && cp .ci/axe/package*.json $(BIN)/.axe
+	npm ci --prefix $(BIN)/.axe --ignore-scripts --no-audit --no-fund
+
 .PHONY: race
 race: ## Run all tests with the race detector (needs a C compiler)
 	CGO_ENABLED=1 $(GO) test -race -timeout 40m ./...

@@ -73,6 +73,16 @@ func (c *Client) Streams(ctx context.Context, prefix string) iter.Seq2[Stream, e
 	}
 }
 
+// StreamPage returns the streams whose names begin with prefix and sort after a name, at most limit
+// of them, and whether more follow. limit is at most 10,000; 0 means 1,000.
+func (c *Client) StreamPage(ctx context.Context, prefix, after string, limit uint32) (streams []Stream, more bool, err error) {
+	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{Prefix: prefix, After: after, Limit: limit})
+	for _, s := range page.GetStreams() {
+		streams = append(streams, newStream(s))
+	}
+	return streams, page.GetMore(), err
+}
+
 // Stream returns one stream, or not_found.
 func (c *Client) Stream(ctx context.Context, name string, o ReadOptions) (Stream, error) {
 	if err := event.CheckStream("stream", name); err != nil {

@@ -61,7 +61,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	if s.socket, err = listenLocally(s.cfg.DataDir); err != nil {
 		s.logger.Warn("this node is not reached over a socket", "error", err)
 	}
-	s.http = api.NewServer(api.GuardHosts(hosts, api.Identify(s.rights, refusals, withAdmin(handler))),
+	s.http = api.NewServer(api.GuardHosts(hosts, s.withConsole(api.Identify(s.rights, refusals, withAdmin(handler)))),
 		api.Times{Headers: s.cfg.HeaderTimeout, Idle: s.cfg.IdleTimeout})
 	if s.certs != nil {
 		s.certs.wrong = refusals.WrongCertificate

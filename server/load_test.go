@@ -92,7 +92,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"join": "http://127.0.0.1:9,https://edri.example.org", "replace": "n9",
 		"tls": "/certs/n1", "tls-cert": "/a.crt", "tls-key": "/a.key", "tls-client-ca": "/a.ca",
 		"peer-cert": "/p.crt", "peer-key": "/p.key", "peer-ca": "/p.ca",
-		"oidc-issuer": "https://login.example.org", "oidc-audience": "edri", "oidc-claim": "email",
+		"oidc-issuer": "https://login.example.org", "oidc-audience": "edri", "oidc-claim": "email", "oidc-secret": "console",
 		"max-connections": "50", "max-connections-per-address": "5", "header-timeout": "1s", "idle-timeout": "1h",
 		"site": "/shop", "gateway-listen": "127.0.0.1:8081", "gateway-cert": "/s.crt", "gateway-key": "/s.key", "gateway-insecure": "true", "gateway-rate": "9", "gateway-trusted-proxies": "10.0.0.0/8",
 		"gateway-spool": "/spool", "gateway-spool-quota": "1GiB",

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/edri-io/edri/internal/secrets"
 	"github.com/edri-io/edri/server/login"
 )
 
@@ -13,6 +14,8 @@ type Login struct {
 	Issuer   string // URL; empty: none
 	Audience string
 	Claim    string
+	// Secret names the file in the secrets directory with the console's client secret; empty: none.
+	Secret string
 }
 
 // loginKeys is the file in the data directory that keeps the issuer's keys.
@@ -25,6 +28,9 @@ func (l Login) check() *problem {
 			return wrong("oidc-audience", "goes with oidc-issuer")
 		}
 		return nil
+	}
+	if err := secrets.CheckName(l.Secret); l.Secret != "" && err != nil {
+		return &problem{"oidc-secret", err}
 	}
 	u, err := url.Parse(l.Issuer)
 	switch {
@@ -44,8 +50,12 @@ func (s *Server) openLogin() *login.Issuer {
 	if l.Issuer == "" {
 		return nil
 	}
+	var secret func() (string, error)
+	if l.Secret != "" {
+		secret = s.cfg.secretsDir().Reader(l.Secret)
+	}
 	return login.Open(login.Config{
 		Issuer: l.Issuer, Audience: l.Audience, Claim: l.Claim, File: filepath.Join(s.cfg.DataDir, loginKeys),
-		Now: func() time.Time { return time.Unix(0, s.node.Now()) }, Logger: s.logger,
+		Now: func() time.Time { return time.Unix(0, s.node.Now()) }, Secret: secret, Logger: s.logger,
 	})
 }

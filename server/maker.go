@@ -33,13 +33,17 @@ func (c Config) secretsDir() secrets.Dir {
 // clientAs returns a client of this cluster with the current rights of a maker; empty: anonymous.
 // It needs no credential, and reaches the leader as members do. Close it before the server ends.
 func (s *Server) clientAs(maker string) (*client.Client, error) {
+	transport := &makerTransport{server: s, maker: cmp.Or(maker, access.Anonymous), Transport: newMemberTransport(s.dialMember)}
+	return client.New(client.Config{Servers: []string{"http://" + s.cfg.NodeID + memberHost}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger})
+}
+
+func newMemberTransport(dial func(ctx context.Context, network, address string) (net.Conn, error)) *http.Transport {
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
-	transport := &makerTransport{server: s, maker: cmp.Or(maker, access.Anonymous), Transport: &http.Transport{
-		Protocols: protocols, DialContext: s.dialMember, IdleConnTimeout: time.Minute,
+	return &http.Transport{
+		Protocols: protocols, DialContext: dial, IdleConnTimeout: time.Minute,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: memberPing, PingTimeout: memberPing, MaxReceiveBufferPerStream: 1 << 20},
-	}}
-	return client.New(client.Config{Servers: []string{"http://" + s.cfg.NodeID + memberHost}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger})
+	}
 }
 
 // makerTransport sends every call to the leader, whatever its URL says.
@@ -56,13 +60,19 @@ func (t *makerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if id == "" || !node.ReachesAPIs() {
 		id = node.ServerID()
 	}
+	r = toMember(r, id)
+	r.Header.Set(principalHeader, t.maker)
+	return t.Transport.RoundTrip(r)
+}
+
+// toMember returns a copy of a request, addressed for dialMember.
+func toMember(r *http.Request, id string) *http.Request {
 	r = r.Clone(r.Context())
 	r.URL.Scheme, r.URL.Host, r.Host = "http", id+memberHost, ""
 	if at := strings.LastIndex(r.URL.Path, "/edri.v1."); at > 0 { // the path of a member's advertised URL
 		r.URL.Path, r.URL.RawPath = r.URL.Path[at:], ""
 	}
-	r.Header.Set(principalHeader, t.maker)
-	return t.Transport.RoundTrip(r)
+	return r
 }
 
 // dialMember connects to the API of a member, which may be this node.

@@ -90,6 +90,8 @@ var settings = []Setting{
 		func(c *Config) *string { return &c.Login.Audience }),
 	text("oidc-claim", "NAME", "sub", "claim of an OpenID token that holds the caller's name; choose one that never changes",
 		func(c *Config) *string { return &c.Login.Claim }),
+	text("oidc-secret", "NAME", "", "file in the secrets directory with the client secret for logins to the console, if the issuer needs one",
+		func(c *Config) *string { return &c.Login.Secret }),
 	{Name: "insecure", Default: "false",
 		Doc: "accept connections without TLS, even from other machines; they are neither encrypted nor authenticated",
 		set: func(c *Config, s string) (err error) { c.Insecure, err = parseBool(s); return err },

@@ -133,6 +133,7 @@ func (p *program) printDev(s *server.Server, cfg server.Config) error {
 	_, err = fmt.Fprintf(p.stdout, `edri development node
   data     %s
   API      %s
+  console  %s/console/
   raft     %s
   health   %s/readyz
   metrics  %s/metrics
@@ -140,7 +141,7 @@ func (p *program) printDev(s *server.Server, cfg server.Config) error {
 Try:  %s events append --type hello --data '"world"'
       %s events tail
 Stop with ctrl-C, or kill %d
-`, dir, s.URL(), cfg.RaftListen, s.URL(), s.URL(), s.URL(), edri, edri, os.Getpid())
+`, dir, s.URL(), s.URL(), cfg.RaftListen, s.URL(), s.URL(), s.URL(), edri, edri, os.Getpid())
 	return err
 }
 

@@ -98,7 +98,7 @@ func (a *app) root() *cobra.Command {
 	root.SetIn(a.stdin)
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
-	root.AddCommand(a.retentionCommand())
+	root.AddCommand(a.retentionCommand(), a.consoleCommand())
 	root.SetFlagErrorFunc(flagRefused)
 	flags := root.PersistentFlags()
 	a.accessFlags(flags)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) retentionCommand() *cobra.Command {
@@ -58,7 +59,7 @@ func (a *app) showRetention(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	u, err := measureUsage(ctx, c, r.First, r.Last)
+	u, err := explain.MeasureUsage(ctx, c, r.First, r.Last)
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func (a *app) showRetention(ctx context.Context) error {
 
 // writeRetention writes the bounds, the rules and holders if there are any and, unless it is nil, what
 // takes the space.
-func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, holders []client.RetentionHolder, u *usage) error {
+func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, holders []client.RetentionHolder, u *explain.Usage) error {
 	events := event.Position(0)
 	if r.Last > 0 {
 		events = r.Last - r.First + 1
@@ -81,7 +82,7 @@ func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, h
 			LastPosition  event.Position `json:"last_position,string"`
 			Rules         []shownRule    `json:"rules,omitempty"`
 			Holders       []shownHolder  `json:"holders,omitempty"`
-			Usage         *usage         `json:"usage,omitempty"`
+			Usage         *explain.Usage `json:"usage,omitempty"`
 		}{event.FormatDays(r.Age), r.Bytes, r.Events, r.First, r.Last, shownRules(rules), shownHolders(holders), u})
 	}
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
@@ -97,7 +98,7 @@ func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, h
 	}
 	writeHolders(table, holders)
 	if u != nil {
-		u.write(table)
+		writeUsage(table, u)
 	}
 	return wrapWrite(table.Flush())
 }

@@ -1,3 +1,3 @@
-// Package browser has tests in which a browser uses examples/shop and forms. It is a module of its own, so
-// that the library that drives Chromium stays out of edri's.
+// Package browser has tests in which a browser uses examples/shop, forms and the console. It is a module of its
+// own, so that the library that drives Chromium stays out of edri's.
 package browser

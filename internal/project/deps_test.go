@@ -36,6 +36,7 @@ var layers = map[string][]string{
 	"internal/linkfields": {"event", "client"},
 	"internal/story":      {"event", "log", "workflows"},
 	"internal/sse":        {"event"},
+	"internal/console":    {"event", "core", "managers", "workflows", "client", "internal/explain"},
 	"internal/explain":    {"event", "core", "access", "internal/linkfields", "managers", "workflows", "client"},
 	"internal/frames":     {"event", "schema", "internal/wire"},
 	"schema":              {"event"},
@@ -77,10 +78,10 @@ var layers = map[string][]string{
 	"gateway":                 {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
 	"bench":                   {"event", "managers", "workflows", "client", "gateway"},
 	"server/login":            {"event", "store"},
-	"server": {"event", "internal/host", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
+	"server": {"event", "internal/console", "internal/host", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":         {"internal/freeport", "server"},
-	"cmd/...":                   {"event", "internal/host", "internal/explain", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
+	"cmd/...":                   {"event", "internal/console", "internal/host", "internal/explain", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "cmd/internal/..."},
 	"cmd/internal/...":          {"internal/spelling"},
 	"cmd/internal/certs":        {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/testnode":     {"internal/freeport", "internal/virtual", "consensus", "server"},
@@ -122,6 +123,7 @@ var testLayers = map[string][]string{
 	"client":              {"api", "core", "server", "server/servertest", "managers/managerstest", "workflows/workflowstest", "client/clienttest"},
 	"gateway/live":        {"server/servertest"},
 	"gateway":             {"server/servertest"},
+	"internal/console":    {"server/servertest"},
 	"integration/...":     {"internal/linkfields", "managers", "managers/managerstest"},
 	"server":              {"internal/explain", "schema", "integration/line", "managers/managerstest", "client/clienttest"},
 	"examples/...":        {"workflows/workflowstest", "server/servertest", "gateway"},
@@ -151,6 +153,7 @@ var external = map[string][]string{
 	"github.com/klauspost/compress":          {"log", "router/connector", "gateway", "cmd/internal/importer"},
 	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/host"},
 	"github.com/coreos/go-oidc/v3":           {"server/login"},
+	"golang.org/x/oauth2":                    {"server/login"},
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
 	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway", "server", "cmd/..."},
 	"github.com/santhosh-tekuri/jsonschema":  {"schema/check"},
@@ -415,7 +418,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/host" || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/host" || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/console" || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

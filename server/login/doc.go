@@ -11,4 +11,6 @@
 // Only asymmetric signatures count: a symmetric one could be made by everybody who knows the issuer's
 // public key. Times are compared with the cluster's clock, so a node whose own clock is wrong refuses
 // and accepts the same tokens as the others.
+//
+// For the console, it also leads a person through the issuer's code flow, which ends with such a token.
 package login

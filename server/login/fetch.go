@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/oauth2"
+
 	"github.com/edri-io/edri/store"
 )
 
@@ -70,6 +72,8 @@ func (i *Issuer) fetch() error {
 	var about struct {
 		Issuer string `json:"issuer"`
 		Keys   string `json:"jwks_uri"`
+		Login  string `json:"authorization_endpoint"`
+		Token  string `json:"token_endpoint"`
 	}
 	if err := json.Unmarshal(document, &about); err != nil {
 		return fmt.Errorf("read the issuer's description: %w", err)
@@ -77,6 +81,7 @@ func (i *Issuer) fetch() error {
 	if about.Issuer != i.cfg.Issuer {
 		return fmt.Errorf("the issuer calls itself %q", about.Issuer)
 	}
+	i.endpoint.Store(&oauth2.Endpoint{AuthURL: about.Login, TokenURL: about.Token})
 	if document, err = i.get(about.Keys); err != nil {
 		return err
 	}

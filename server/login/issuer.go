@@ -13,6 +13,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
+	"golang.org/x/oauth2"
 
 	"github.com/edri-io/edri/event"
 )
@@ -24,6 +25,8 @@ type Config struct {
 	// Claim of a token that has its holder's name. If it is "email", the issuer must not say that the
 	// address is unverified.
 	Claim string
+	// Secret returns the client secret for Exchange. Default: none, as for a public client.
+	Secret func() (string, error)
 	// File keeps the issuer's keys.
 	File string
 	// Now is the time of the cluster.
@@ -37,6 +40,7 @@ type Issuer struct {
 	verifier *oidc.IDTokenVerifier
 	web      http.Client
 	keys     atomic.Pointer[keys]
+	endpoint atomic.Pointer[oauth2.Endpoint] // nil until the issuer has described itself
 
 	fetching sync.Mutex
 	asked    time.Time // when the issuer was last asked for keys

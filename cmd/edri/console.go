@@ -1,0 +1,90 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os/exec"
+	"runtime"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/internal/console"
+	"github.com/edri-io/edri/internal/explain"
+)
+
+func (a *app) consoleCommand() *cobra.Command {
+	var port uint16
+	var noOpen bool
+	cmd := &cobra.Command{
+		Use:   "console",
+		Short: "Open the web console in your browser",
+		Long: `Serve the web console on this machine until interrupted, and open it in your browser. The
+console acts with the rights of your certificate or token, and fails over between nodes.
+
+The address works once. Only the browser that opens it first gets in. To choose the
+browser, set BROWSER to its program, or give --no-open and copy the address.`,
+		Example: `  edri console
+  edri console --context production
+  edri console --no-open --port 7430`,
+		Args: cobra.NoArgs,
+	}
+	cmd.Flags().Uint16Var(&port, "port", 0, "port on 127.0.0.1; default a free one")
+	cmd.Flags().BoolVar(&noOpen, "no-open", false, "only print the address")
+	cmd.RunE = a.does(func(ctx context.Context, _ []string) error { return a.serveConsole(ctx, port, !noOpen) })
+	return cmd
+}
+
+func (a *app) serveConsole(ctx context.Context, port uint16, open bool) error {
+	c, err := a.connect(a.timeout)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if _, err := explain.WhoAmI(ctx, c); err != nil { // a wrong address or credential is easier to mend here
+		return err
+	}
+	listener, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(port)))
+	if err != nil {
+		return fmt.Errorf("open the console's port: %w", err)
+	}
+	pages := console.New(console.Config{Client: c, Private: true, Logger: a.workerLogger()})
+	mux := http.NewServeMux()
+	mux.Handle(console.Base, pages)
+	mux.Handle("GET /{$}", http.RedirectHandler(console.Base, http.StatusFound))
+	web := &http.Server{Handler: mux, ReadHeaderTimeout: defaultTimeout}
+	defer web.Close()
+	defer context.AfterFunc(ctx, func() { _ = web.Close() })() // Serve returns then
+	address := "http://" + listener.Addr().String() + pages.Invitation()
+	if _, err := fmt.Fprintf(a.stdout, "console is at %s\n", address); err != nil {
+		return errors.Join(wrapWrite(err), listener.Close())
+	}
+	if open {
+		if err := a.openBrowser(address); err != nil {
+			a.note("open this address in a browser; edri could not start one: " + err.Error())
+		}
+	}
+	if err := web.Serve(listener); ctx.Err() == nil {
+		return fmt.Errorf("serve the console: %w", err)
+	}
+	return nil
+}
+
+func (a *app) openBrowser(address string) error {
+	words := []string{"xdg-open"}
+	if chosen, _ := a.lookupEnv("BROWSER"); chosen != "" {
+		words = []string{chosen}
+	} else if runtime.GOOS == "darwin" {
+		words = []string{"open"}
+	} else if runtime.GOOS == "windows" {
+		words = []string{"rundll32", "url.dll,FileProtocolHandler"}
+	}
+	browser := exec.Command(words[0], append(words[1:], address)...)
+	if err := browser.Start(); err != nil {
+		return err
+	}
+	return browser.Process.Release() // the browser outlives this command
+}

@@ -1,0 +1,141 @@
+package console
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"html/template"
+	"net/url"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Bounds of what a page shows of one event's data or one value.
+const (
+	maxTreeValues = 2000
+	maxTreeDepth  = 32
+	maxTextRunes  = 20_000 // of all strings together
+	maxHexBytes   = 512
+	previewRunes  = 140
+	// Folds are open up to this depth, if they have at most this many members.
+	openDepth, openMembers = 3, 30
+)
+
+// preview returns the beginning of some data, on one line.
+func preview(data []byte) string {
+	head := data[:min(len(data), 16*previewRunes)]
+	for cut := 0; len(head) < len(data) && cut < utf8.UTFMax && !utf8.RuneStart(data[len(head)]); cut++ {
+		head = head[:len(head)-1]
+	}
+	if !utf8.Valid(head) {
+		return byteSize(len(data)) + " of binary data"
+	}
+	return short(previewRunes, strings.Join(strings.Fields(string(head)), " "))
+}
+
+// dataTree shows JSON as a tree that folds, other text as it is, and binary data in hexadecimal.
+func dataTree(data []byte) template.HTML {
+	t := tree{values: maxTreeValues, runes: maxTextRunes}
+	var html string
+	switch {
+	case len(data) == 0:
+		return `<p class="soft">No data.</p>`
+	case !utf8.Valid(data):
+		t.cut = len(data) > maxHexBytes
+		html = `<pre tabindex="0" class="hex">` + template.HTMLEscapeString(hex.Dump(data[:min(len(data), maxHexBytes)])) + `</pre>`
+	case !json.Valid(data):
+		html = "<pre>\n" + template.HTMLEscapeString(t.spend(string(data))) + `</pre>`
+	default:
+		t.decoder = json.NewDecoder(bytes.NewReader(data))
+		t.decoder.UseNumber() // large integers keep their digits
+		html = `<div class="tree">` + t.value("", 0) + `</div>`
+	}
+	if t.cut {
+		html += `<p class="soft">This is only the beginning of ` + byteSize(len(data)) + `.</p>`
+	}
+	return template.HTML(html)
+}
+
+// tree renders valid JSON, with the members of objects in their order.
+type tree struct {
+	decoder       *json.Decoder
+	values, runes int // that may still be shown
+	cut           bool
+}
+
+// spend returns the part of a text that may still be shown.
+func (t *tree) spend(text string) string {
+	shown := short(max(t.runes, 40), text)
+	t.runes -= utf8.RuneCountInString(shown)
+	t.cut = t.cut || shown != text
+	return shown
+}
+
+// value renders the next value after its label, which is HTML.
+func (t *tree) value(label string, depth int) string {
+	t.values--
+	token, _ := t.decoder.Token() // the JSON is valid
+	switch token := token.(type) {
+	case json.Delim:
+		return t.fold(label, token, depth)
+	case string:
+		return `<div>` + label + `<span class="string">"` + linked(token, t.spend(token)) + `"</span></div>`
+	case nil:
+		return `<div>` + label + `<span class="literal">null</span></div>`
+	default:
+		return `<div>` + label + `<span class="literal">` + t.spend(fmt.Sprint(token)) + `</span></div>`
+	}
+}
+
+// fold renders an object or an array whose first token was read.
+func (t *tree) fold(label string, open json.Delim, depth int) string {
+	var members strings.Builder
+	count, shown := 0, 0
+	for ; t.decoder.More(); count++ {
+		name := ""
+		if open == '{' {
+			token, _ := t.decoder.Token() // the JSON is valid
+			name = token.(string)
+		}
+		if t.values <= 0 || depth >= maxTreeDepth {
+			t.cut = true
+			_ = t.decoder.Decode(new(json.RawMessage)) // skips the value
+			continue
+		}
+		if shown++; open == '{' {
+			name = `<span class="name">` + template.HTMLEscapeString(t.spend(name)) + `</span>: `
+		}
+		members.WriteString(t.value(name, depth+1))
+	}
+	_, _ = t.decoder.Token() // the closing bracket
+	summary, attribute := "["+plural(count, "item")+"]", ""
+	if open == '{' {
+		summary = "{" + plural(count, "field") + "}"
+	}
+	summary = label + `<span class="soft">` + summary + `</span>`
+	if shown == 0 {
+		return `<div>` + summary + `</div>`
+	}
+	if shown < count {
+		members.WriteString(`<div class="soft">` + number(count-shown) + ` more</div>`)
+	}
+	if depth == 0 || depth < openDepth && count <= openMembers {
+		attribute = " open"
+	}
+	return `<details` + attribute + `><summary>` + summary + `</summary>` + members.String() + `</details>`
+}
+
+// linked escapes the shown part of a text. It makes a link of a whole http or https address.
+func linked(text, shown string) string {
+	html := template.HTMLEscapeString(shown)
+	if shown != text || !strings.HasPrefix(text, "http://") && !strings.HasPrefix(text, "https://") ||
+		strings.ContainsFunc(text, func(r rune) bool { return isHidden(r) || unicode.IsSpace(r) }) {
+		return html
+	}
+	if u, err := url.Parse(text); err != nil || u.Host == "" {
+		return html
+	}
+	return `<a href="` + html + `" target="_blank" rel="noopener noreferrer">` + html + `</a>`
+}

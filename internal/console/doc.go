@@ -1,0 +1,25 @@
+// Package console is the web page for operators and developers. docs/console.md is the user's manual.
+//
+// The console calls the public API through package client, with the rights of its user. It renders
+// every page on the server. One script moves between pages, keeps them current and opens dialogs.
+//
+//	handler.go    routes, headers, compression
+//	session.go    who calls: the cookie, the key, logging in and out
+//	visit.go      one request, and its user's rights
+//	page.go       the table of pages; sections.go has the navigation
+//	action.go     the table of actions and their dialogs; once.go makes a repeated click harmless
+//	problem.go    an error's picture
+//	memo.go       results that are too costly for every request
+//	format.go, data.go, chart.go    what templates call
+//
+// Each other file has one page and its actions, which it adds in init. The page's template is in templates/.
+//
+// # Invariants
+//
+//   - GET changes nothing.
+//   - Every page is live: the script asks for it again every two seconds. So a page reads a bounded
+//     amount, however much the cluster holds. No connection stays busy between two requests.
+//   - All data is text. Templates escape it, and control characters become visible in the finished page.
+//   - The console hides an action that its user lacks, but only the node enforces rights.
+//   - A cookie alone gives nothing. See session.go.
+package console

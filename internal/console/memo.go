@@ -1,0 +1,56 @@
+package console
+
+import (
+	"fmt"
+	"sync"
+	"time"
+)
+
+const (
+	// A result is kept for memoFactor times as long as it took, so it costs at most 2% of the time.
+	memoFactor = 50
+	// maxMemos bounds the kept results. When it is reached, all are forgotten.
+	maxMemos = 256
+)
+
+type memo struct {
+	value any
+	until time.Time
+}
+
+// memos keeps results that are too costly for every request.
+type memos struct {
+	mu   sync.Mutex
+	kept map[string]memo
+}
+
+// clear forgets all results, so that the next page shows what an action did.
+func (m *memos) clear() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	clear(m.kept)
+}
+
+// remember returns a recent result of load, which is at most as old as longest. Only users with
+// the same rights share a result. Nobody may change it. Errors are not kept.
+func remember[T any](v *visit, name string, longest time.Duration, load func() (T, error)) (T, error) {
+	m, key := &v.handler.memos, fmt.Sprintf("%q %#v", name, v.user.Identity)
+	m.mu.Lock()
+	found := m.kept[key]
+	m.mu.Unlock()
+	began := time.Now()
+	if began.Before(found.until) {
+		return found.value.(T), nil
+	}
+	value, err := load()
+	if err != nil || v.ctx.Err() != nil {
+		return value, err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.kept == nil || len(m.kept) >= maxMemos {
+		m.kept = map[string]memo{}
+	}
+	m.kept[key] = memo{value, time.Now().Add(min(memoFactor*time.Since(began), longest))}
+	return value, nil
+}

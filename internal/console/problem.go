@@ -1,0 +1,101 @@
+package console
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// statusTimeout bounds a question to one node about itself.
+const statusTimeout = time.Second
+
+// problem is the picture of an error.
+type problem struct {
+	Title, Remedy string
+	Command       string // that helps; may be empty
+	Picture       string // a name that the template "picture" knows
+	status        int
+
+	Code       event.Code
+	Message    string
+	Violations []event.Violation
+}
+
+var (
+	noLeader = problem{
+		Title: "The cluster has no leader", Picture: "leader", status: http.StatusServiceUnavailable, Command: "edri cluster status",
+		Remedy: "An election takes a few seconds. If it takes longer, start the stopped nodes: more than half of them must run.",
+	}
+	unreachable = problem{
+		Title: "The cluster does not answer", Picture: "connection", status: http.StatusServiceUnavailable, Command: "edri cluster status",
+		Remedy: "Check that more than half of the nodes run and reach each other.",
+	}
+	conflict = problem{Title: "This does not fit the present state", Remedy: "Look at the page again, then decide.", status: http.StatusConflict}
+	badInput = problem{Title: "This input is not valid", Remedy: "Correct it and try again.", status: http.StatusBadRequest}
+)
+
+// problems has the pictures by code. A code that is missing here is a conflict.
+var problems = map[event.Code]problem{
+	event.CodeInvalid:     badInput,
+	event.CodeTooLarge:    badInput,
+	event.CodeNotLeader:   noLeader,
+	event.CodeUnavailable: unreachable,
+	event.CodeNotFound:    {Title: "Not found", Remedy: "Check the name. It may have been deleted.", Picture: "missing", status: http.StatusNotFound},
+	event.CodeCompacted: {Title: "These events were deleted", Picture: "missing", status: http.StatusGone, Command: "edri retention show",
+		Remedy: "Retention or a purge has removed them. Only a backup may still have them."},
+	event.CodeDenied: {Title: "You lack the right for this", Picture: "right", status: http.StatusForbidden, Command: "edri whoami",
+		Remedy: "Ask an administrator for a role that has the right."},
+	event.CodeUnauthenticated: {Title: "The cluster does not accept your credentials", Picture: "right", status: http.StatusUnauthorized,
+		Remedy: "Nothing was changed. Use a valid token or certificate."},
+	event.CodeOutcomeUnknown: {Title: "The outcome is unknown", Picture: "connection", status: http.StatusGatewayTimeout,
+		Remedy: "The change may have taken effect, or may still do so. Look at the page before you try again."},
+	event.CodeDeadlineExceeded: {Title: "This took too long", Picture: "connection", status: http.StatusGatewayTimeout,
+		Remedy: "Narrow the search, or try again. A change may have taken effect."},
+	event.CodeOverloaded:    {Title: "The cluster is overloaded", Remedy: "Try again in a moment.", status: http.StatusServiceUnavailable},
+	event.CodeNoSpace:       {Title: "The disks are nearly full", Remedy: "Free space, or keep fewer events.", Command: "edri retention show", status: http.StatusInsufficientStorage},
+	event.CodeQuotaExceeded: {Title: "A limit is reached", Remedy: "Delete something, or raise the limit.", status: http.StatusTooManyRequests},
+	event.CodeInternal:      {Title: "Something went wrong", Remedy: "The node's log has the details.", status: http.StatusInternalServerError},
+}
+
+func newProblem(err error) problem {
+	e := event.AsError(err)
+	p, known := problems[e.Code]
+	if !known {
+		p = conflict
+	}
+	return p.about(e)
+}
+
+func (p problem) about(e *event.Error) problem {
+	p.Code, p.Message, p.Violations = e.Code, short(2000, e.Message), e.Violations[:min(len(e.Violations), 20)]
+	return p
+}
+
+// problem is newProblem for a read. After a timeout it finds out whether the cluster is the cause.
+func (v *visit) problem(err error) problem {
+	e := event.AsError(err)
+	if v.client == nil || e.Code != event.CodeUnavailable && e.Code != event.CodeDeadlineExceeded {
+		return newProblem(err)
+	}
+	ctx, cancel := context.WithTimeout(v.request.Context(), statusTimeout)
+	defer cancel()
+	switch status, statusErr := v.client.Status(ctx); {
+	case statusErr != nil:
+		return unreachable.about(e)
+	case status.LeaderID == "":
+		return noLeader.about(e)
+	}
+	return newProblem(err)
+}
+
+// writeProblem answers with a problem that the script puts into a dialog or a form.
+func (h *Handler) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
+	h.problemAnswer(err).write(w, r)
+}
+
+func (h *Handler) problemAnswer(err error) answer {
+	p := newProblem(err)
+	return answer{status: p.status, html: visible(h.render("problem", p))}
+}

@@ -1,0 +1,71 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/edri-io/edri/core"
+)
+
+// section is an entry of the navigation.
+type section struct {
+	Path, Name string
+	// Icon is an SVG path in a square of 16.
+	Icon string
+	// The entry is for users who may read some object of this kind, or this part of the cluster.
+	object core.Object
+	part   string
+	// alarms is the kind of alarm that its badge counts.
+	alarms string
+}
+
+var sections = []section{
+	{Name: "Overview", Icon: "M1.5 8.5h3l2-5.5 3 10 2-4.5h3"},
+	{Path: "events", Name: "Events", Icon: "M9 1.5 3 9h4.5L7 14.5 13 7H8.5z", object: core.Streams},
+	{Path: "streams", Name: "Streams", Icon: "M2 4h12M2 8h8M2 12h10", object: core.Streams},
+	{Path: "subscriptions", Name: "Subscriptions", Icon: "M2 9.5h3.5l1 2h3l1-2H14v4H2zM8 2v5.5M5.5 5 8 7.5 10.5 5", object: core.Subscriptions, alarms: "subscription"},
+	{Path: "runs", Name: "Runs", Icon: "M4 2.5v11L13 8z", object: core.Workflows, alarms: "workflow"},
+	{Path: "keys", Name: "Keys", Icon: "M8 11a3 3 0 1 1-6 0 3 3 0 0 1 6 0M7.2 8.8 13.5 2.5M11.5 4.5l2 2", object: core.Keys},
+	{Path: "schedules", Name: "Schedules", Icon: "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5", object: core.Schedules, alarms: "schedule"},
+	{Path: "types", Name: "Types", Icon: "M6 2.5C3 2.5 5.5 8 2 8c3.5 0 1 5.5 4 5.5M10 2.5c3 0 .5 5.5 4 5.5-3.5 0-1 5.5-4 5.5", object: core.EventTypes},
+	{Path: "links", Name: "Links", Icon: "M6.5 11H5a3 3 0 0 1 0-6h1.5M9.5 5H11a3 3 0 0 1 0 6H9.5M5.5 8h5", object: core.Links, alarms: "link"},
+	{Path: "tunnels", Name: "Tunnels", Icon: "M2.5 5h11M11 2.5 13.5 5 11 7.5M13.5 11h-11M5 8.5 2.5 11 5 13.5", object: core.Streams},
+	{Path: "access", Name: "Access", Icon: "M3 7.5h10V14H3zM5 7.5V5a3 3 0 0 1 6 0v2.5", part: core.PartAccess},
+}
+
+func sectionName(path string) string {
+	return sections[max(0, slices.IndexFunc(sections, func(s section) bool { return s.Path == path }))].Name
+}
+
+// entry is a section as one user sees it.
+type entry struct {
+	section
+	Current bool
+	Alarms  int
+	Tone    string // of the badge: warn or bad
+}
+
+// menu returns the sections that the user may read. If the rights are unknown, it returns all.
+func (v *visit) menu(current string) (entries []entry) {
+	var found health
+	if v.user != nil && v.ctx.Err() == nil {
+		found = v.health()
+	}
+	for _, s := range sections {
+		_, exists := pages[s.Path]
+		hidden := s.object != "" && !v.MaySome(core.Read, s.object) || s.part != "" && !v.May(core.Read, core.Cluster, s.part)
+		if !exists || hidden && v.user != nil {
+			continue
+		}
+		e := entry{section: s, Current: s.Path == current, Tone: "warn"}
+		for _, a := range found.Alarms {
+			if a.Kind == s.alarms && s.alarms != "" {
+				e.Alarms++
+				if !a.Warning {
+					e.Tone = "bad"
+				}
+			}
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}

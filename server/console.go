@@ -1,0 +1,95 @@
+package server
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/console"
+)
+
+// consoleGiveUp ends a download while the cluster is unavailable. Pages have shorter limits of their own.
+const consoleGiveUp = 10 * time.Second
+
+// withConsole adds the console to the API. The console stands before the check of credentials, since it
+// must show its login. Its own calls pass that check, and the API never looks at a cookie.
+func (s *Server) withConsole(api http.Handler) http.Handler {
+	web := &http.Client{Transport: &consoleTransport{s, newMemberTransport(s.dialForConsole)}}
+	cfg := console.Config{Logger: s.logger, Connect: func(token string) (*client.Client, error) {
+		cfg := client.Config{Servers: []string{"https://" + s.cfg.NodeID + memberHost}, HTTPClient: web, GiveUpAfter: consoleGiveUp}
+		if token != "" {
+			cfg.Token = func(context.Context) (string, error) { return token, nil }
+		}
+		return client.New(cfg)
+	}}
+	if s.rights.login != nil {
+		cfg.Issuer = s.rights.login
+	}
+	pages := console.New(cfg)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch path := r.URL.Path; {
+		case strings.HasPrefix(path, console.Base):
+			pages.ServeHTTP(w, r)
+		case (path == "/" || path+"/" == console.Base) && (r.Method == http.MethodGet || r.Method == http.MethodHead):
+			http.Redirect(w, r, console.Base, http.StatusFound)
+		default:
+			api.ServeHTTP(w, r)
+		}
+	})
+}
+
+// consoleTransport sends the console's calls to this node, which checks their tokens as it checks any
+// caller's. Only a question for another member's status goes to that member.
+type consoleTransport struct {
+	server *Server
+	next   *http.Transport
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t *consoleTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	s := t.server
+	id := s.askedMember(r)
+	r = toMember(r, id)
+	if id == s.node.ServerID() {
+		return t.next.RoundTrip(r)
+	}
+	principal, known := access.Anonymous, true
+	if token, has := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); has {
+		principal, known = s.rights.HolderOf(token)
+	}
+	if !known {
+		_ = r.Body.Close() // as a RoundTripper must
+		return nil, event.Errorf(event.CodeUnauthenticated, "the token is unknown or has expired")
+	}
+	r.Header.Del("Authorization")
+	r.Header.Set(principalHeader, principal)
+	return t.next.RoundTrip(r)
+}
+
+// askedMember returns the member whose status a request asks for by its URL, and else this node.
+func (s *Server) askedMember(r *http.Request) string {
+	if place, asks := strings.CutSuffix(r.URL.Host+r.URL.Path, edriv1connect.ClusterStatusProcedure); asks && !strings.HasSuffix(place, memberHost) {
+		for _, m := range s.otherMembers() {
+			if _, named, _ := strings.Cut(m.APIURL, "://"); strings.TrimRight(named, "/") == place {
+				return m.ServerID
+			}
+		}
+	}
+	return s.node.ServerID()
+}
+
+// dialForConsole is dialMember, except that this node treats the connection as a stranger's.
+func (s *Server) dialForConsole(ctx context.Context, network, address string) (net.Conn, error) {
+	if id, _, _ := strings.Cut(address, memberHost); id != s.node.ServerID() {
+		return s.dialMember(ctx, network, address)
+	}
+	near, far := net.Pipe()
+	s.members.give(far)
+	return near, nil
+}
