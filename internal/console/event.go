@@ -36,6 +36,7 @@ type attribute struct{ Name, Value, Link string }
 type eventPage struct {
 	event.Recorded
 	Attributes []attribute
+	Story      storyCard
 	// The event as JSON, and the commands that append it. They are empty if the event is large.
 	JSON, Command, Curl string
 }
@@ -59,7 +60,7 @@ func loadEvent(v *visit) (any, error) {
 		return nil, err
 	}
 	v.Title = e.Type
-	p := eventPage{Recorded: e, Attributes: attributesOf(&e)}
+	p := eventPage{Recorded: e, Attributes: attributesOf(&e), Story: v.story(e.Position)}
 	if len(e.Data) <= maxCommandData {
 		p.JSON = string(e.AppendJSON(nil))
 		if event.CheckUnreserved(e.Stream, e.Type) == nil {
