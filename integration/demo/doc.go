@@ -5,7 +5,8 @@
 // examples/orders fulfil orders of several kinds, kills the leader between two steps, and
 // a worker, and checks the outcome of each order. Next, customers order at the web
 // application of examples/shop while the leader and a gateway are killed. At last two
-// sites lose their switch for a while. make demo runs it.
+// sites lose their switch for a while. make demo runs it. With -keep, the cluster then
+// stays up under a live load, and the console opens over it until an interrupt.
 //
 //	demo -bin ./bin -events examples/events.ndjson -site examples/shop [-keep]
 //

@@ -15,23 +15,24 @@ import (
 	"github.com/edri-io/edri/integration/workload"
 )
 
-// demoTime bounds the whole demo.
+// demoTime bounds the demo, but for the time that -keep adds.
 const demoTime = 3 * time.Minute
 
 func main() {
 	binaries := flag.String("bin", "bin", "folder of edri and edri-server")
 	events := flag.String("events", "examples/events.ndjson", "sample events, one a line")
 	site := flag.String("site", "examples/shop", "folder of the web application")
-	keep := flag.Bool("keep", false, "keep the nodes' data and logs")
+	keep := flag.Bool("keep", false, "at the end, leave the cluster running with a live load, and open the console; keep the data and logs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	ctx, cancel := context.WithTimeoutCause(ctx, demoTime, fmt.Errorf("the demo took more than %v", demoTime))
-	defer cancel()
 	if err := run(ctx, *binaries, *events, *site, *keep); err != nil {
 		fmt.Fprintln(os.Stderr, "demo:", err)
 		stop()
 		os.Exit(1)
+	}
+	if !*keep {
+		fmt.Println("\nTo look around in the console, with the cluster running under a live load: make demo ARGS=-keep")
 	}
 }
 
@@ -57,6 +58,16 @@ func run(ctx context.Context, binaries, events, site string, keep bool) (err err
 		err = os.RemoveAll(dir)
 	}()
 	d := &demo{cluster: c, lines: lines, ledger: ledger.New(), began: time.Now()}
+	if err := d.show(ctx, binaries, site, dir); err != nil || !keep {
+		return err
+	}
+	return d.keep(ctx, binaries, site, dir)
+}
+
+// show goes through all parts that end by themselves.
+func (d *demo) show(ctx context.Context, binaries, site, dir string) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, demoTime, fmt.Errorf("the demo took more than %v", demoTime))
+	defer cancel()
 	if err := d.run(ctx); err != nil {
 		return err
 	}
