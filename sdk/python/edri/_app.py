@@ -17,7 +17,8 @@ from ._define import RetryPolicy, Step, Workflow, milliseconds, step_options
 from ._link import start_thread
 from ._parts import Part
 from ._servers import TLS, Server, Token, find_servers
-from ._worker import Worker, stopping_on_signals
+from ._signals import stopping_on_signals
+from ._worker import Worker
 
 if TYPE_CHECKING:
     from ._define import P

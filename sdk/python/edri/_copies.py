@@ -18,11 +18,10 @@ from ._guard import guard_thread
 from ._link import start_thread
 from ._loop import Dropped, Loop
 from ._parts import Outbox, Part, Wire
-from ._places import modules_of, place_of_frame, with_place
+from ._places import is_in_debugger, place_of_frame, with_place
 from ._values import Message
 
 _UNWIND_SECONDS = 1
-_DEBUGGERS = {"bdb", "pydevd", "debugpy", "_pydevd_bundle"}
 
 
 @dataclass
@@ -79,7 +78,7 @@ class Copies(Part):
         """Only the SDK knows which run is stuck. The others merely wait behind it."""
         job = self._playing
         frame = sys._current_frames().get(job.copy.thread) if job else None
-        self._wire.debugging = _pydevd_is_attached() or bool(frame and modules_of(frame) & _DEBUGGERS)
+        self._wire.debugging = _pydevd_is_attached() or bool(frame and is_in_debugger(frame))
         if not job or not frame:
             return
         job.seconds = 0 if self._wire.debugging else job.seconds + seconds

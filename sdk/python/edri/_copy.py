@@ -9,6 +9,7 @@ from asyncio.events import _set_running_loop
 from collections import deque
 from collections.abc import Callable, Mapping
 from functools import cached_property, partial
+from itertools import accumulate
 from typing import Any
 
 from ._baton import call_on_thread
@@ -22,6 +23,7 @@ from ._loop import Dropped, Loop
 from ._places import place_of_error, with_place
 from ._values import Message
 
+_MAX_LINE_BYTES = 2 * MAX_VALUE_BYTES
 _MAX_LINE_COMMANDS = 10_000
 
 
@@ -69,7 +71,8 @@ class Copy(Loop):
                 self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
             if "start" in turn:
                 self._main = self.create_task(self._run())
-            self.run_until_waiting()
+            if self.ready or self.watches:
+                self.run_until_waiting()
             for news in turn.get("news", ()):
                 if not self.ended:
                     self._give(news)
@@ -116,7 +119,7 @@ class Copy(Loop):
         code = self.workflow._code
         try:
             arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
-            self.end({"op": "return", "value": await self.call(code.call, *arguments)})
+            self.end(f'{{"op":"return","value":{to_json(await self.call(code.call, *arguments))}}}')
         except BaseException as error:
             if self.dropped:
                 raise
@@ -194,18 +197,19 @@ class Copy(Loop):
         self.crash(with_place(place_of_error(error), text), stack, signal)
 
     def _answer(self, commands: list[bytes]) -> bytes:
-        lines, first, size = [], 0, 0
-        for i, command in enumerate(commands):
-            if size > MAX_VALUE_BYTES or i - first == _MAX_LINE_COMMANDS:
-                lines.append(b'{"did":{"copy":%d,"more":true,"do":[%b]}}\n' % (self.number, b",".join(commands[first:i])))
-                first, size = i, 0
-            size += len(command)
+        lines, joined = [], b",".join(commands)
+        while len(joined) > _MAX_LINE_BYTES or len(commands) > _MAX_LINE_COMMANDS:
+            sizes = accumulate(map(len, commands[:_MAX_LINE_COMMANDS]))
+            fitting = sum(size <= MAX_VALUE_BYTES for size in sizes)
+            lines.append(b'{"did":{"copy":%d,"more":true,"do":[%b]}}\n' % (self.number, b",".join(commands[:fitting])))
+            commands = commands[fitting:]
+            joined = b",".join(commands)
         awaits = b""
         if self.watches and not self.ended:
             names = sorted({watch._signal for watch in self.watches.values() if watch._signal})
             awaits = b',"awaits":' + to_json([describe(name) for name in names[:20]]).encode()
-        lines.append(b'{"did":{"copy":%d,"do":[%b]%b}}\n' % (self.number, b",".join(commands[first:]), awaits))
-        return b"".join(lines)
+        last = b'{"did":{"copy":%d,"do":[%b]%b}}\n' % (self.number, joined, awaits)
+        return b"".join([*lines, last]) if lines else last
 
 
 def _handler(handlers: Mapping[str, Any], kind: str, name: str) -> Any:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from ._errors import Failure
 from ._futures import Future, Operation
+from ._json import to_json
 from ._loop import running_loop
 from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
 In = TypeVar("In")
 Out = TypeVar("Out")
 
+_SCALARS = (str, int, bool, type(None))
 _VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
 
 
@@ -89,7 +91,7 @@ def step_options(
 def decode(value: Any, annotation: Any, what: str) -> Any:
     """Raises a final Failure if the value does not have the type."""
     try:
-        return from_plain(value, annotation)
+        return value if type(value) is annotation and annotation in _SCALARS else from_plain(value, annotation)
     except ValueError as error:
         raise Failure("edri.invalid", f"{what}: {error}", final=True) from None
 
@@ -110,11 +112,17 @@ class Function:
         """Are resolved at their first use, since a module may define a class below the function."""
         return hints(self.call)
 
-    @property
+    @functools.cached_property
+    def positional(self) -> list[str] | None:
+        """The names of the parameters, if none is variadic or only a keyword."""
+        parameters = self.signature.parameters
+        return list(parameters) if all(p.kind is p.POSITIONAL_OR_KEYWORD for p in parameters.values()) else None
+
+    @functools.cached_property
     def input_type(self) -> Any:
         return self.types.get(next(iter(self.signature.parameters), ""), Any)
 
-    @property
+    @functools.cached_property
     def result_type(self) -> Any:
         return self.types.get("return", Any)
 
@@ -144,15 +152,19 @@ class Step(_Generic[P, Out]):
         self.name = name
         self.function = function
         """The undecorated function, for calls outside a workflow."""
-        self._code, self._options = Function(function), options
+        self._code = Function(function)
+        self._set_options(options)
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError(f"step {name} is a generator: a step returns one result")
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Future[Out]:
         """Starts the step, whether or not the code waits for it."""
-        loop = running_loop(f"step {self.name}", f"; elsewhere call {self.name}.function")
-        arguments = self._code.signature.bind(*args, **kwargs).arguments
-        return Operation(loop, {"op": "step", "name": self.name, "value": arguments, **self._options}, self._result)
+        loop, names = running_loop(f"step {self.name}", f"; elsewhere call {self.name}.function"), self._code.positional
+        if names is not None and len(names) == len(args) and not kwargs:
+            arguments = dict(zip(names, args))
+        else:
+            arguments = self._code.signature.bind(*args, **kwargs).arguments
+        return Operation(loop, f'{self._command},"value":{to_json(arguments)}}}', self._result, reports=True)
 
     def options(
         self,
@@ -165,8 +177,11 @@ class Step(_Generic[P, Out]):
     ) -> Step[P, Out]:
         """Returns the same step with these options replaced. See App.step."""
         step = copy.copy(self)
-        step._options = {**self._options, **step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)}
+        step._set_options({**self._options, **step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)})
         return step
+
+    def _set_options(self, options: Message) -> None:
+        self._options, self._command = options, to_json({"op": "step", "name": self.name, **options})[:-1]
 
     def _replaced(self, function: Callable[..., Any]) -> Step[P, Out]:
         """Returns the step with another function, which gets arguments of the same types."""
@@ -178,11 +193,15 @@ class Step(_Generic[P, Out]):
         return decode(value, self._code.result_type, f"result of step {self.name}")
 
     def _call(self, arguments: Message) -> Any:
-        code, decoded = self._code, self._code.signature.bind_partial()
+        code, decoded = self._code, {}
         for name, value in arguments.items():
-            annotation = Any if code.signature.parameters[name].kind in _VARIADIC else code.types.get(name, Any)
-            decoded.arguments[name] = decode(value, annotation, f"argument {name} of step {self.name}")
-        return code.call(*decoded.args, **decoded.kwargs)
+            variadic = code.positional is None and code.signature.parameters[name].kind in _VARIADIC
+            decoded[name] = value if variadic else decode(value, code.types.get(name, Any), f"argument {name}")
+        if code.positional is not None and len(decoded) == len(code.positional):
+            return code.call(*[decoded[name] for name in code.positional])
+        bound = code.signature.bind_partial()
+        bound.arguments.update(decoded)
+        return code.call(*bound.args, **bound.kwargs)
 
 
 class Workflow(Generic[In, Out]):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, Union
 
 from ._baton import block_on
 from ._failure import decode_failure
@@ -17,6 +17,9 @@ if TYPE_CHECKING:
     from ._loop import Loop
 
 T = TypeVar("T")
+
+Command = Union[Message, str]
+"""A command, or its JSON. Frequent commands are written as text, since the guard slows each call of the encoder."""
 
 
 class WaitTimeout(*{asyncio.TimeoutError: 0, TimeoutError: 0}):  # type: ignore[misc]
@@ -87,14 +90,13 @@ class Task(asyncio.Task[T]):
 
 
 class Operation(Future[T]):
-    """A step, timer, request, event or child. A canceled step or child is only asked to end."""
+    """A step, timer, request, event or child. A step or a child reports its end, also after a cancel."""
 
     _canceler: Task[Any] | None = None
 
-    def __init__(self, loop: Loop, command: Message, decode: Callable[[Any], T]) -> None:
+    def __init__(self, loop: Loop, command: Command, decode: Callable[[Any], T], reports: bool = False) -> None:
         super().__init__(loop=loop)
-        self._decode, self._asked = decode, False
-        self._reports = command["op"] in ("step", "child")
+        self._decode, self._reports, self._asked = decode, reports, False
         self._number = loop.begin(command, self._settle)
 
     def cancel(self, msg: Any = None) -> bool:

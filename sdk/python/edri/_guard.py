@@ -19,7 +19,7 @@ from types import FrameType
 from typing import Any
 
 from ._loop import Dropped, Loop
-from ._places import modules_of, place_of_frame, with_place
+from ._places import is_in_debugger, modules_of, place_of_frame, with_place
 
 _CLOCK = "reads the clock, which differs in a replay: use flow.now()"
 _RANDOM = "uses randomness, which differs in a replay: use flow.random() or flow.new_id()"
@@ -68,7 +68,7 @@ def _check(frame: FrameType, function: Any) -> None:
     if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or getattr(_collector, "runs", False):
         return
     offense = _offense(frame, function)
-    if offense and not modules_of(frame) & _OBSERVERS:
+    if offense and not modules_of(frame) & _OBSERVERS and not is_in_debugger(frame):
         message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {offense}")
         loop.crash(message, "".join(traceback.format_stack(frame)))
         raise Dropped

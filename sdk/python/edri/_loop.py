@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from ._errors import Failure
 from ._failure import MAX_VALUE_BYTES, decode_failure, describe
-from ._futures import Future, Operation, Task, Watch
+from ._futures import Command, Future, Operation, Task, Watch
 from ._json import to_json
 from ._places import place_of_frame
 from ._values import Message
@@ -114,11 +114,12 @@ class Loop(_Base):
         if self.commands is None:
             raise RuntimeError("a query or a validator must not change the run, nor wait")
 
-    def do(self, command: Message) -> None:
+    def do(self, command: Command) -> None:
         self.check_playing()
+        text = command if type(command) is str else to_json(command)  # at once: the code may change the value later
         if self.trace:
-            command["at"] = place_of_frame(sys._getframe()) or self.trace
-        encoded = to_json(command).encode()  # at once, since the code may change the value later
+            text = f'{text[:-1]},"at":{to_json(describe(place_of_frame(sys._getframe()) or self.trace))}}}'
+        encoded = text.encode()
         if len(encoded) > MAX_VALUE_BYTES:
             raise Failure("edri.too_large", f"a value of {len(encoded)} bytes exceeds 1 MiB", final=True)
         if self.commands is not None and not self.ended:
@@ -128,9 +129,9 @@ class Loop(_Base):
         """Tells the host, once in a turn, that the code reads the clock or the mailbox."""
         if op not in self._noted and self.is_playing():
             self._noted.add(op)
-            self.do({"op": op})
+            self.do(f'{{"op":"{op}"}}')
 
-    def end(self, command: Message) -> None:
+    def end(self, command: Command) -> None:
         self.do(command)
         self.ended = True
 
@@ -138,7 +139,7 @@ class Loop(_Base):
         if self.is_playing():
             self.end({"op": "crash", "message": describe(message), "stack": describe(stack[-16000:]), "signal": signal})
 
-    def begin(self, command: Message, settle: Callable[[Message], None]) -> int:
+    def begin(self, command: Command, settle: Callable[[Message], None]) -> int:
         self.do(command)
         self._seq += 1
         self._last_begun = self.commands[-1] if self.commands else None

@@ -10,6 +10,8 @@ from types import FrameType
 _SDK = os.path.dirname(__file__) + os.sep
 _STANDARD = os.path.dirname(os.__file__) + os.sep
 
+_DEBUGGERS = ("bdb", "pdb", "debugpy", "pydevd")
+
 
 def place(frames: Iterable[tuple[FrameType, int]]) -> str:
     """Returns FILE:LINE of the first frame of the application, else of an installed package, else nothing."""
@@ -40,3 +42,7 @@ def with_place(where: str, text: str) -> str:
 def modules_of(frame: FrameType) -> set[str]:
     """Returns the top-level packages whose code is in a stack."""
     return {str(f.f_globals.get("__name__")).partition(".")[0] for f, _ in traceback.walk_stack(frame)}
+
+
+def is_in_debugger(frame: FrameType) -> bool:
+    return any(module in _DEBUGGERS or module.startswith(("pydevd_", "_pydev")) for module in modules_of(frame))

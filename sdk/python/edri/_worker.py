@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-import os
-import signal
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Sequence
+from contextlib import suppress
 from queue import Empty, SimpleQueue
-from types import FrameType
 
 from ._link import Link, start_thread
 from ._parts import Part, Wire
@@ -95,35 +92,3 @@ class Worker:
             self._reader.join(_TICK_SECONDS)  # the parts hear of the connection's end first, unless it still connects
         for part in self._parts:
             part.close()
-
-
-@contextmanager
-def stopping_on_signals(worker: Worker, takes: Callable[[object], bool]) -> Iterator[list[int]]:
-    """The first SIGTERM or Ctrl-C stops the worker, and the second aborts it. Yields the signals that came.
-
-    takes says whether to replace a signal's present handler.
-    """
-    received: list[int] = []
-    process = os.getpid()
-    numbers = (signal.SIGINT, signal.SIGTERM) if threading.current_thread() is threading.main_thread() else ()
-    before = {int(n): signal.getsignal(n) for n in numbers if takes(signal.getsignal(n))}
-
-    def handle(number: int, _: FrameType | None) -> None:
-        if os.getpid() != process:  # a child that a step has forked must end as usual
-            signal.signal(number, before[number])
-            signal.raise_signal(number)
-            return
-        received.append(number)
-        if len(received) == 1:
-            worker.stop()
-        else:
-            worker.abort()
-
-    for number in before:
-        signal.signal(number, handle)
-    try:
-        yield received
-    finally:
-        for number, handler in before.items():
-            if signal.getsignal(number) is handle:
-                signal.signal(number, handler)

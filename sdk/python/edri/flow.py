@@ -260,7 +260,7 @@ def child(
     options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, memo=memo)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
     command = {"op": "child", "name": name, "value": input, **options}
-    return Operation(_copy("child"), command, lambda value: decode(value, result, "result of child " + name))
+    return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), reports=True)
 
 
 def request(
