@@ -112,11 +112,43 @@ func (v *visit) readRows(q client.Query, n int) (rows []eventRow, next event.Pos
 	return rows, 0, nil
 }
 
+// No index has the actors, so a page searches only so many positions. The first page is read again
+// and again, and the others only once.
+const (
+	actorFirstPage = 20_000
+	actorNextPage  = 2_000_000
+)
+
+// searchActor is readRows for a query with an actor. from is where it stopped, if older events are left to search.
+func (v *visit) searchActor(q client.Query) (rows []eventRow, next, from event.Position, err error) {
+	others, span := q, event.Position(actorFirstPage)
+	others.Actor = ""
+	if v.Still = q.To != 0; v.Still {
+		span = actorNextPage
+	}
+	newest, _, err := v.readRows(others, 1)
+	if len(newest) == 0 {
+		return nil, 0, 0, err
+	}
+	if last := newest[0].Position; last > span {
+		others.To = last - span
+		if older, _, _ := v.readRows(others, 1); len(older) > 0 { // an error comes again below
+			q.From = others.To + 1
+		}
+	}
+	if rows, next, err = v.readRows(q, pageSize); next == 0 && q.From != 0 {
+		return rows, q.From - 1, q.From, err
+	}
+	return rows, next, 0, err
+}
+
 type eventsPage struct {
 	Filters  []eventFilter
 	Filtered bool
 	Rows     []eventRow
 	Next     event.Position
+	// SearchedFrom is the position at which a search stopped before the page was full; 0: it did not.
+	SearchedFrom event.Position
 	// Err is shown under the search, so that the user can correct it.
 	Err                     error
 	Command, Curl, Download string
@@ -141,7 +173,9 @@ func loadEvents(v *visit) (any, error) {
 	if to := v.query.Get("to"); err == nil && to != "" {
 		q.To, err = parsePosition(to)
 	}
-	if err == nil {
+	if err == nil && q.Actor != "" {
+		p.Rows, p.Next, p.SearchedFrom, err = v.searchActor(q)
+	} else if err == nil {
 		p.Rows, p.Next, err = v.readRows(q, pageSize)
 	}
 	switch event.CodeOf(err) {
