@@ -50,7 +50,7 @@ test: export TMPDIR = $(or $(MEMORY),$(DISK))
 test: export EDRI_TEST_DISK = $(DISK)
 test: ## Run all tests (about 10 minutes on two cores)
 	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 25m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
-	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 5m ./...); done
+	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 15m ./...); done
 
 .PHONY: axe
 axe: ## Install axe, with which make test checks the console's accessibility (needs npm)

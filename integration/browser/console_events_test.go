@@ -49,6 +49,18 @@ func useEvents(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	searchEvents(t, tab)
 	appendByKeyboard(t, c, tab)
 	watchList(t, c, tab)
+	keepFolds(t, c, tab)
+}
+
+// keepFolds closes a fold of an event's data. Updates of the page leave it closed.
+func keepFolds(t *testing.T, c *consoleCluster, tab *consoleTab) {
+	tab.visit("event?position=" + c.append(t, "folded", "folded", `{"a":{"b":1}}`).String())
+	tab.click("#data details details summary")
+	tab.ask(find("h1") + `.textContent = "stale"`)
+	tab.awaitText("h1", "folded")
+	if tab.ask(find("#data details details")+".open") != "false" {
+		t.Error("an update has opened the fold again")
+	}
 }
 
 // searchEvents filters, turns the page, goes back and downloads.

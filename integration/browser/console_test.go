@@ -207,6 +207,7 @@ func loseNodes(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	tab.checkClean("no-leader")
 
 	tab.visit("events?stream=outage")
+	tab.awaitText("#top", "no leader")
 	must(t, own.Kill())
 	tab.awaitText("#connection", "The connection is lost")
 	tab.awaitText("main", "No event matches") // the page stays

@@ -4,7 +4,7 @@
 // every page on the server. One script moves between pages, keeps them current and opens dialogs.
 //
 //	handler.go    routes, headers, compression
-//	session.go    who calls: the cookie, the key, logging in and out
+//	session.go    who calls: the cookie, the ticket, logging in and out
 //	visit.go      one request, and its user's rights
 //	page.go       the table of pages; sections.go has the navigation
 //	action.go     the table of actions and their dialogs; once.go makes a repeated click harmless

@@ -46,7 +46,7 @@ var eventFilters = []eventFilter{
 	{Name: "correlation", Label: "Correlation"},
 	{Name: "actor", Label: "Actor"},
 	{Name: "since", Label: "Since", Example: "15m"},
-	{Name: "until", Label: "Until (UTC)", Example: "2026-12-18 10:00"},
+	{Name: "until", Label: "Until (UTC)", Example: "2026-12-18"},
 }
 
 // selection is the search of the page, in the API's parameters.

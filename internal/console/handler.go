@@ -70,7 +70,7 @@ func New(cfg Config) *Handler {
 	mux.HandleFunc("GET "+Base+"callback", h.serveShell)
 	mux.HandleFunc("POST "+Base+"login", h.login)
 	mux.HandleFunc("POST "+Base+"openid", h.beginOpenID)
-	mux.HandleFunc("POST "+Base+"logout", h.logout)
+	mux.HandleFunc("POST "+Base+"logout", logout)
 	mux.HandleFunc("GET "+Base+"do/{action}", h.serveDialog)
 	mux.HandleFunc("POST "+Base+"do/{action}", h.serveAction)
 	mux.HandleFunc("POST "+Base+"command/{action}", serveCommand)

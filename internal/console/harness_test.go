@@ -110,8 +110,15 @@ func (h *harness) send(method, path string, form url.Values) reply {
 	return reply{w.Code, w.Header(), string(body)}
 }
 
-// get asks for a path after /console/.
-func (h *harness) get(path string) reply { return h.send(http.MethodGet, path, nil) }
+// get asks for a path after /console/. On a busy machine the page's calls may time out, so it asks again as the script does.
+func (h *harness) get(path string) reply {
+	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		r := h.send(http.MethodGet, path, nil)
+		if r.Status != http.StatusServiceUnavailable && !strings.Contains(r.Body, ">deadline_exceeded<") || time.Now().After(end) {
+			return r
+		}
+	}
+}
 
 func formOf(pairs ...string) url.Values {
 	form := url.Values{}

@@ -102,6 +102,9 @@ type subscriptionRow struct {
 func loadOverview(v *visit) (any, error) {
 	h := v.health()
 	status, answered := explain.Members(h.Nodes)
+	if err := h.Nodes[0].Err; !answered && event.CodeOf(err) == event.CodeDenied {
+		return nil, err
+	}
 	if !answered {
 		return nil, event.Errorf(event.CodeUnavailable, "no node answers: %v", h.Nodes[0].Err)
 	}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 // pageSize is the number of rows in one page of a list.
@@ -43,20 +44,21 @@ func (r redirect) Error() string { return "see " + string(r) }
 
 // layout is the data of the template around every page.
 type layout struct {
-	Title   string
-	Main    template.HTML
-	Still   bool
-	Shell   bool   // the page has no content yet, and its script must ask for it
-	Trouble string // why the page cannot be shown now, though it may be in a moment
-	Bare    bool   // no navigation
-	Menu    []entry
-	User    string
-	Session bool // the user can log out
-	Login   bool // the user can log in
+	Title    string
+	Main     template.HTML
+	Still    bool
+	Shell    bool   // the page has no content yet, and its script must ask for it
+	Trouble  string // why the page cannot be shown now, though it may be in a moment
+	Bare     bool   // no navigation
+	Menu     []entry
+	NoLeader bool // pages show what their node knew last
+	User     string
+	Session  bool // the user can log out
+	Login    bool // the user can log in
 }
 
 func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
-	if lacksKey(r) {
+	if lacksTicket(r) {
 		h.serveShell(w, r)
 		return
 	}
@@ -98,6 +100,10 @@ func (v *visit) layout(section string) layout {
 	l := layout{Title: cmp.Or(v.Title, sectionName(section)), Still: v.Still, Menu: v.menu(section)}
 	if v.user != nil {
 		l.User = v.user.Principal
+	}
+	if v.knownHealth != nil {
+		status, answered := explain.Members(v.knownHealth.Nodes)
+		l.NoLeader = answered && status.LeaderID == ""
 	}
 	if v.handler.cfg.Connect != nil {
 		l.Session, l.Login = v.token != "", v.token == "" && v.user != nil && !v.user.Everything
@@ -145,7 +151,7 @@ func (b *begun) Write(p []byte) (int, error) {
 }
 
 func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
-	if lacksKey(r) {
+	if lacksTicket(r) {
 		h.writeProblem(w, r, event.Errorf(event.CodeUnauthenticated, "start a download from its page"))
 		return
 	}

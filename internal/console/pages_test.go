@@ -11,9 +11,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/console"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -111,6 +113,18 @@ func TestListsGoOnByCursor(t *testing.T) {
 		}
 	}
 	h.await("streams", "s/ 120")
+}
+
+func TestAStreamsLinkWorksWithAnyName(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	for i, name := range []string{"#football", `a\b`, "a/../b//c", "me@x.example", "50%2F+ &x=1?", " padded "} {
+		position := h.append(name, fmt.Sprint("type", i), "{}")
+		link := h.attribute(h.get("event?position="+position.String()), `href="/console/(events\?stream=[^"]*)"`)
+		h.expect(h.get(link), http.StatusOK, fmt.Sprint("type", i))
+	}
+	h.expect(h.do("events.append", "stream", "n", "type", "n", "data", "[3544790567247868102,0.2345678901234568]"), http.StatusOK)
+	h.expect(h.get("event?position=7"), http.StatusOK, "3544790567247868102 0.2345678901234568")
 }
 
 func TestPurgeNeedsTheNameAndDeletedEventsSaySo(t *testing.T) {
@@ -222,7 +236,7 @@ func TestOneBoxFindsThings(t *testing.T) {
 func TestOverviewLeadsToThePlaceOfAnAlarm(t *testing.T) {
 	t.Parallel()
 	h := open(t)
-	h.expect(h.get(""), http.StatusOK, "All is well", "leader", "No events yet")
+	h.expect(h.await("", "All is well"), http.StatusOK, "leader", "No events yet")
 	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "invoices", Stream: "order/1"}, managers.Start{})
 	h.must(err)
 	h.append("order/1", "placed", "{}")
@@ -263,6 +277,10 @@ func TestARoleIsOfferedOnlyWhatItMayDo(t *testing.T) {
 	if writer := h.as("writer"); !strings.Contains(writer.get("events").Body, "events.append") || strings.Contains(writer.get("streams").Body, "streams.purge") {
 		t.Error("a writer may append, and may not purge")
 	}
+	nobody, err := h.client.CreateToken(t.Context(), "nobody", time.Time{})
+	h.must(err)
+	narrow.handler = console.New(console.Config{Client: h.connect(nobody)})
+	narrow.expect(narrow.get(""), http.StatusForbidden, "edri roles bind token/nobody")
 	h.expect(h.get("nowhere"), http.StatusNotFound, "Not found")
 	h.expect(h.get("event?position=x"), http.StatusBadRequest, "is not a position")
 }

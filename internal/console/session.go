@@ -14,7 +14,6 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/edri-io/edri/event"
@@ -23,19 +22,18 @@ import (
 // A browser sends a host's cookies to all its ports. So a program on another port can get the cookie,
 // and a session has two halves:
 //
-//	cookie   the token, encrypted with the key. HttpOnly: no script reads it.
-//	key      in the page's local storage, which browsers do separate by port. The script sends it in a header.
+//	cookie   a random key. HttpOnly: no script reads it.
+//	ticket   the token, encrypted with that key. It is in the page's local storage, which browsers do
+//	         separate by port. The script sends it in a header.
 //
-// A request needs both. A browser that opens an address cannot send the key, so it gets a page without
+// A request needs both. A browser that opens an address cannot send the ticket, so it gets a page without
 // data, whose script asks again. Nodes keep nothing: a session works at each node, and after a restart.
 const (
-	keyHeader    = "Edri-Console-Key"
+	ticketHeader = "Edri-Console-Ticket"
 	cookiePrefix = "edri-console-"
-	// A browser keeps 4 KiB in a cookie. A longer token is split.
-	cookieBytes = 3800
-	maxCookies  = 4
-	// maxLoginBytes bounds the form of a login.
+	// maxLoginBytes bounds the form of a login, and maxTokenBytes a token, so that its ticket fits in a header.
 	maxLoginBytes = 64 << 10
+	maxTokenBytes = 32 << 10
 )
 
 var errNotInvited = event.Errorf(event.CodeUnauthenticated, "this console answers only the browser that opened its address first")
@@ -46,15 +44,14 @@ func randomText() string { return rand.Text() + rand.Text() } // 52 characters, 
 // fragment, so a program that only fetches the address does not use it up.
 func (h *Handler) Invitation() string { return Base + "#code=" + h.code }
 
-// cookieName names a part of a session's cookie. Consoles on several ports of a host have different
-// keys, and so keep their cookies apart.
-func cookieName(key string, part int) string {
-	hash := sha256.Sum256([]byte("name " + key))
-	return cookiePrefix + hex.EncodeToString(hash[:6]) + "-" + strconv.Itoa(part)
+// cookieName names a ticket's cookie, so that consoles on several ports of a host keep their cookies apart.
+func cookieName(ticket string) string {
+	hash := sha256.Sum256([]byte(ticket))
+	return cookiePrefix + hex.EncodeToString(hash[:6])
 }
 
 func cipherOf(key string) cipher.AEAD {
-	hash := sha256.Sum256([]byte("cipher " + key))
+	hash := sha256.Sum256([]byte(key))
 	block, _ := aes.NewCipher(hash[:]) // the size is valid
 	aead, _ := cipher.NewGCMWithRandomNonce(block)
 	return aead
@@ -62,26 +59,22 @@ func cipherOf(key string) cipher.AEAD {
 
 // tokenOf returns the token of a request's session, or "" unless the request has both halves.
 func tokenOf(r *http.Request) string {
-	key, text := r.Header.Get(keyHeader), ""
-	for part := range maxCookies {
-		if cookie, err := r.Cookie(cookieName(key, part)); err == nil {
-			text += cookie.Value
-		}
-	}
-	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || text == "" {
+	ticket := r.Header.Get(ticketHeader)
+	cookie, err := r.Cookie(cookieName(ticket))
+	if err != nil {
 		return ""
 	}
-	token, err := cipherOf(key).Open(nil, nil, sealed, nil)
+	sealed, _ := base64.RawURLEncoding.DecodeString(ticket) // Open refuses a damaged ticket
+	token, err := cipherOf(cookie.Value).Open(nil, nil, sealed, nil)
 	if err != nil {
 		return ""
 	}
 	return string(token)
 }
 
-// lacksKey reports whether a browser may have a session, and only its script can tell.
-func lacksKey(r *http.Request) bool {
-	return r.Header.Get(keyHeader) == "" &&
+// lacksTicket reports whether a browser may have a session, and only its script can tell.
+func lacksTicket(r *http.Request) bool {
+	return r.Header.Get(ticketHeader) == "" &&
 		slices.ContainsFunc(r.Cookies(), func(c *http.Cookie) bool { return strings.HasPrefix(c.Name, cookiePrefix) })
 }
 
@@ -109,26 +102,20 @@ func newCookie(r *http.Request, name, value string) *http.Cookie {
 	}
 }
 
-// login begins a session. Its answer has the key.
+// login begins a session, and ends the request's earlier one. Its answer is the ticket.
 func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxLoginBytes)
 	token, err := h.admit(r)
-	key := randomText()
-	sealed := base64.RawURLEncoding.EncodeToString(cipherOf(key).Seal(nil, nil, []byte(token), nil))
-	if err == nil && len(sealed) > maxCookies*cookieBytes {
-		err = event.Errorf(event.CodeTooLarge, "the token has %d bytes, too many for a browser's cookies; have the issuer add fewer claims", len(token))
-	}
 	if err != nil {
 		h.writeProblem(w, r, err)
 		return
 	}
-	h.logout(w, r)
-	for part := 0; sealed != ""; part++ {
-		size := min(len(sealed), cookieBytes)
-		http.SetCookie(w, newCookie(r, cookieName(key, part), sealed[:size]))
-		sealed = sealed[size:]
-	}
-	w.Header().Set(keyHeader, key)
+	key := randomText()
+	ticket := base64.RawURLEncoding.EncodeToString(cipherOf(key).Seal(nil, nil, []byte(token), nil))
+	logout(w, r)
+	http.SetCookie(w, newCookie(r, cookieName(ticket), key))
+	w.Header().Set("Content-Type", "text/plain")
+	fmt.Fprint(w, ticket)
 }
 
 // admit returns the token for a new session.
@@ -150,6 +137,9 @@ func (h *Handler) admit(r *http.Request) (token string, err error) {
 		}
 	} else if token = strings.TrimSpace(r.PostFormValue("token")); token == "" {
 		return "", event.Errorf(event.CodeInvalid, "the token is empty")
+	}
+	if len(token) > maxTokenBytes {
+		return "", event.TooLarge("token in bytes", int64(len(token)), maxTokenBytes)
 	}
 	v, end := h.newVisit(r, token, readTimeout)
 	defer end()
@@ -194,13 +184,10 @@ func (h *Handler) beginOpenID(w http.ResponseWriter, r *http.Request) {
 }
 
 // logout deletes the cookie of the request's session.
-func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
-	for part := range maxCookies {
-		name := cookieName(r.Header.Get(keyHeader), part)
-		if _, err := r.Cookie(name); err == nil {
-			cookie := newCookie(r, name, "")
-			cookie.MaxAge = -1
-			http.SetCookie(w, cookie)
-		}
+func logout(w http.ResponseWriter, r *http.Request) {
+	if old, err := r.Cookie(cookieName(r.Header.Get(ticketHeader))); err == nil {
+		cookie := newCookie(r, old.Name, "")
+		cookie.MaxAge = -1
+		http.SetCookie(w, cookie)
 	}
 }

@@ -11,32 +11,28 @@ import (
 	"github.com/edri-io/edri/internal/console"
 )
 
-const keyHeader = "Edri-Console-Key"
+const ticketHeader = "Edri-Console-Ticket"
 
-// login sends a login form. If it succeeds, later requests have the cookie and the key.
+// login sends a login form. If it succeeds, later requests have the cookie and the ticket.
 func (h *harness) login(pairs ...string) (reply, []*http.Cookie) {
 	r := h.send(http.MethodPost, "login", formOf(pairs...))
 	cookies := (&http.Response{Header: r.Header}).Cookies()
 	if r.Status == http.StatusOK {
-		var parts []string
-		for _, c := range cookies {
-			parts = append(parts, c.Name+"="+c.Value)
-		}
-		h.header.Set("Cookie", strings.Join(parts, "; "))
-		h.header.Set(keyHeader, r.Header.Get(keyHeader))
+		h.header.Set("Cookie", cookies[0].Name+"="+cookies[0].Value)
+		h.header.Set(ticketHeader, r.Body)
 	}
 	return r, cookies
 }
 
-// needsBothHalves tries a session's cookie without its key, as a program on another port could, and the reverse.
+// needsBothHalves tries a session's cookie without its ticket, as a program on another port could, and the reverse.
 func (h *harness) needsBothHalves() {
 	h.t.Helper()
 	whole := h.header
 	defer func() { h.header = whole }()
 	h.expect(h.get("events"), http.StatusOK, "secret.type")
 	for _, half := range []http.Header{
-		{}, {"Cookie": whole["Cookie"]}, {"Cookie": whole["Cookie"], keyHeader: {"none"}}, {keyHeader: whole[keyHeader]},
-		{"Cookie": {whole.Get("Cookie") + "AAAA"}, keyHeader: whole[keyHeader]},
+		{}, {"Cookie": whole["Cookie"]}, {"Cookie": whole["Cookie"], ticketHeader: {"none"}}, {ticketHeader: whole[ticketHeader]},
+		{"Cookie": {whole.Get("Cookie") + "AAAA"}, ticketHeader: whole[ticketHeader]},
 	} {
 		h.header = half
 		for _, path := range []string{"", "events", "event?position=1", "download/events", "do/streams.purge?stream=secret"} {
@@ -79,7 +75,7 @@ func TestASessionLastsAsLongAsItsToken(t *testing.T) {
 	}
 	r, cookies := h.login("token", " "+token+"\n")
 	h.expect(r, http.StatusOK)
-	if c := cookies[0]; !c.HttpOnly || c.Secure || c.SameSite != http.SameSiteLaxMode || c.Path != "/console/" || strings.Contains(c.Value, token) {
+	if c := cookies[0]; !c.HttpOnly || c.Secure || c.SameSite != http.SameSiteLaxMode || c.Path != "/console/" || strings.Contains(c.Value+r.Body, token) {
 		t.Errorf("got the cookie %v", c)
 	}
 	h.needsBothHalves()
@@ -96,7 +92,7 @@ func TestASessionLastsAsLongAsItsToken(t *testing.T) {
 	h.expect(h.do("events.append", "stream", "s", "type", "t"), http.StatusUnauthorized, "Nothing was changed")
 }
 
-// longIssuer gives tokens that need several cookies.
+// longIssuer gives tokens that no cookie could hold.
 type longIssuer struct{}
 
 func (longIssuer) LoginURL(context.Context, string, string, string) (string, error) { return "", nil }
@@ -118,10 +114,10 @@ func TestOffLoopbackALoginNeedsHTTPSAndLongTokensFit(t *testing.T) {
 	r, _ := h.login("code", "1")
 	h.expect(r, http.StatusBadRequest, "needs https")
 	h.header.Set("Origin", "https://edri.example")
-	r, _ = h.login("code", strings.Repeat("1", 20))
-	h.expect(r, http.StatusBadRequest, "too many for a browser's cookies")
+	r, _ = h.login("code", strings.Repeat("1", 40))
+	h.expect(r, http.StatusBadRequest, "too_large")
 	_, cookies := h.login("code", "123456789")
-	if len(cookies) != 4 || slices.ContainsFunc(cookies, func(c *http.Cookie) bool { return !c.Secure || len(c.String()) > 4096 }) {
+	if len(cookies) != 1 || !cookies[0].Secure || len(cookies[0].String()) > 200 {
 		t.Errorf("got the cookies %.200v", cookies)
 	}
 	seen = ""

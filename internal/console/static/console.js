@@ -1,5 +1,5 @@
 // The console's script. The server renders everything; this file moves between pages, keeps them
-// current, and runs dialogs. session.go explains the key that it sends with each request.
+// current, and runs dialogs. session.go explains the ticket that it sends with each request.
 
 const base = "/console/";
 const liveEvery = 2000, stillEvery = 20000, lostEvery = 1000, answerWithin = 12000; // milliseconds
@@ -27,7 +27,7 @@ function stored(area, name, value) {
 /** Fetches from the console, by POST if there is a body. It throws if the console itself did not answer.
  * @type {(address: string, body?: URLSearchParams, signal?: AbortSignal) => Promise<Response>} */
 async function request(address, body, signal) {
-  const headers = { "Edri-Console-Key": stored("localStorage", "key") ?? "none" };
+  const headers = { "Edri-Console-Ticket": stored("localStorage", "ticket") ?? "none" };
   const response = await fetch(address, { method: body ? "POST" : "GET", headers, body, signal });
   if (!response.headers.has("Edri-Console")) throw new Error("a proxy answered " + response.status);
   return response;
@@ -328,7 +328,7 @@ async function copy(button) {
   button.textContent = label;
 }
 
-/** A link cannot send the session's key, so the script fetches the file.
+/** A link cannot send the session's ticket, so the script fetches the file.
  * @type {(link: HTMLAnchorElement) => Promise<void>} */
 async function download(link) {
   try {
@@ -348,9 +348,9 @@ async function download(link) {
 /** Begins a session, and opens an address.
  * @type {(values: Record<string, string>, address: string) => Promise<void>} */
 async function login(values, address) {
-  const { ok, html, headers } = await exchange(base + "login", new URLSearchParams(values));
+  const { ok, html } = await exchange(base + "login", new URLSearchParams(values));
   if (ok) {
-    stored("localStorage", "key", headers.get("Edri-Console-Key"));
+    stored("localStorage", "ticket", html);
     stored("localStorage", "openid", values.verifier ? "yes" : null);
   }
   if (!ok && values.token !== undefined) return refuse(html);
@@ -399,7 +399,7 @@ async function finishOpenID() {
 /** @type {() => Promise<void>} */
 async function logout() {
   await exchange(base + "logout", new URLSearchParams());
-  for (const name of ["key", "openid"]) stored("localStorage", name, null);
+  for (const name of ["ticket", "openid"]) stored("localStorage", name, null);
   location.assign(base);
 }
 
@@ -424,13 +424,15 @@ const onClick = {
 };
 
 document.addEventListener("click", (event) => {
+  // The second click of a double click does nothing. It may hit the button of a dialog that the first has opened.
+  if (event.detail > 1 && event.target.closest("button")) return event.preventDefault();
   for (const [selector, handle] of Object.entries(onClick)) {
     const element = event.target.closest(selector);
-    if (element) return void (event.detail > 1 || handle(element)); // the second click of a double click does nothing
+    if (element) return void handle(element);
   }
   const link = event.target.closest("a[href]"), href = link?.getAttribute("href");
   if (!href?.startsWith(base) || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
-  if (link.hasAttribute("download") && !stored("localStorage", "key")) return;
+  if (link.hasAttribute("download") && !stored("localStorage", "ticket")) return;
   event.preventDefault();
   if (link.hasAttribute("download")) return void whileBusy(link, () => download(link));
   dialog.close();
