@@ -29,6 +29,8 @@
 // a process of any language ([Process]), which speaks lines of JSON on its standard input and
 // output: docs/worker-protocol.md says how.
 //
+// An SDK speaks the same protocol on its socket to a host (socket.go).
+//
 // The package knows the cluster only as [Cluster], so that the same manager runs in a server and in
 // a process of the user's own; package managerstest tests both with one suite.
 //

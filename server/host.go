@@ -3,50 +3,41 @@ package server
 import (
 	"context"
 	"io"
-	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/internal/host"
 )
 
-// hosting has the connections of workers in other languages. The HTTP server does not wait for them.
-type hosting struct {
-	*host.Host
-
-	mu     sync.Mutex
-	closed bool
-	conns  sync.WaitGroup
-}
-
-// serveWorker is the host of one worker. It calls the cluster with the rights of the worker's principal.
+// serveWorker is the host of one worker in another language. It calls the cluster with the rights of the
+// worker's principal.
 func (s *Server) serveWorker(ctx context.Context, socket io.ReadWriteCloser, principal string) {
-	if !s.hosting.enter() {
-		_ = socket.Close() // the worker tries another node
-		return
-	}
-	defer s.hosting.conns.Done()
 	c, err := s.clientAs(principal)
 	if err != nil {
 		s.logger.Error("a worker cannot be hosted", "error", err)
-		_ = socket.Close()
+		_ = socket.Close() // the worker tries another node
 		return
 	}
 	defer c.Close()
-	_ = s.hosting.Serve(ctx, socket, c) // it logs why the connection has ended
+	_ = s.host.Serve(ctx, socket, c) // it logs why the connection has ended
 }
 
-func (h *hosting) enter() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if !h.closed {
-		h.conns.Add(1)
-	}
-	return !h.closed
+var (
+	descHostWorkers = gaugeDesc("host_workers", "Workers in other languages that are connected to this node.")
+	descHostBytes   = gaugeDesc("host_bytes", "Approximate memory that these workers make this node keep.")
+)
+
+type hostCollector struct{ host *host.Host }
+
+// Describe implements prometheus.Collector.
+func (hostCollector) Describe(ch chan<- *prometheus.Desc) {
+	ch <- descHostWorkers
+	ch <- descHostBytes
 }
 
-// wait takes no more connections, and waits for the others.
-func (h *hosting) wait() {
-	h.mu.Lock()
-	h.closed = true
-	h.mu.Unlock()
-	h.conns.Wait()
+// Collect implements prometheus.Collector.
+func (c hostCollector) Collect(ch chan<- prometheus.Metric) {
+	workers, bytes := c.host.Load()
+	ch <- prometheus.MustNewConstMetric(descHostWorkers, prometheus.GaugeValue, float64(workers))
+	ch <- prometheus.MustNewConstMetric(descHostBytes, prometheus.GaugeValue, float64(bytes))
 }

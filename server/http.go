@@ -18,8 +18,9 @@ import (
 // openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the
 // names by which browsers may reach it over loopback.
 func (s *Server) openHTTP(hosts []string) error {
+	s.host = host.New(s.logger)
 	registry, err := newRegistry(s.node.Status, s.machines.Router.Stats, append(s.latencies, quarantineCollector{s.node},
-		&timesCollector{s.node, s.machines.Schedules}, &keysCollector{s.node}, &workflowsCollector{s.node, s.machines.Workflows}, tunnelsCollector{s.machines.Tunnels}, s.certs, s.clients)...)
+		&timesCollector{s.node, s.machines.Schedules}, &keysCollector{s.node}, &workflowsCollector{s.node, s.machines.Workflows}, tunnelsCollector{s.machines.Tunnels}, hostCollector{s.host}, s.certs, s.clients)...)
 	if err != nil {
 		return err
 	}
@@ -27,7 +28,6 @@ func (s *Server) openHTTP(hosts []string) error {
 	if err != nil {
 		return err
 	}
-	s.hosting.Host = host.New(s.logger)
 	streams, endStreams := context.WithCancel(context.Background()) // ended by stop
 	handler, err := api.Handler(api.Config{
 		Node:        s.node,

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/checking"
+	"github.com/edri-io/edri/internal/host"
 	"github.com/edri-io/edri/internal/machines"
 	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/managers"
@@ -85,8 +86,8 @@ type Server struct {
 	targets    *targets
 	http       *http.Server
 	serving    atomic.Pointer[http.Server] // http, once it serves
-	hosting    hosting
-	endStreams context.CancelFunc // also makes the node say that it is not ready
+	host       *host.Host                  // of workers in other languages
+	endStreams context.CancelFunc          // also makes the node say that it is not ready
 
 	started atomic.Bool
 	failed  sync.Once
@@ -323,7 +324,7 @@ func (s *Server) stopParts(running *runningManagers) error {
 		s.logger.Warn("requests are cut off", "error", err)
 		err = ignoreClosed(s.http.Close())
 	}
-	s.hosting.wait()
+	s.host.Wait() // the HTTP server does not wait for WebSockets
 	s.tasks.Wait()
 	ctx, cancel = context.WithTimeout(context.Background(), handOver)
 	defer cancel()

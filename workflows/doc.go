@@ -86,6 +86,8 @@
 // inputs of the history. The operations that the code asks for are compared with the recorded ones.
 // If the two differ, the run is blocked, with both in the details, and nothing is committed.
 //
+// The code may also be in another language, behind a socket: see foreign.go and package internal/host.
+//
 // # The cost of a crash
 //
 //	worker or leader is lost              lost                    done twice

@@ -91,3 +91,11 @@ func (r *live) forgetBatch() {
 		}
 	}
 }
+
+// fits reports whether the worker keeps the run. It decides after the first call of foreign code: nothing is
+// committed or begun yet, so nothing is lost if the run goes back.
+func (r *live) fits() bool {
+	first := r.foreign != nil && !r.admitted
+	r.admitted = true
+	return !first || r.foreign.Fits()
+}

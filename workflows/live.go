@@ -71,6 +71,7 @@ type live struct {
 	refusedOnce bool
 	draining    bool // begin nothing more
 	evicted     bool
+	admitted    bool // see fits
 	// replayDue: the worker is forgetful, and the machine has committed an advance. Before that, the
 	// history may lack the call for which steps are running.
 	replayDue bool
@@ -149,7 +150,12 @@ func (r *live) goOn() {
 			r.give("what its code asks for was refused") // until it is resumed
 			return
 		}
-		if a := r.advance(); a != nil {
+		a := r.advance()
+		if !r.fits() {
+			r.give("the worker's host is full")
+			return
+		}
+		if a != nil {
 			r.sent = a
 			r.resend()
 			return

@@ -32,7 +32,7 @@ own id has the form ID/NUMBER, that run is chosen.`,
 		a.workflowSignalCommand(), a.workflowQueryCommand(), a.workflowUpdateCommand(), a.workflowCancelCommand(),
 		a.workflowTerminateCommand(), a.workflowPauseCommand(), a.workflowResumeCommand(), a.workflowResetCommand(),
 		a.workflowRetryCommand(), a.workflowCompleteCommand(), a.workflowRemoveCommand(), a.workflowWaitCommand(), a.workflowCheckCommand(),
-		a.workflowDefinitionsCommand(), a.workflowVersionsCommand(), a.workflowTestServerCommand(), a.workflowConformCommand(),
+		a.workflowDefinitionsCommand(), a.workflowVersionsCommand(), a.workflowHostCommand(), a.workflowTestServerCommand(), a.workflowConformCommand(),
 	)
 	return cmd
 }

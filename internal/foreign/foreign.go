@@ -42,6 +42,8 @@ type Copy interface {
 // Run has the attempts of a held run. The SDK keeps each attempt until it is forgotten. Its methods
 // are safe for concurrent use.
 type Run interface {
+	// Fits reports whether the worker can keep the run, now that its code has shown what it needs.
+	Fits() bool
 	// Claim takes over an attempt that began at another host, and returns how long it has run.
 	Claim(*Attempt) (age time.Duration, ok bool)
 	// ForgetUnclaimed forgets the other attempts that began at another host.

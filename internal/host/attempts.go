@@ -45,6 +45,7 @@ func (c *conn) takeHeld() {
 	c.hello.Held = nil
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.takesHeld = false
 	for _, h := range held {
 		number, cl, ok := parseKey(h.Key, prefix)
 		known := func(w foreign.Workflow) bool { return w.Name == cl.workflow.Type && w.Version == cl.workflow.Version }
@@ -131,6 +132,13 @@ func (c *conn) Hold(number uint64, id, workflow string, version uint32) foreign.
 	return r
 }
 
+// Fits implements foreign.Run. Runs that were assigned together may take the budget far beyond its half.
+func (r *run) Fits() bool {
+	r.c.mu.Lock()
+	defer r.c.mu.Unlock()
+	return len(r.claims) > 0 || r.c.budget.kept.Load() <= r.c.host.limit()*5/8
+}
+
 // Claim implements foreign.Run.
 func (r *run) Claim(a *foreign.Attempt) (age time.Duration, ok bool) {
 	r.c.mu.Lock()
@@ -189,6 +197,7 @@ type stepMessage struct {
 // Attempt implements foreign.Run.
 func (r *run) Attempt(ctx context.Context, a *foreign.Attempt) (*foreign.Result, error) {
 	c := r.c
+	c.out.awaitRoom()
 	id, k := r.begin(ctx, a)
 	for ended := ctx.Done(); k != nil; {
 		select {

@@ -162,3 +162,51 @@ func TestAttemptsOfAnOlderVersionOutliveTheirHost(t *testing.T) {
 		h.returns("r", "[true,true]")
 	})
 }
+
+func TestAWorkerThatLosesItsHostWhileItStopsCommitsItsResults(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		old := h.connect(script{code: onceThenAgain})
+		h.start("r", "")
+		once, other := twoSteps(old)
+		old.say(`{"bye":{}}`)
+		synctest.Wait()
+		old.cut()
+		s := h.dial(t.Context(), script{hello: holding(workflowW, 0, once, other), code: onceThenAgain, step: func(b body) string {
+			return fmt.Sprintf(`"value":%t`, b.Attach)
+		}})
+		s.say(`{"hello":{"protocol":1,%s}}`+"\n"+`{"bye":{}}`, s.hello)
+		h.returns("r", "[true,true]")
+		equal(t, s.next("bye").Code, "")
+	})
+}
+
+func TestAttemptsOutliveTheLeader(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		s := h.connect(script{code: onceThenAgain})
+		h.start("r", "")
+		once, other := twoSteps(s)
+		h.CutSessions()
+		s.say(`{"result":{"id":%d,"value":1}}`, once.ID)
+		time.Sleep(time.Minute)
+		s.say(`{"result":{"id":%d,"value":2}}`, other.ID)
+		h.returns("r", "[1,2]")
+		equal(t, s.copies(), 1)
+	})
+}
+
+func TestALateResultDoesNotReachTheNextHolderOfItsRun(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		s := h.connect(script{code: func(f *flow) { f.returns("%s", f.get(f.begin(`"op":"step","name":"s"`))) }})
+		h.start("r", "")
+		first := s.next("step")
+		h.must(h.Terminate("r", ""))
+		_, err := h.Reset("r", 1)
+		h.must(err)
+		second := s.next("step")
+		equal(t, s.next("forget").Key, first.Key)
+		s.say(`{"result":{"id":%d,"value":"late","append":[{"stream":"out","event":{"type":"late"}}]}}`, first.ID)
+		s.say(`{"result":{"id":%d,"value":"right"}}`, second.ID)
+		h.returns("r", `"right"`)
+		equal(t, len(h.Stream("out")), 0)
+	})
+}

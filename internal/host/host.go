@@ -25,10 +25,34 @@ type Host struct {
 	limits limits
 	// conns counts the connections, and bytes what they kept at their last ticks.
 	conns, bytes atomic.Int64
+
+	mu      sync.Mutex
+	closed  bool
+	serving sync.WaitGroup
 }
 
 // New returns a Host. The logger learns of connections; the runner's warnings go to each SDK.
 func New(logger *slog.Logger) *Host { return &Host{logger: logger, limits: defaultLimits} }
+
+// Load returns the number of connections, and about the bytes that they keep.
+func (h *Host) Load() (conns, bytes int64) { return h.conns.Load(), h.bytes.Load() }
+
+// Wait refuses further connections, and waits for the calls of Serve. End their contexts first.
+func (h *Host) Wait() {
+	h.mu.Lock()
+	h.closed = true
+	h.mu.Unlock()
+	h.serving.Wait()
+}
+
+func (h *Host) enter() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.closed {
+		h.serving.Add(1)
+	}
+	return !h.closed
+}
 
 // conn is one connection of an SDK.
 type conn struct {
@@ -44,8 +68,8 @@ type conn struct {
 	out    outbox
 	budget budget
 	pulse  pulse
-	// starved says that credits are held back.
-	starved atomic.Bool
+	// starved says that credits are held back, and leaving that the SDK has said bye.
+	starved, leaving atomic.Bool
 
 	hello   *hello
 	members foreign.Members // nil: the hello names no subscription
@@ -54,13 +78,15 @@ type conn struct {
 	// replays has a token for each replay of a large history.
 	replays chan struct{}
 
-	mu       sync.Mutex
-	last     uint64 // number of a copy or an attempt
-	copies   map[uint64]*codeCopy
-	calls    map[uint64]*call   // attempts without a result, by id
-	held     map[uint64][]claim // attempts from another host, until their run is assigned
-	inboxes  map[uint64]*inbox  // of the assigned runs
-	sessions map[*session]struct{}
+	mu     sync.Mutex
+	last   uint64 // number of a copy or an attempt
+	copies map[uint64]*codeCopy
+	calls  map[uint64]*call // attempts without a result, by id
+	// takesHeld says that the hello has attempts which are not in held yet.
+	takesHeld bool
+	held      map[uint64][]claim // attempts from another host, until their run is assigned
+	inboxes   map[uint64]*inbox  // of the assigned runs
+	sessions  map[*session]struct{}
 }
 
 var _ foreign.Worker = (*conn)(nil)
@@ -69,6 +95,10 @@ var _ foreign.Worker = (*conn)(nil)
 // try another host. The runner's context has the values of ctx. For subscriptions, the cluster must be a
 // managers.Cluster too. The error is nil after a graceful stop.
 func (h *Host) Serve(ctx context.Context, socket io.ReadWriteCloser, cluster workflows.Cluster) error {
+	if !h.enter() {
+		return errors.Join(whyStopped(ctx), socket.Close())
+	}
+	defer h.serving.Done()
 	c := &conn{
 		host: h, socket: socket, began: time.Now(), name: rand.Text()[:6], replays: make(chan struct{}, largeReplays),
 		copies: map[uint64]*codeCopy{}, calls: map[uint64]*call{}, held: map[uint64][]claim{},
@@ -141,6 +171,7 @@ func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) 
 	}
 	c.send("hello", hostHello{Protocol: protocol, Features: features})
 	c.takeHeld()
+	c.leave()
 
 	var parts sync.WaitGroup
 	run := func(part func() error) {
@@ -164,6 +195,20 @@ func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) 
 	}
 	parts.Wait()
 	return errDone
+}
+
+// leave begins the graceful stop that the SDK has asked for. Attempts from another host get their runs
+// first, or their results would be lost.
+func (c *conn) leave() {
+	if !c.leaving.Load() {
+		return
+	}
+	c.mu.Lock()
+	waits := c.takesHeld || len(c.held) > 0
+	c.mu.Unlock()
+	if !waits || time.Since(c.began) > resumeTime {
+		c.stop()
+	}
 }
 
 // newRunner returns the runner of the hello's workflows; nil: it has none.

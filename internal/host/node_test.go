@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/nginx"
 	"github.com/edri-io/edri/internal/host"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
@@ -309,4 +312,25 @@ func TestUnrecordedRequestsAndTunnelsUseTheSocket(t *testing.T) {
 	s.say(`{"ack":{"id":%d,"append":[{"stream":"chats","event":{"type":"ended"}}]}}`, d.ID)
 	n.must(tunnel.Wait())
 	n.first("chats")
+}
+
+func TestAWorkerConnectsThroughNginx(t *testing.T) {
+	nginx.Find(t)
+	n := newNode(t)
+	page, err := os.ReadFile("../../docs/workflows-operating.md")
+	n.must(err)
+	block := regexp.MustCompile("(?s)```nginx\nserver \\{\n +listen [^\n]*\n(.*?)\\}\n```").FindSubmatch(page)
+	direct := n.url
+
+	n.url = nginx.Proxy(t, direct)
+	_, status := n.upgrade()
+	equal(t, status, http.StatusBadRequest)
+
+	n.url = nginx.Start(t, strings.ReplaceAll(string(block[1]), "http://127.0.0.1:7420", direct))
+	large := strings.Repeat("x", 900_000)
+	n.connect(script{step: echo, code: func(f *flow) {
+		one, other := f.begin(`"op":"step","name":"s","value":%q`, large), f.begin(`"op":"step","name":"s","value":%q`, large)
+		f.returns("%d", len(f.get(one)+f.get(other)))
+	}})
+	equal(t, n.result("1"), "1800004")
 }

@@ -85,7 +85,9 @@ func (c *conn) greet(lines *lines) error {
 	if err := m.Hello.check(); err != nil {
 		return err
 	}
-	c.hello = m.Hello
+	c.mu.Lock()
+	c.hello, c.takesHeld = m.Hello, len(m.Hello.Held) > 0
+	c.mu.Unlock()
 	c.keep(len(line))
 	c.pulse.greeted.Store(true)
 	return c.join()
@@ -133,7 +135,8 @@ func (c *conn) take(line []byte) (answers bool, err error) {
 	case m.Ping != nil:
 		c.pulse.debug.Store(m.Ping.Debug)
 	case m.Bye != nil:
-		c.stop()
+		c.leaving.Store(true)
+		c.leave()
 	default:
 		return false, errors.New("it is a second hello")
 	}

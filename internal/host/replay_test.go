@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"runtime"
 	"strings"
 	"testing"
@@ -207,4 +208,60 @@ func TestADivergenceNamesTheLine(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Results that come together are one turn. A replay must group them alike, or races end differently.
+func TestAReplayGivesTheResultsInTheSameTurns(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		const steps = 60
+		code := func(f *flow) {
+			for range steps {
+				f.begin(`"op":"step","name":"s"`)
+			}
+			var order []string
+			for len(order) < steps {
+				f.until(func() bool { return len(f.done) > 0 })
+				for seq := range f.done { // there is one
+					order = append(order, fmt.Sprintf(`"%d %s in %d of %d"`, seq, f.get(seq), f.Events, len(f.News)))
+				}
+			}
+			f.state = "[" + strings.Join(order, ",") + "]"
+			f.returns("%s", f.state)
+		}
+		s := h.connect(script{code: code, delay: roundTrip})
+		h.start("r", "")
+		var ids []uint64
+		for range steps {
+			ids = append(ids, s.next("step").ID)
+		}
+		random := rand.New(rand.NewPCG(1, 2))
+		for _, i := range random.Perm(steps) {
+			s.say(`{"result":{"id":%d%s}}`, ids[i], []string{"", `,"value":null`, `,"value":1`}[i%3])
+			time.Sleep(time.Duration(random.IntN(2)) * time.Millisecond)
+		}
+		want := string(h.outcome("r").Result)
+		contains(t, want, ` of 2"`)
+		s.cut()
+		answer, _, copies := h.replays("r", code)
+		equal(t, fmt.Sprint(answer, copies), fmt.Sprint(want, 1))
+	})
+}
+
+func TestATinyCacheSendsNoTurnToADroppedCopy(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		h.connect(script{hello: workflowW + `,"runs":1`, step: echo, code: func(f *flow) {
+			f.state = f.get(f.begin(`"op":"step","name":"s","value":%s`, f.input))
+			f.returns("%s", f.receive("end"))
+		}})
+		for i := range 10 {
+			h.start(fmt.Sprint(i), fmt.Sprint(i))
+		}
+		synctest.Wait()
+		for i := range 10 {
+			answer, err := h.Query(t.Context(), fmt.Sprint(i), "q", nil)
+			equal(t, fmt.Sprint(string(answer), err), fmt.Sprint(i, "<nil>"))
+			h.signal(fmt.Sprint(i), "end", "1")
+			h.returns(fmt.Sprint(i), "1")
+		}
+	})
 }

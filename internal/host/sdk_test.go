@@ -61,7 +61,9 @@ type script struct {
 	step func(b body) string
 	// delay is added to each line of the SDK, and mute keeps it from pinging.
 	delay time.Duration
-	mute  bool
+	// gap lets the host come to rest between two lines.
+	gap  time.Duration
+	mute bool
 }
 
 // sdk is a small SDK, whose commands are written as JSON.
@@ -123,7 +125,7 @@ func (s *sdk) write(over <-chan struct{}) {
 		case <-pings.C:
 		case next = <-s.out:
 		}
-		time.Sleep(time.Until(next.due))
+		time.Sleep(max(s.gap, time.Until(next.due)))
 		_, _ = io.WriteString(s.conn, next.line)
 	}
 }
@@ -207,7 +209,7 @@ func (s *sdk) next(kind string) body {
 		for _, b := range s.skipped {
 			others = append(others, fmt.Sprintf("%.300s", b.line))
 		}
-		s.t.Fatalf("no %s came, but %s", kind, others)
+		s.t.Fatalf("no %s came, but %s", kind, others[max(0, len(others)-10):])
 	}
 }
 

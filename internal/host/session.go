@@ -189,7 +189,7 @@ func (s *session) credit(added, used int) {
 // grantLocked returns how many credits go to the leader now. They go in batches, unless it has few.
 func (s *session) grantLocked() int {
 	c := s.c
-	if s.owed == 0 || s.granted > window*3/4 || c.stopping.Err() != nil {
+	if s.owed == 0 || s.granted > window*3/4 || c.leaving.Load() {
 		return 0
 	}
 	if c.Full() || c.pulse.waiting.Load() > maxWaiting {

@@ -61,5 +61,6 @@ func (c *conn) watch() {
 		}
 		c.share(c.budget.total())
 		c.offerCredits()
+		c.leave()
 	}
 }

@@ -16,7 +16,7 @@ import (
 const (
 	// maxSpare bounds the buffer that an idle connection keeps.
 	maxSpare = 64 << 10
-	// maxQueued is how many bytes may wait before handlers wait too.
+	// maxQueued is how many bytes may wait before steps and deliveries wait too.
 	maxQueued = 4 << 20
 )
 
@@ -69,15 +69,18 @@ func (c *conn) send(kind string, body any) {
 
 // sendLine sends a whole line once there is room for it.
 func (c *conn) sendLine(line []byte) error {
-	o := &c.out
-	o.mu.Lock()
-	for len(o.lines) > maxQueued && !o.closed {
-		o.room.Wait()
-	}
-	o.mu.Unlock()
+	c.out.awaitRoom()
 	c.queue(line)
 	c.flush()
 	return c.life.Err()
+}
+
+func (o *outbox) awaitRoom() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for len(o.lines) > maxQueued && !o.closed {
+		o.room.Wait()
+	}
 }
 
 // take returns the waiting lines, and keeps spare for the next ones.

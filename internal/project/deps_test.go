@@ -106,7 +106,7 @@ var testLayers = map[string][]string{
 	"event":               {"api/edriv1/..."},
 	"core":                {"core/coretest", "api/edriv1/...", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine", machineList},
 	"consensus":           {"core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron", machineList},
-	"internal/host":       {"schema", "client", "workflows/workflowstest", "server/servertest"},
+	"internal/host":       {"integration/nginx", "schema", "client", "workflows/workflowstest", "server/servertest"},
 	"internal/project":    {"event", machineList},
 	"router":              {"api/edriv1/..."},
 	"registry":            {"api/edriv1/..."},
