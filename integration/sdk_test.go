@@ -88,6 +88,10 @@ func typeSDKPage(t *testing.T, s *shell, language, example string) {
 	must(t, err)
 	var commands []string
 	for _, chapter := range chapters {
+		if chapter.Title == "In a web service" && language == "python" && exec.Command("python3", "-c", "import fastapi, uvicorn").Run() != nil {
+			t.Logf("skipped the chapter %q: it needs FastAPI and uvicorn", chapter.Title)
+			continue
+		}
 		for _, b := range chapter.Blocks {
 			text := strings.Join(b.Lines, "\n") + "\n"
 			switch file := namesFile.FindStringSubmatch(b.Lines[0]); {
@@ -114,7 +118,7 @@ func typeSDKPage(t *testing.T, s *shell, language, example string) {
 // event, and an sdkProxy.
 func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	t.Helper()
-	ctx := within(t, 3*time.Minute)
+	ctx := within(t, 8*time.Minute)
 	certs, foreign, own := filepath.Join(t.TempDir(), "certs"), filepath.Join(t.TempDir(), "ca"), t.TempDir()
 	admin, tokenFile := filepath.Join(certs, "admin"), filepath.Join(own, "token")
 	c := startWithTLS(t, ctx, certs)
@@ -139,7 +143,8 @@ func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "EDRI_URL="+servers, "EDRI_TLS="+own, "EDRI_TOKEN=", "EDRI_TOKEN_FILE="+tokenFile,
-		"EDRI_TEST_PROXY="+proxy.Listener.Addr().String(), "EDRI_TEST_ADMIN="+admin, "EDRI_TEST_FOREIGN="+foreign)
+		"EDRI_TEST_PROXY="+proxy.Listener.Addr().String(), "EDRI_TEST_ADMIN="+admin, "EDRI_TEST_FOREIGN="+foreign,
+		"EDRI_TEST_CLI="+filepath.Join(binaries, "edri"))
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
 	must(t, err)

@@ -32,6 +32,7 @@ from ._ops import (
     Terminate,
 )
 from ._schema import json_schema
+from ._served import HandlerTunnel
 from ._subscribe import Target
 from ._tunnel import File
 from ._types import event
@@ -59,6 +60,7 @@ __all__ = [
     "Failure",
     "File",
     "Handler",
+    "HandlerTunnel",
     "Op",
     "OutcomeUnknown",
     "Problem",

@@ -1,27 +1,35 @@
-"""A worker: its workflows and steps, and how it runs."""
+"""A worker: its handlers, workflows and steps, and how it runs."""
 
 from __future__ import annotations
 
 import asyncio
 import os
 import signal
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+import time
+from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import asynccontextmanager, suppress
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
 
+from ._async_client import AsyncClient
 from ._attempts import Attempts
 from ._copies import Copies
 from ._define import RetryPolicy, Step, Workflow, milliseconds, step_options
+from ._handlers import Handlers
 from ._link import start_thread
+from ._members import Members, await_members
 from ._parts import Part
 from ._servers import TLS, Server, Token, find_servers
 from ._signals import stopping_on_signals
+from ._transport import logger
 from ._worker import Worker
 
 if TYPE_CHECKING:
     from ._define import P
+
+# A web server starts after this time even if the cluster is away.
+_CONNECT_SECONDS = 30
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -45,7 +53,7 @@ class _WorkflowDecorator(Protocol):
     def __call__(self, function: Callable[[], Out], /) -> Workflow[None, Out]: ...
 
 
-class App:
+class App(Handlers):
     """A worker. It connects only in run or serve, so a module may create it before the process forks.
 
     servers, tls, token: as for Client.
@@ -68,6 +76,7 @@ class App:
     ) -> None:
         if min(steps, runs, grace, stuck_after) <= 0:
             raise ValueError("steps, runs, grace and stuck_after must be above 0")
+        super().__init__()
         self._access = servers, tls, token
         self._hello = {"steps": steps, "runs": runs, "graceMs": milliseconds(grace)}
         self._stuck_after = stuck_after
@@ -152,7 +161,44 @@ class App:
         Cancel it to let running work finish, and again to end it. It handles only signals that would otherwise end
         the program, and raises them again afterwards. So a web server keeps its own handlers.
         """
+        await self._serve(self._new_worker(asyncio.get_running_loop()))
+
+    @asynccontextmanager
+    async def lifespan(self, _framework: object = None) -> AsyncIterator[None]:
+        """Serves during a with block, or as a web framework's lifespan: FastAPI(lifespan=app.lifespan).
+
+        The block begins when the App has connected. Its end lets running work finish, and closes app.client.
+        """
+
+        def report(task: asyncio.Task[None]) -> None:
+            if not task.cancelled() and (error := task.exception()):
+                logger.error("worker: ended, and handles no more work: %s", error)
+
         worker = self._new_worker(asyncio.get_running_loop())
+        serving = asyncio.create_task(self._serve(worker))
+        try:
+            deadline = time.monotonic() + _CONNECT_SECONDS
+            while not worker.connected.is_set() and not serving.done() and time.monotonic() < deadline:
+                await asyncio.wait([serving], timeout=0.01)
+            if worker.connected.is_set():
+                await await_members(self.client._transport, self._handlers, serving)
+            if serving.done():
+                serving.result()
+            serving.add_done_callback(report)
+            yield
+        finally:
+            worker.stop()
+            try:
+                await serving
+            finally:
+                await self.client.close()
+
+    @cached_property
+    def client(self) -> AsyncClient:
+        """A client with the App's servers and credentials."""
+        return AsyncClient(cast(Any, self._servers))
+
+    async def _serve(self, worker: Worker) -> None:
         ended: Future[None] = Future()
 
         def supervise() -> None:
@@ -196,6 +242,8 @@ class App:
         parts: list[Part] = []
         if self._workflows:
             parts += [Copies(self._workflows, self._steps, self._stuck_after), Attempts(self._steps)]
+        if self._handlers:
+            parts.append(Members(self._handlers, self._servers))
         if not parts:
             raise ValueError("the App has nothing to do: declare a workflow or a handler before it runs")
         worker = Worker(self._hosts, parts, loop, self._hello)

@@ -60,13 +60,18 @@ class Consumer:
         self._ended = False
         self._fatal: BaseException | None = None
 
-    async def run(self) -> None:
-        """Returns once it is stopped and running handlers have finished. A cancel stops it, and a second aborts it."""
+    async def run(self, graceful: bool = True) -> None:
+        """Returns once it is stopped and running handlers have finished.
+
+        A cancel aborts it. With graceful, the first cancel only stops it.
+        """
         working = asyncio.create_task(self._work())
         try:
             await asyncio.shield(working)
         except asyncio.CancelledError:
             self._ended = True
+            if not graceful:
+                working.cancel()
             await working
             raise
         if self._fatal:

@@ -6,6 +6,7 @@ import threading
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from typing import Any, Optional, Union, get_args
 from urllib.parse import quote
 
@@ -55,10 +56,12 @@ class Effects:
         self._takes_data = takes_data
         self._cause = delivery.event
         self._id = delivery.effect_id[len(subscription) + 1 :]
-        self._source = "/subscriptions/" + quote(subscription, safe="")
+        self._source = _source(subscription)
 
     def encode(self, returned: Any) -> list[Message]:
         """Takes nothing, one effect or several. An App's handler may also return the data of its response."""
+        if returned is None:
+            return []
         if self._takes_data and self._may_respond() and _is_data(returned):
             returned = Respond(returned)
         effects = [returned] if isinstance(returned, _EFFECTS) else returned or ()
@@ -121,10 +124,15 @@ def encode_failure(error: BaseException) -> Message:
     return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": delay}
 
 
+@lru_cache(maxsize=256)
+def _source(subscription: str) -> str:
+    return "/subscriptions/" + quote(subscription, safe="")
+
+
 def _is_data(returned: Any) -> bool:
     if isinstance(returned, (list, tuple)):
         return not any(isinstance(item, _EFFECTS) for item in returned)
-    return returned is not None and not isinstance(returned, (*_EFFECTS, Iterator))
+    return not isinstance(returned, (*_EFFECTS, Iterator))
 
 
 def _describe(error: BaseException | None) -> Iterator[str]:

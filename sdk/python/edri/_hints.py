@@ -41,6 +41,11 @@ def split(hint: Any) -> tuple[Any, tuple[Any, ...]]:
             return origin or (type(None) if hint is None else hint), get_args(hint)
 
 
+def scalar_base(cls: Any) -> type | None:
+    """Returns str, int or float for a subclass of one, such as a class of ids."""
+    return next((base for base in (str, int, float) if isinstance(cls, type) and issubclass(cls, base)), None)
+
+
 def has_fields(cls: Any) -> bool:
     return isinstance(cls, type) and (dataclasses.is_dataclass(cls) or hasattr(cls, "__total__") or is_row(cls))
 

@@ -55,6 +55,8 @@ class Link:
 
     def run(self) -> None:
         try:
+            for part in self._parts:
+                part.prepare()
             self._run()
         except BaseException as error:  # noqa: BLE001
             self._wire.fail(error)
@@ -118,10 +120,11 @@ class Link:
         lasting = [status for status in statuses if status < 500 and status not in (408, 429)]
         if self._welcomes or len(lasting) < len(self._servers):
             raise ConnectionError(reasons)
-        if all(status in _NO_HOST for status in lasting):
-            self.fetching = all(part.unsupported() for part in self._parts)
-            if not self.fetching:
-                raise Error("not_found", f"no node hosts workers: upgrade the nodes; {_PROXY_HINT}; {reasons}")
+        self.fetching = all(part.unsupported() for part in self._parts)
+        if self.fetching:
+            self.connected.set()
+        elif all(status in _NO_HOST for status in lasting):
+            raise Error("not_found", f"no node hosts workers: upgrade the nodes; {_PROXY_HINT}; {reasons}")
         else:
             raise Error("invalid", f"no server takes a WebSocket: {_PROXY_HINT}; {reasons}")
 
@@ -173,6 +176,8 @@ class Link:
                 except RecursionError:
                     self._refuse_nested(line)
                     continue
+                if kind == "frame":
+                    message["lineBytes"] = len(line) + 1  # for the tunnel's window
                 if part := self._takers.get(kind):
                     part.receive(kind, message)
                 elif kind == "hello":

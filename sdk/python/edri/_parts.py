@@ -78,7 +78,10 @@ class Part:
     """The host's messages that receive gets."""
 
     def start(self, wire: Wire) -> None:
-        """Is called once, before the App has threads. It alone may block."""
+        """Is called once, before the App has threads. It may block."""
+
+    def prepare(self) -> None:
+        """Is called once on the link's thread, before the first connection. It may block until stop or close."""
 
     def hello(self) -> Message:
         """Returns fields for the next hello."""

@@ -71,7 +71,7 @@ class _Child:
     def __init__(self, name: str, code: bytes) -> None:
         self._name, self._code = name, code
         self._lock = threading.Lock()  # no process starts after close
-        self._closed = False
+        self._closed = self._ready = False
 
     def spawn(self) -> None:
         context = multiprocessing.get_context("spawn")
@@ -82,22 +82,30 @@ class _Child:
             process = context.Process(target=_serve, args=(self._code, theirs), name="edri-" + self._name)
             with theirs:
                 process.start()
-            self._process = process
+            self._process, self._ready = process, False
 
     def await_ready(self, lost: threading.Event) -> None:
-        try:
-            self._receive(lost)
-        except ChildProcessError as error:
-            raise RuntimeError(f"handler {self._name}: {error} before it was ready; {_HOW}") from None
+        """A slow start is never killed: its successor would be as slow."""
+        while not self._ready and not self._pipe.poll(_LOOK_SECONDS) and self._process.is_alive():
+            if lost.is_set():
+                raise TimeoutError("the handler's process was still starting")
+        if not self._ready:
+            try:
+                self._receive(threading.Event())
+            except ChildProcessError as error:
+                raise RuntimeError(f"handler {self._name}: {error} before it was ready; {_HOW}") from None
+            self._ready = True
 
     def handle(self, delivery: Delivery) -> list[Message]:
-        if not self._process.is_alive():
-            self._pipe.close()
-            self.spawn()
-            self.await_ready(delivery.lost)
+        self._replace_if_dead()
+        self.await_ready(delivery.lost)
         with suppress(OSError):  # _receive reports why
             self._pipe.send((delivery.event, delivery.attempt, delivery.effect_id))
-        outcome = self._receive(delivery.lost)
+        try:
+            outcome = self._receive(delivery.lost)
+        except ChildProcessError:
+            self._replace_if_dead()  # it starts during the backoff
+            raise
         if not isinstance(outcome, list):
             raise Failed(*outcome)
         return outcome
@@ -107,6 +115,11 @@ class _Child:
             self._closed = True
             if hasattr(self, "_process"):
                 self._process.kill()
+
+    def _replace_if_dead(self) -> None:
+        if not self._process.is_alive():
+            self._pipe.close()
+            self.spawn()
 
     def _receive(self, lost: threading.Event) -> list[Message] | tuple[str, Message]:
         with suppress(EOFError, OSError):

@@ -37,9 +37,9 @@ class Code:
         effects = Effects(self.subscription, delivery, self.returns_data)
         try:
             returned = self.function(delivery)
-            return (
-                returned if inspect.isawaitable(returned) or inspect.isasyncgen(returned) else effects.encode(returned)
-            )
+            if inspect.isawaitable(returned) or inspect.isasyncgen(returned):
+                return returned
+            return effects.encode(returned)
         except Problem as problem:
             return effects.refuse(problem)
 

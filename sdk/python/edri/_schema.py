@@ -9,7 +9,7 @@ from enum import Enum, Flag
 from typing import Any, Literal
 from uuid import UUID
 
-from ._hints import MAPPINGS, SEQUENCES, SETS, UNIONS, Field, fields, has_fields, is_row, split
+from ._hints import MAPPINGS, SEQUENCES, SETS, UNIONS, Field, fields, has_fields, is_row, scalar_base, split
 from ._plain import is_model, to_plain
 
 Schema = dict[str, Any]
@@ -69,6 +69,8 @@ class _Builder:
             return {"type": "integer"} if issubclass(cls, Flag) else {"enum": to_plain(list(cls), True)}
         if has_fields(cls):
             return self._class(cls, args)
+        if base := scalar_base(cls):
+            return dict(_SCALARS[base])
         raise TypeError(f"JSON has no form for {hint!r}: use a dataclass, a Pydantic model or a plain type")
 
     def _class(self, cls: type, args: tuple[Any, ...]) -> Schema:

@@ -10,7 +10,7 @@ from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any, Union
+from typing import Any, Union, cast
 from urllib.parse import urlsplit
 
 from ._errors import Error, NoToken
@@ -106,6 +106,8 @@ class _OffersHTTP2(ssl.SSLContext):
 
 def find_servers(servers: str | Sequence[str] = (), tls: TLS | None = None, token: Token | None = None) -> list[Server]:
     """Applies the defaults of the environment. Under `edri workflow check`, only its own node counts."""
+    if servers and all(isinstance(server, Server) for server in servers):  # an App's
+        return cast("list[Server]", servers)
     if url := os.environ.get("EDRI_WORKFLOW_CHECK_URL"):
         return [Server(url, None, None)]
     servers = servers or os.environ.get("EDRI_URL") or "127.0.0.1:7420"

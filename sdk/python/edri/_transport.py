@@ -27,6 +27,8 @@ logger = logging.getLogger("edri")
 _PATIENCE_SECONDS = 5.0
 # After so much silence the client finds out whether the node is frozen. The second time is for calls that may wait.
 _GLANCE_SECONDS, _LONG_GLANCE_SECONDS = 0.2, 1.2
+# A leader hears from each follower several times in this time.
+_SILENT_MEMBER_MILLISECONDS = 400
 # Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
 _MAX_IDLE_SECONDS = 15
 # Each call needs a connection. Calls that may wait do not count, so they delay no others.
@@ -150,28 +152,29 @@ class Transport:
                     self.io.idle(server).pop()[0].close()
 
     async def is_frozen(self, server: Server, since: float, glance: float) -> bool:
-        """Reports that a silent node does not even tell its status, while another node leads.
+        """Reports that a silent node does not even tell its status, and that the leader does not hear it either.
 
-        A slow node tells its status, and a repeat would only add to its load. Concurrent calls share one check.
+        A node that is only slow keeps its calls: a repeat would add to its load. Concurrent calls share one check.
         """
         if time.monotonic() - self._checked.get(server, -math.inf) >= glance:
             self._checked[server] = time.monotonic()
-            if await self._role(server, _GLANCE_SECONDS) is None:
+            if await self._status(server, _GLANCE_SECONDS) is None:
                 for other in self.servers:
-                    if other is not server and await self._role(other, 2 * _GLANCE_SECONDS) == "leader":
+                    status = None if other is server else await self._status(other, 2 * _GLANCE_SECONDS)
+                    if status and status.get("role") == "leader" and _misses(status, server):
                         self.current, self._frozen[server] = other, time.monotonic()
                         break
         return self._frozen.get(server, -math.inf) > since
 
-    async def _role(self, server: Server, patience: float) -> str | None:
+    async def _status(self, server: Server, patience: float) -> Message | None:
         """Returns None if the node does not answer."""
-        tries = Tries(0)
         try:
-            with Attempt(self, tries, (server, patience)) as attempt:
+            with Attempt(self, Tries(0), (server, patience)) as attempt:
                 response = await attempt.send("/edri.v1.Cluster/Status", b"{}", _JSON, 0)
-                return str(json.loads(await response.read()).get("role", ""))
+                status: Message = json.loads(await response.read())
+                return status
         except Error as error:
-            return None if error.code == "unavailable" else ""
+            return None if error.code == "unavailable" else {}
 
 
 class Attempt:
@@ -256,6 +259,13 @@ class Attempt:
         if (result := await step(0.001)) is not None:  # it may have come during the check
             return result
         raise TimeoutError(f"no answer for {time.monotonic() - began:.1f} s")
+
+
+def _misses(leader: Message, server: Server) -> bool:
+    """Reports that a leader does not hear a node. If the nodes have other addresses there, any member counts."""
+    members = [member for member in leader.get("members", []) if member.get("serverId") != leader.get("leaderId")]
+    same = [member for member in members if member.get("apiUrl", "").endswith(":".join(map(str, server.address)))]
+    return any(not 0 <= int(m.get("silentMilliseconds", 0)) < _SILENT_MEMBER_MILLISECONDS for m in same or members)
 
 
 def _refusal(response: Response, body: bytes, tries: Tries) -> Error:

@@ -16,7 +16,7 @@ from functools import cache, lru_cache
 from typing import Any, Literal
 from uuid import UUID
 
-from ._hints import MAPPINGS, SEQUENCES, SETS, UNIONS, Field, fields, has_fields, hints, is_row, split
+from ._hints import MAPPINGS, SEQUENCES, SETS, UNIONS, Field, fields, has_fields, hints, is_row, scalar_base, split
 from ._json import to_json
 from ._plain import is_model, to_plain
 
@@ -71,6 +71,9 @@ def _compile(hint: Any) -> Convert:
         return _checked("a member of " + cls.__name__, (object,), lambda value: _member(cls, value))
     if has_fields(cls):
         return _row(fields(cls, args), cls) if is_row(cls) else _object(cls, fields(cls, args))
+    if base := scalar_base(cls):
+        wanted, takes, plain = _SCALARS[base]
+        return _checked(wanted, takes, lambda value: cls(plain(value)))
     raise TypeError(f"JSON has no form for {hint!r}: use a dataclass, a Pydantic model or a plain type")
 
 

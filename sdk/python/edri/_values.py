@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
+from functools import lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, Literal, Protocol, TypeVar, Union, cast
 
 from ._json import from_json, to_json
@@ -128,6 +129,7 @@ def nanoseconds(seconds: float | None) -> str | None:
     return None if seconds is None else str(round(seconds * 1e9) or int(seconds > 0))
 
 
+@lru_cache(maxsize=256)
 def media_type(content_type: Attribute) -> str:
     return str(content_type).partition(";")[0].strip().lower()
 
@@ -171,7 +173,7 @@ def decode_recorded(message: Message) -> Recorded:
     """Decodes an edri.v1.RecordedEvent."""
     event = message["event"]
     attributes = {name: value for name, typed in event.get("attributes", {}).items() for value in typed.values()}
-    copied = "origin" in message or re.fullmatch(r"[0-9a-fA-F]{32}:[0-9]+", str(attributes.get("edriorigin")))
+    copied = "edriorigin" in attributes and re.fullmatch(r"[0-9a-fA-F]{32}:[0-9]+", str(attributes["edriorigin"]))
     for name in ("actor", "cause", "origin", "route"):
         if name in message:
             attributes["edri" + name] = ",".join(message[name]) if name == "route" else message[name]

@@ -1,22 +1,51 @@
 """Makes one bill for each order, and answers requests for a price."""
 
+from dataclasses import dataclass
+from datetime import date
+from decimal import Decimal
+
 import edri
 
 
-def handle(delivery: edri.Delivery):
-    order = delivery.event
-    total = order.data["total"]
-    if total < 0:
-        raise edri.Reject(f"total {total} is negative")
-    bill = {"total": total, "tax": total // 5}
-    if order.type == "price.asked":
-        return [edri.Respond(bill)]
+@edri.event("order.placed")
+@dataclass
+class OrderPlaced:
+    total: Decimal
+    due: date
+
+
+@edri.event("bill.made")
+@dataclass
+class Bill:
+    total: Decimal
+    tax: Decimal
+
+
+@edri.event("price.asked", response=Bill)
+@dataclass
+class PriceAsked:
+    total: Decimal
+
+
+app = edri.App()
+
+
+@app.handler("billing", concurrency=16, ordering_key="stream")
+async def bill(order: OrderPlaced, delivery: edri.Delivery) -> list[edri.Op]:
+    if order.total < 0:
+        raise edri.Reject(f"total {order.total} is negative")
     return [
-        edri.Append("bills", edri.Event("bill.made", bill)),
-        edri.Put("status/" + order.stream, "billed"),
+        edri.Append("bills", Bill(order.total, order.total / 5)),
+        edri.Put("status/" + delivery.event.stream, "billed"),
     ]
 
 
-with edri.Client() as client:
-    client.subscribe("billing", types=["order.placed", "price.asked"])
-    client.consume("billing", handle, concurrency=4)
+@app.handler("prices", processes=2)
+def price(asked: PriceAsked) -> Bill:
+    if asked.total > 1000:
+        raise edri.Problem(422, "too much", "ask for at most 1000")
+    return Bill(asked.total, asked.total / 5)
+
+
+if __name__ == "__main__":
+    app.run()

@@ -1,7 +1,6 @@
 """The calls that an application needs beside plain appends."""
 
 import json
-import os
 from contextlib import closing
 from dataclasses import dataclass, make_dataclass
 from datetime import datetime, timedelta, timezone
@@ -22,21 +21,16 @@ TOMORROW = datetime.now(timezone.utc) + timedelta(days=1)
 
 
 class TypedEvents(Case):
-    def admin(self):
-        with patch.dict(os.environ, EDRI_TOKEN_FILE=""):
-            return self.connect(tls=os.environ["EDRI_TEST_ADMIN"])
-
     def check(self, cls, value, wrong):
-        admin = self.admin()
-        admin.apply_types(self.name, [cls], closed=[self.name])
-        admin.append(self.name, value)
-        admin.append(self.name, edri.Event.of(value, subject="s"))
+        self.client.apply_types(self.name, [cls], closed=[self.name])
+        self.client.append(self.name, value)
+        self.client.append(self.name, edri.Event.of(value, subject="s"))
         self.assertEqual([e.decode(cls) for e in self.client.read(types=cls)], [value] * 2)
         self.assertEqual(len(list(self.client.read(type_prefix=self.name, subject="s"))), 1)
         [event, _] = self.client.read(self.name)
         for change in wrong:
             with self.subTest(change), self.fails("invalid"):
-                admin.append(self.name, self.event({**event.data, **change}))
+                self.client.append(self.name, self.event({**event.data, **change}))
         self.client.put(self.name, value)
         self.assertEqual(self.client.get(self.name).decode(cls), value)
 

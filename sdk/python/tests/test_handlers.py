@@ -33,6 +33,7 @@ class Handlers(Case):
             async def __call__(self, d):
                 return await coroutine(d)
 
+        self.client.subscribe(self.name, types=self.name, max_deliver=1, ack_wait=3600)
         self.handle_one(lambda d: [])
         for handler in (coroutine, generator, Callable(), partial(coroutine), lambda d: coroutine(d)):
             stop.clear()

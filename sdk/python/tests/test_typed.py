@@ -107,6 +107,14 @@ class Typed(unittest.TestCase):
         self.assertEqual(from_plain(from_json("0.12345678901234567890123"), Decimal), EVERYTHING.pay.left)
         self.assertIs(type(from_plain(2.0, int)), int)
 
+    def test_subclasses_of_scalars_keep_their_types(self):
+        class Id(str):
+            pass
+
+        color = enum.Enum("Color", {"RED": "red"}, type=str)
+        back = from_plain(from_json(to_json({Id("a"): [color.RED]})), dict[Id, list[Optional[color]]])
+        self.assertEqual([(type(key), value) for key, value in back.items()], [(Id, [color.RED])])
+
     def test_an_error_names_the_field(self):
         plain = from_json(to_json(EVERYTHING))
         wrong = {"id": "x", "total": "ten", "pair": [1], "state": "old", "comment": 1, "by_number": {"a": "b"}}

@@ -1,0 +1,244 @@
+"""Runs the handlers of an App, as a part on its connection. Without a host they fetch.
+
+The link's thread only queues messages. All other state belongs to the App's loop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import threading
+from collections import deque
+from collections.abc import Awaitable, Iterable
+from concurrent.futures import Future
+from contextlib import suppress
+from typing import NamedTuple
+
+from ._async_client import Calls
+from ._asyncio import OnLoop
+from ._consumer import Consumer
+from ._effects import Delivery, Reject, encode_failure
+from ._errors import Error, NoToken, OutcomeUnknown, Problem
+from ._handlers import Declared
+from ._io import Blocking, finish
+from ._ops import Op, worker_effects
+from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
+from ._processes import InProcesses
+from ._reader import decode_structured
+from ._runners import Code, Runner, runner_for
+from ._served import HandlerTunnel
+from ._servers import Server
+from ._transport import Transport, Tries, encode, logger
+from ._types import type_of
+from ._values import Message
+
+_CALL_SECONDS = 30
+_JOIN_SECONDS = 15
+
+
+class _Job(NamedTuple):
+    task: asyncio.Task[None]
+    delivery: Delivery
+    tunnel: HandlerTunnel | None
+
+
+class Members(Part):
+    kinds = ("deliver", "abort", "frame", "end", "window")
+
+    def __init__(self, handlers: dict[str, Declared], servers: list[Server]) -> None:
+        self._handlers, self._servers = dict(handlers), servers
+        self._runners = {name: _runner(handler) for name, handler in handlers.items()}
+        self._inbox: deque[tuple[str, Message, Outbox]] = deque()  # the host limits its open messages
+        self._waking = False
+        self._jobs: dict[int, _Job] = {}  # of the current connection
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._stopped = threading.Event()
+        self._fetching: Future[None] | None = None
+
+    def start(self, wire: Wire) -> None:
+        self._wire = wire
+
+    def prepare(self) -> None:
+        for runner in self._runners.values():
+            runner.start()
+        calls = Calls(Transport(self._servers, _CALL_SECONDS, Blocking()), "")
+        try:
+            for handler in self._handlers.values():
+                while not self._stopped.is_set() and not _subscribe(calls, handler):
+                    self._stopped.wait(1)
+        finally:
+            finish(calls.close())
+
+    def hello(self) -> Message:
+        return {"subscriptions": [_greeting(handler) for handler in self._handlers.values()]}
+
+    def receive(self, kind: str, message: Message) -> None:
+        self._inbox.append((kind, message, self._wire.outbox))
+        if not self._waking:
+            self._waking = True
+            with suppress(RuntimeError):  # the loop is closed
+                self._wire.loop.call_soon_threadsafe(self._take_all)
+
+    def disconnected(self) -> None:
+        self.receive("disconnected", {})
+
+    def unsupported(self) -> bool:
+        for handler in self._handlers.values():
+            if handler.tunnels or not all(type_of(cls).recorded for cls in handler.call.classes.values()):
+                return False
+        logger.warning("worker: no server takes a WebSocket, so the handlers fetch, and get no unrecorded requests")
+        self._fetching = asyncio.run_coroutine_threadsafe(self._fetch(), self._wire.loop)
+        return True
+
+    def stop(self) -> None:
+        self._stopped.set()
+
+    def idle(self) -> bool:
+        return not self._tasks and not self._inbox and (not self._fetching or self._fetching.done())
+
+    def close(self) -> None:
+        self._stopped.set()
+        self.disconnected()
+        if self._fetching:
+            self._fetching.cancel()
+        for runner in self._runners.values():
+            runner.close()
+
+    async def _fetch(self) -> None:
+        transport = Transport(self._servers, _CALL_SECONDS, OnLoop())
+
+        async def consume(handler: Declared) -> None:
+            runner, version = self._runners[handler.subscription], handler.settings.get("version", 0)
+            consumer = Consumer(transport, runner, handler.concurrency, handler.timeout, self._stopped.is_set, version)
+            try:
+                await consumer.run(graceful=False)
+            except (Error, SystemExit, KeyboardInterrupt) as error:
+                self._wire.fail(error)
+
+        try:
+            await asyncio.gather(*map(consume, self._handlers.values()))
+        finally:
+            transport.close()
+
+    def _take_all(self) -> None:
+        self._waking = False
+        while self._inbox:
+            kind, message, outbox = self._inbox[0]
+            try:
+                self._take(kind, message, outbox)
+            except Exception as error:  # noqa: BLE001 (run raises it)
+                self._wire.fail(error)
+            self._inbox.popleft()
+
+    def _take(self, kind: str, message: Message, outbox: Outbox) -> None:
+        if kind == "deliver":
+            self._begin(message, outbox)
+        elif kind == "disconnected":
+            for id in list(self._jobs):
+                self._interrupt(id)
+        elif kind == "abort" or "error" in message:
+            self._interrupt(message["id"])
+        elif (job := self._jobs.get(message["id"])) and job.tunnel:
+            job.tunnel._accept(kind, message)
+
+    def _begin(self, message: Message, outbox: Outbox) -> None:
+        handler = self._handlers[message["subscription"]]
+        delivery = Delivery(decode_structured(message["event"]), message["attempt"], message["effectId"])
+        tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
+        task = asyncio.create_task(self._answer(message["id"], outbox, handler, delivery, tunnel))
+        self._jobs[message["id"]] = _Job(task, delivery, tunnel)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+
+    def _interrupt(self, id: int) -> None:
+        if job := self._jobs.pop(id, None):
+            job.delivery.lost.set()
+            job.task.cancel()
+            if job.tunnel:
+                job.tunnel._changed.set()
+            else:
+                why = "its time is over, or its lease or the connection is lost"
+                logger.warning("delivery %s: attempt %d: %s", job.delivery.effect_id, job.delivery.attempt, why)
+
+    async def _answer(
+        self, id: int, outbox: Outbox, handler: Declared, delivery: Delivery, tunnel: HandlerTunnel | None
+    ) -> None:
+        try:
+            if tunnel:
+                line = await _serve(id, handler.call(delivery, tunnel))
+            elif handler.tunnels:
+                raise Reject("the handler serves tunnels, but the event opens none")
+            else:
+                ops = await self._runners[handler.subscription].run(delivery)
+                line = encode({"ack": {"id": id, "ops": ops} if ops else {"id": id}}) + b"\n"
+            if len(line) > MAX_LINE_BYTES:
+                raise Error("too_large", f"the effects have {len(line)} bytes, and the limit is {MAX_LINE_BYTES}")
+        except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001 (it fails the attempt)
+            if delivery.lost.is_set():
+                return
+            logger.warning("delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=True)
+            line = _failure_line(id, error)
+        except (SystemExit, KeyboardInterrupt) as error:
+            self._wire.fail(error)
+            return
+        if not delivery.lost.is_set():
+            del self._jobs[id]
+            outbox.put(line)
+
+
+async def await_members(transport: Transport, subscriptions: Iterable[str], serving: asyncio.Task[None]) -> None:
+    """Waits until the leader knows a member of each subscription. Before that, unrecorded requests are refused."""
+    tries = Tries(_JOIN_SECONDS)
+    with suppress(Error):  # the caller may lack the right to read them
+        for name in subscriptions:
+            request = {"name": name, "consistency": "CONSISTENCY_LINEARIZABLE"}
+            while tries.left() > 0 and not serving.done():
+                if "members" in await transport.call("Subscriptions/Get", request, tries):
+                    break
+                await asyncio.sleep(0.02)
+
+
+def _runner(handler: Declared) -> Runner:
+    code = Code(handler.subscription, handler.call, returns_data=True)
+    if handler.processes:
+        return InProcesses(code, handler.processes)
+    return runner_for(code, handler.is_async, handler.concurrency, daemon=True)
+
+
+def _subscribe(calls: Calls, handler: Declared) -> bool:
+    """Returns False if another try may help."""
+    try:
+        finish(calls.subscribe(handler.subscription, **handler.settings))
+    except (Error, OutcomeUnknown) as error:
+        if isinstance(error, Error) and error.code != "unavailable" and not isinstance(error, NoToken):
+            raise
+        logger.warning("worker: defining subscription %s again: %s", handler.subscription, error)
+        return False
+    return True
+
+
+def _greeting(handler: Declared) -> Message:
+    return {
+        "name": handler.subscription,
+        "concurrency": handler.concurrency,
+        "timeoutMs": math.ceil(handler.timeout * 1000),
+        "version": handler.settings.get("version", 0),
+        "answers": [] if handler.tunnels else handler.types,  # the registry decides which of them are unrecorded
+        "tunnels": handler.tunnels,
+    }
+
+
+async def _serve(id: int, handling: Awaitable[Op | Iterable[Op] | None]) -> bytes:
+    try:
+        effects = await handling or ()
+    except Problem as problem:
+        return encode_line("end", {"id": id, "problem": vars(problem)})
+    return encode_line("ack", {"id": id, **worker_effects(effects if isinstance(effects, Iterable) else [effects])})
+
+
+def _failure_line(id: int, error: BaseException) -> bytes:
+    failure = encode_failure(error)
+    message = {"id": id, "reason": failure["reason"]}
+    if failure["delay"] is not None:
+        message["delayMs"] = max(1, int(failure["delay"]) // 1_000_000)
+    return encode_line(failure["verb"].lower(), message)
