@@ -80,9 +80,10 @@ var namesFile = regexp.MustCompile(`^(?:#|//) (\w+\.\w+)$`)
 
 // typeSDKPage types the commands of a page. A block of code is the SDK's example, or names its file in its
 // first line. A block of text is the output of the command before it.
-func typeSDKPage(t *testing.T, s *shell, language, example string) {
+func typeSDKPage(t *testing.T, s *shell, page, example string) {
 	t.Helper()
-	chapters, err := guide.Read("../docs/" + language + ".md")
+	language, _, _ := strings.Cut(page, "-")
+	chapters, err := guide.Read("../docs/" + page + ".md")
 	must(t, err)
 	exampleCode, err := os.ReadFile(filepath.Join("..", "sdk", language, "examples", example))
 	must(t, err)

@@ -1,68 +1,112 @@
 import { env } from "node:process";
+import { Batcher } from "./batcher.js";
+import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
 import { Consumer } from "./consumer.js";
-import { hasCode, OutcomeUnknown, Problem, RunFailed } from "./errors.js";
-import { fromJSON } from "./json.js";
+import * as definitions from "./definitions.js";
+import { hasCode, OutcomeUnknown, Problem } from "./errors.js";
+import { register } from "./hosts.js";
+import { commitOnce } from "./once.js";
 import { readEvents } from "./reader.js";
+import * as runs from "./runs.js";
+import { setSchedule } from "./schedules.js";
 import { readToken, rereading, Server } from "./server.js";
 import { Sessions } from "./sessions.js";
-import { subscribe } from "./subscribe.js";
+import { subscribe, waitHandled } from "./subscribe.js";
 import { Transport, Tries } from "./transport.js";
 import type {
   Appended,
+  BucketOptions,
+  Change,
   ClientOptions,
   ConsumeOptions,
+  Due,
   Entry,
   Expected,
   Handler,
   InBucket,
+  Later,
   NewEvent,
+  Once,
   Op,
   PutOptions,
   Query,
   ReadQuery,
   Recorded,
   Run,
+  RunState,
+  Schedule,
+  StartOptions,
   SubscribeOptions,
+  WatchOptions,
 } from "./types.js";
+import { watch } from "./watch.js";
 import * as wire from "./wire.js";
-
-// A long wait for a run is made of several calls, so that a silent node is noticed.
-const waitMs = 10_000;
 
 /** A client of one cluster. Calls throw EdriError if they fail. Writes may also throw OutcomeUnknown. */
 export class Client {
   readonly #transport: Transport;
   readonly #sessions: Sessions;
+  readonly #batcher: Batcher;
   readonly #source: string;
+  readonly #closed = new AbortController();
 
   constructor(options: ClientOptions = {}) {
     const servers = options.servers?.length ? options.servers : env.EDRI_URL || "127.0.0.1:7420";
     const tls = options.tls || env.EDRI_TLS || undefined;
     const file = env.EDRI_TOKEN_FILE;
-    const token = options.token || env.EDRI_TOKEN || (file && rereading(() => readToken(file)));
-    const urls = typeof servers === "string" ? servers.split(",") : servers;
-    const nodes = urls.map((url) => new Server(url.trim(), tls, token));
+    // Under `edri workflow check`, a program must not reach its real cluster.
+    const checked = env.EDRI_WORKFLOW_CHECK_URL;
+    const anonymous = checked || options.token === null;
+    const token = anonymous ? undefined : options.token || env.EDRI_TOKEN || (file && rereading(() => readToken(file)));
+    const connect = (urls: string | readonly string[]) => {
+      if (checked) return [new Server(checked, undefined, undefined)];
+      return (typeof urls === "string" ? urls.split(",") : urls).map((url) => new Server(url.trim(), tls, token));
+    };
+    const nodes = connect(servers);
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, options.warn ?? console.warn);
     this.#sessions = new Sessions(this.#transport);
+    this.#batcher = new Batcher(this.#transport, (ops, each, tries) => this.#sessions.commit(ops, each, tries));
+    const hosts = options.hosts?.length ? options.hosts : env.EDRI_HOST_URL;
+    register(this, { hosts: hosts ? connect(hosts) : nodes, warn: this.#transport.warn });
     this.#source = options.source ?? "/typescript";
   }
 
   /** Ends sessions and connections. Call it after all other calls have ended. */
   async close(): Promise<void> {
+    this.#closed.abort();
     await this.#sessions.close();
     this.#transport.close();
   }
 
-  /** Executes all operations or none. Returns the history's last position after them. */
-  async commit(ops: readonly Op[]): Promise<number> {
-    return Number((await this.#sessions.commit(ops.map((op) => wire.encodeOp(op, this.#source)))).position ?? 0);
+  /**
+   * Executes all operations or none. Returns the history's last position after them.
+   * A repeat with an idempotency key returns the position of the earlier commit's first event.
+   */
+  async commit(ops: readonly Op[], { idempotencyKey }: Once = {}): Promise<number> {
+    const checking = definitions.checkOps(ops);
+    if (checking) await checking;
+    const encoded = ops.map((op) => wire.encodeOp(op, this.#source));
+    if (idempotencyKey === undefined) return Number((await this.#sessions.commit(encoded)).position ?? 0);
+    return Number((await commitOnce(this.#sessions, idempotencyKey, ops, encoded)).position ?? 0);
   }
 
   /** Appends an event to a stream. */
-  async append(stream: string, event: NewEvent, options: Expected = {}): Promise<Appended> {
-    const { appended } = await this.#execute({ ...options, op: "append", stream, event });
+  async append(stream: string, event: NewEvent, options: Expected & Once = {}): Promise<Appended> {
+    const { appended } = await this.#execute({ ...options, op: "append", stream, event }, options.idempotencyKey);
     const { position, revision = 0, duplicate = false } = appended;
     return { position: Number(position), revision: Number(revision), duplicate };
+  }
+
+  /** Appends an event at a later time. */
+  async appendLater(stream: string, event: NewEvent, due: Due): Promise<Later> {
+    const name = { source: event.source || this.#source, id: event.id || crypto.randomUUID() };
+    const { appendsLater } = await this.#execute({ ...due, op: "appendLater", stream, event: { ...event, ...name } });
+    return { ...name, at: wire.decodeTime(appendsLater.at) ?? new Date(0) };
+  }
+
+  /** Takes a delayed event back, and reports whether it was still waiting. */
+  cancelLater({ source, id }: Pick<Later, "source" | "id">): Promise<boolean> {
+    return existed(this.#execute({ op: "cancelLater", source, id }));
   }
 
   /** Yields the matching events, including all that were acknowledged before. */
@@ -102,12 +146,82 @@ export class Client {
     return "revision" in (await this.#execute({ ...options, op: "delete", key })).keyChanged;
   }
 
+  /** Yields each change of the keys with a prefix. It reconnects for as long as the cluster is unavailable. */
+  watch<T = unknown>(prefix = "", options: WatchOptions = {}): AsyncGenerator<Change<T>, void> {
+    return watch(this.#transport, prefix, options);
+  }
+
+  /** Creates a bucket, or replaces its limits. */
+  async createBucket(name: string, options: BucketOptions = {}): Promise<void> {
+    const { history, maxValueBytes, maxKeys } = options;
+    const times = { ttl: wire.nanoseconds(options.ttlMs), keepDeleted: wire.nanoseconds(options.keepDeletedMs) };
+    const { config: was } = await this.#stored("Keys/GetBucket", name);
+    const config = { ...was, history, maxValueBytes, maxKeys, ...times };
+    await this.#sessions.commit([{ createBucket: { name, config, ensure: true } }]);
+  }
+
+  /** Deletes a bucket with all its keys, and reports whether it existed. */
+  deleteBucket(name: string): Promise<boolean> {
+    return existed(this.#sessions.commit([{ deleteBucket: { name } }]));
+  }
+
+  /** Creates a schedule, or replaces its times and action. A paused schedule stays paused. */
+  async schedule(name: string, schedule: Schedule): Promise<void> {
+    const { spec } = await this.#stored("Schedules/Get", name);
+    await setSchedule(this.#sessions, name, spec, schedule, this.#source);
+  }
+
+  async pauseSchedule(name: string, note = ""): Promise<void> {
+    await this.#sessions.commit([{ pauseSchedule: { name, note, paused: true } }]);
+  }
+
+  async resumeSchedule(name: string): Promise<void> {
+    await this.#sessions.commit([{ pauseSchedule: { name } }]);
+  }
+
+  /** Fires a schedule now, even a paused one. */
+  async triggerSchedule(name: string): Promise<void> {
+    await this.#sessions.commit([{ triggerSchedule: { name } }]);
+  }
+
+  /** Deletes a schedule, and reports whether it existed. */
+  deleteSchedule(name: string): Promise<boolean> {
+    return existed(this.#sessions.commit([{ deleteSchedule: { name } }]));
+  }
+
+  /** Replaces a set of event types in the cluster. A change that refuses earlier events needs a breakReason. */
+  async applyTypes(
+    set: string,
+    types: readonly definitions.Defined[],
+    { closed, breakReason }: { closed?: readonly string[]; breakReason?: string } = {},
+  ): Promise<void> {
+    const file = wire.toBase64(new TextEncoder().encode(definitions.typesFile(set, types, closed)));
+    await this.#transport.call("Types/Apply", { file, name: set, breakReason });
+  }
+
   /**
    * Creates a subscription, or sets these settings of it. An option that is left out gets its default.
    * Settings without an option stay as they are.
    */
   subscribe(name: string, options: SubscribeOptions = {}): Promise<void> {
     return subscribe(this.#transport, this.#sessions, name, options);
+  }
+
+  /** Deletes a subscription, and reports whether it existed. */
+  unsubscribe(name: string): Promise<boolean> {
+    return existed(this.#sessions.commit([{ deleteSubscription: { name } }]));
+  }
+
+  /**
+   * Waits until a subscription has handled all events up to a position, by default the last.
+   * Returns the positions of the dead letters among them, and of the events that these hold back.
+   */
+  waitHandled(
+    name: string,
+    position = 0,
+    { signal }: { signal?: AbortSignal } = {},
+  ): Promise<{ dead: number[]; held: number[] }> {
+    return waitHandled(this.#transport, name, position, signal);
   }
 
   /**
@@ -123,13 +237,19 @@ export class Client {
    * Sends a request and returns its response. Throws Problem for a negative answer.
    * Throws an error named TimeoutError if nobody answered in time. A handler may still act on the request.
    */
-  async call<T = unknown>(event: NewEvent, { stream = "", timeoutMs = 30_000 } = {}): Promise<Recorded<T>> {
+  async call<T = unknown>(
+    event: NewEvent & { response?: definitions.Schema<unknown, T> },
+    { stream = "", timeoutMs = 30_000, idempotencyKey }: { stream?: string; timeoutMs?: number } & Once = {},
+  ): Promise<Recorded<T>> {
+    const checking = definitions.checkOps([{ event }]);
+    if (checking) await checking;
+    const once = idempotencyKey === undefined ? undefined : { key: idempotencyKey };
     // Each attempt has the same event id, so a repeat joins the first request.
     const request = { stream, event: wire.encodeEvent(event, this.#source), timeout: wire.nanoseconds(timeoutMs) };
     const tries = new Tries(timeoutMs + this.#transport.timeoutMs);
     let outcome;
     try {
-      outcome = await this.#transport.call("Requests/Call", request, { tries, waitMs: timeoutMs });
+      outcome = await this.#transport.call("Requests/Call", { ...request, once }, { tries, waitMs: timeoutMs });
     } catch (cause) {
       throw tries.inDoubt ? new OutcomeUnknown("the request was sent and may be handled", { cause }) : cause;
     }
@@ -137,15 +257,45 @@ export class Client {
       throw new DOMException(`request ${event.type} had no response within ${timeoutMs} ms`, "TimeoutError");
     }
     const response = wire.decodeRecorded<T>(outcome.responses[0]);
-    if (wire.mediaType(response.attributes.datacontenttype) !== wire.problemType) return response;
+    if (wire.mediaType(response.attributes.datacontenttype) !== wire.problemType) {
+      return { ...response, data: await definitions.parse(event.response, response.data, response.type) };
+    }
     const { status = 0, title = "", detail, type } = (response.data ?? {}) as wire.Message;
     throw new Problem(status, title, detail, type);
   }
 
+  /** Opens a tunnel with its opening event. Close the tunnel when you are done. */
+  async openTunnel<In = unknown, Out = unknown>(
+    event: NewEvent & { messages?: definitions.Messages<In, Out> },
+    options: TunnelOptions = {},
+  ): Promise<Tunnel<In, Out>> {
+    await definitions.checkOps([{ event }]);
+    const opening = wire.encodeEvent(
+      { ...event, attributes: { ...event.attributes, edrikind: "tunnel" } },
+      this.#source,
+    );
+    return openTunnel(this.#transport, opening, { ...event.messages, ...options }, this.#closed.signal);
+  }
+
+  /** Takes the place of the caller of a tunnel, who gets "stale_token". */
+  attachTunnel<In = unknown, Out = unknown>(key: string, { after = 0 } = {}): Promise<Tunnel<In, Out>> {
+    return openTunnel(this.#transport, undefined, { key, after }, this.#closed.signal);
+  }
+
   /** Starts a run, by default with a new id. Fails with "exists" while a run with this id is under way. */
-  async start(workflow: string, input?: unknown, options: { id?: string } = {}): Promise<Run> {
-    const id = options.id || crypto.randomUUID();
-    return { id, number: Number((await this.#execute({ op: "start", workflow, input, id })).runStarted.number) };
+  start<In, Out>(workflow: runs.Startable<In, Out>, input: In, options?: StartOptions): Promise<Run<Out>>;
+  start<Out>(workflow: runs.Startable<void, Out>): Promise<Run<Out>>;
+  start(workflow: string, input?: unknown, options?: StartOptions): Promise<Run>;
+  async start(workflow: string | runs.Startable<never, unknown>, input?: unknown, options: StartOptions = {}) {
+    const op = { ...options, op: "start" as const, workflow, input, id: options.id || crypto.randomUUID() };
+    if (typeof workflow !== "string" && workflow.options.input)
+      await definitions.check(workflow.options.input, input, workflow.name);
+    const { runStarted } = await this.#execute(op).catch(async (error: unknown) => {
+      if (typeof workflow === "string" || !hasCode(error, "not_found")) throw error;
+      await runs.define(this.#transport, workflow); // the first worker may come later
+      return this.#execute(op);
+    });
+    return { id: op.id, number: Number(runStarted.number) };
   }
 
   /** Sends a signal to a run, or to the last run with an id. */
@@ -153,22 +303,57 @@ export class Client {
     await this.#execute({ op: "signal", run, name, input });
   }
 
-  /** Returns the result of a run, or throws RunFailed. If the signal aborts the wait, the run goes on. */
-  async wait<T = unknown>(run: Run | string, { signal }: { signal?: AbortSignal } = {}): Promise<T> {
-    const request: wire.Message = { ...wire.encodeRun(run), wait: wire.nanoseconds(waitMs) };
-    for (;;) {
-      const outcome = await this.#transport.call("Workflows/Wait", request, { waitMs, signal });
-      if (outcome.status === "COMPLETED") return fromJSON(outcome.result ?? "null") as T;
-      if (outcome.status !== "RUNNING") {
-        const { type = "", message = "", details } = fromJSON(outcome.error ?? "{}") as wire.Message;
-        throw new RunFailed(outcome.status.toLowerCase(), type, message, details);
-      }
-      request.number = outcome.number; // a later run may reuse the id
-    }
+  /** Reads the state of a run. Throws Failure if the run's code refuses. */
+  query<T = unknown>(run: Run | string, name: string, input?: unknown): Promise<T> {
+    return runs.query(this.#transport, run, name, input);
   }
 
-  async #execute(op: Op): Promise<wire.Message> {
-    return (await this.#sessions.commit([wire.encodeOp(op, this.#source)])).results[0];
+  /** Changes a run and returns its answer, or throws Failure. A repeat with the same id gets the same answer. */
+  update<T = unknown>(run: Run | string, name: string, input?: unknown, options: runs.UpdateOptions = {}): Promise<T> {
+    return runs.update(this.#transport, run, name, input, options);
+  }
+
+  /** Asks a run to clean up and end. */
+  async cancel(run: Run | string, reason?: string): Promise<void> {
+    await this.#execute({ op: "cancel", run, reason });
+  }
+
+  /** Ends a run at once. */
+  async terminate(run: Run | string, reason?: string): Promise<void> {
+    await this.#execute({ op: "terminate", run, reason });
+  }
+
+  /** Returns the result of a run, or throws RunFailed. If the signal aborts the wait, the run goes on. */
+  wait<T = unknown>(
+    run: Run<T> | Omit<Run, "~result"> | string,
+    { signal }: { signal?: AbortSignal } = {},
+  ): Promise<T> {
+    return runs.wait(this.#transport, run, signal);
+  }
+
+  /** Returns a run as it stands, or undefined if it is unknown. */
+  async describe(run: Run | string): Promise<RunState | undefined> {
+    const found = await this.#find("Workflows/Get", { ...wire.encodeRun(run), consistency: runs.linearizable });
+    return found && runs.decodeRun(found);
+  }
+
+  /** Yields the runs that match a filter, such as `status = "paused"`, the last started first. */
+  runs(filter = ""): AsyncGenerator<RunState, void> {
+    return runs.list(this.#transport, filter);
+  }
+
+  async #execute(op: Op, idempotencyKey?: string): Promise<wire.Message> {
+    const checking = definitions.checkOps([op]);
+    if (checking) await checking;
+    const encoded = wire.encodeOp(op, this.#source);
+    if (idempotencyKey === undefined) return this.#batcher.add(encoded);
+    const { results, position } = await commitOnce(this.#sessions, idempotencyKey, [op], [encoded]);
+    return results?.[1] ?? { appended: { position, duplicate: true } };
+  }
+
+  /** Reads a definition before it is replaced, so that the settings that this client cannot name stay. */
+  async #stored(procedure: string, name: string): Promise<wire.Message> {
+    return (await this.#find(procedure, { name, consistency: runs.linearizable })) ?? {};
   }
 
   async #find(procedure: string, request: wire.Message): Promise<wire.Message | undefined> {
@@ -178,5 +363,15 @@ export class Client {
       if (hasCode(error, "not_found")) return undefined;
       throw error;
     }
+  }
+}
+
+async function existed(deleting: Promise<unknown>): Promise<boolean> {
+  try {
+    await deleting;
+    return true;
+  } catch (error) {
+    if (hasCode(error, "not_found")) return false;
+    throw error;
   }
 }

@@ -3,94 +3,94 @@
 // Settlements need no session. The cluster accepts one acknowledgement of each event, and refuses
 // any other together with its effects.
 
-import { setTimeout as sleep } from "node:timers/promises";
-import { describe, EdriError, hasCode, NoToken, Problem, Reject, Retry } from "./errors.js";
+import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
+import { Batcher } from "./batcher.js";
+import { handle, reasonOf } from "./effects.js";
+import { EdriError, hasCode, NoToken, Reject, Retry } from "./errors.js";
 import { type Transport, Tries } from "./transport.js";
-import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded } from "./types.js";
-import {
-  copyAttributes,
-  decodeRecorded,
-  encodeEvent,
-  encodeOp,
-  type Message,
-  nanoseconds,
-  problemType,
-} from "./wire.js";
+import type { Handler } from "./types.js";
+import { decodeRecorded, type Message, nanoseconds } from "./wire.js";
 
 // A fetch is never aborted, because its delivery would wait for the lease. So this bounds the time to stop.
 const fetchMs = 1000;
 // A new leader waits two seconds to hear of leases.
 const renewMs = 1000;
-const maxReasonLength = 8 << 10;
+const maxFetch = 1000;
 
 export class Consumer<T> {
   readonly #stop = new AbortController();
+  readonly #acks: Batcher;
 
   constructor(
     private readonly transport: Transport,
     private readonly subscription: string,
     private readonly handler: Handler<T>,
     private readonly timeoutMs: number,
-  ) {}
+  ) {
+    this.#acks = new Batcher(transport, (ops, each, tries) =>
+      transport.call("Events/Commit", { ops, each: each || undefined }, { tries }),
+    );
+  }
 
   async run(concurrency: number, signal?: AbortSignal): Promise<void> {
     if (!(concurrency >= 1)) throw new RangeError(`concurrency ${concurrency}: must be at least 1`);
     if (signal?.aborted) return;
     const stop = () => this.#stop.abort();
     signal?.addEventListener("abort", stop);
-    const loops = await Promise.allSettled(Array.from({ length: concurrency }, () => this.#loop().finally(stop)));
-    signal?.removeEventListener("abort", stop);
-    for (const loop of loops) if (loop.status === "rejected") throw loop.reason;
+    const running = new Set<Promise<void>>();
+    try {
+      await this.#loop(Math.floor(concurrency), running);
+    } catch (error) {
+      if (!this.#stop.signal.aborted) throw error;
+    } finally {
+      stop();
+      signal?.removeEventListener("abort", stop);
+      await Promise.all(running);
+    }
   }
 
-  async #loop(): Promise<void> {
+  /** One fetch at a time asks for as many deliveries as there are free slots. */
+  async #loop(concurrency: number, running: Set<Promise<void>>): Promise<void> {
     const stop = this.#stop.signal;
-    const request = { subscription: this.subscription, wait: nanoseconds(fetchMs) };
-    try {
-      while (!stop.aborted) {
-        const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs };
-        const { deliveries = [] } = await this.transport.call("Subscriptions/Fetch", request, options);
-        for (const message of deliveries) await this.#deliver(message);
+    let onFree = () => {};
+    while (!stop.aborted) {
+      if (running.size >= concurrency) {
+        await new Promise<void>((resolve) => (onFree = resolve));
+        await nextRound(); // the other deliveries of a batch end too
+        continue;
       }
-    } catch (error) {
-      if (!stop.aborted) throw error;
+      const limit = Math.min(concurrency - running.size, maxFetch);
+      const request = { subscription: this.subscription, wait: nanoseconds(fetchMs), limit };
+      const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs, idles: true };
+      const { deliveries = [] } = await this.transport.call("Subscriptions/Fetch", request, options);
+      for (const message of deliveries) {
+        const delivering = this.#deliver(message).finally(() => (running.delete(delivering), onFree()));
+        running.add(delivering);
+      }
     }
   }
 
   async #deliver({ event: recorded, generation, attempt, token, lease = 0 }: Message): Promise<void> {
     const event = decodeRecorded<T>(recorded);
-    const id = `${generation}/${event.position}`;
-    const [lost, done] = [new AbortController(), new AbortController()];
-    const delivery = { event, attempt, effectId: `${this.subscription}/${id}`, signal: lost.signal };
+    const lost = new AbortController();
+    const effectId = `${this.subscription}/${generation}/${event.position}`;
+    const delivery = { event, attempt, effectId, signal: lost.signal };
     const held = { position: event.position, token };
-    const renewing = this.#renew(held, Number(lease) / 1e6, lost, done.signal);
     // After the handler, the settlement ends the lease, and reports its own failure.
-    const report = () => {
-      const why: Error = lost.signal.reason;
-      this.transport.warn(`edri: delivery ${delivery.effectId}: attempt ${attempt}: ${why.message}`, why);
-    };
-    lost.signal.addEventListener("abort", report);
+    let handling = true;
+    const stopRenewing = this.#renew(held, Number(lease) / 1e6, (why) => {
+      if (handling) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt}: ${why.message}`, why);
+      lost.abort(why);
+    });
     try {
-      const effects = await this.#handle(delivery, id).finally(() => lost.signal.removeEventListener("abort", report));
+      const effects = await handle(this.subscription, this.handler, delivery).finally(() => (handling = false));
       await this.#settle(held, effects);
     } catch (error) {
-      this.transport.warn(`edri: delivery ${delivery.effectId}: attempt ${attempt} failed`, error);
+      this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       // If this fails too, the end of the lease counts the attempt.
       await this.#settle({ ...held, ...failure(error) }, []).catch(() => {});
     } finally {
-      done.abort();
-      await renewing;
-    }
-  }
-
-  async #handle(delivery: Delivery<T>, id: string): Promise<Message[]> {
-    const effects = new Effects(delivery.event, id, "/subscriptions/" + encodeURIComponent(this.subscription));
-    try {
-      return ((await this.handler(delivery)) ?? []).map((effect, i) => effects.encode(effect, i));
-    } catch (error) {
-      if (!(error instanceof Problem && effects.mayRespond)) throw error;
-      const { status, title, detail, type } = error;
-      return [effects.respond({ data: { status, title, detail, type }, attributes: { datacontenttype: problemType } })];
+      stopRenewing();
     }
   }
 
@@ -99,7 +99,7 @@ export class Consumer<T> {
     const ops = [{ settle: { subscription: this.subscription, ...settle } }, ...effects];
     for (;;) {
       try {
-        await this.transport.call("Events/Commit", { ops });
+        await (effects.length || settle.verb ? this.transport.call("Events/Commit", { ops }) : this.#acks.add(ops[0]));
         return;
       } catch (error) {
         const own = (error instanceof EdriError && error.violations.get(0)) || error;
@@ -113,57 +113,26 @@ export class Consumer<T> {
     }
   }
 
-  async #renew(held: Message, leaseMs: number, lost: AbortController, done: AbortSignal): Promise<void> {
+  /** Renews a lease until the returned function is called. */
+  #renew(held: Message, leaseMs: number, onLost: (why: Error) => void): () => void {
     const deadline = performance.now() + this.timeoutMs;
-    const request = { subscription: this.subscription, held: [held] };
-    while (!done.aborted) {
-      try {
-        await sleep(Math.min(leaseMs / 3, renewMs), undefined, { signal: done });
-        if (performance.now() > deadline) {
-          return lost.abort(new Error(`the handler's time is over: its timeout is ${this.timeoutMs} ms`));
-        }
-        const answer = await this.transport.call("Subscriptions/Extend", request, {
-          tries: new Tries(2 * renewMs, done),
-        });
-        if (answer.lost?.length) return lost.abort(new Error("the lease is lost"));
-      } catch {
-        // The delivery is settled, or the next round tries again.
+    const everyMs = Math.min(leaseMs / 3, renewMs);
+    let done: AbortController | undefined; // most handlers end before the first renewal
+    const renew = async () => {
+      if (performance.now() > deadline) {
+        return onLost(new Error(`the handler's time is over: its timeout is ${this.timeoutMs} ms`));
       }
-    }
-  }
-}
-
-/** Encodes the effects of one delivery. Their events get stable ids, and name their cause. */
-class Effects {
-  constructor(
-    private readonly cause: Recorded,
-    private readonly id: string,
-    private readonly source: string,
-  ) {}
-
-  get mayRespond(): boolean {
-    return this.cause.attributes.edrikind === "request";
-  }
-
-  encode(effect: Effect, index: number): Message {
-    if (effect.op === "respond") return this.respond(effect);
-    if (effect.op === "append") effect = { ...effect, event: this.#complete(effect.event, String(index)) };
-    return encodeOp(effect, this.source);
-  }
-
-  respond({ type = this.cause.type + ".response", data, attributes }: Partial<NewEvent>): Message {
-    if (!this.mayRespond) throw new Reject("the handler responded, but the event is not a request");
-    const event = this.#complete({ type, data, attributes: { ...attributes, edrikind: "response" } }, "response");
-    return { respond: { request: this.cause.position, event: encodeEvent(event, this.source) } };
-  }
-
-  #complete(event: NewEvent, index: string): NewEvent {
-    const inherited: Attributes = { correlationid: this.cause.id, causationid: this.cause.id };
-    for (const name of ["correlationid", ...(event.attributes?.traceparent ? [] : ["traceparent", "tracestate"])]) {
-      if (name in this.cause.attributes) inherited[name] = this.cause.attributes[name];
-    }
-    const attributes = { ...inherited, ...copyAttributes(event) };
-    return { ...event, id: event.id || `${this.id}/${index}`, attributes };
+      const { signal } = (done ??= new AbortController());
+      const request = { subscription: this.subscription, held: [held] };
+      const answer = await this.transport
+        .call("Subscriptions/Extend", request, { tries: new Tries(2 * renewMs, signal) })
+        .catch(() => undefined); // the delivery is settled, or the next round tries again
+      if (signal.aborted) return;
+      if (answer?.lost?.length) return onLost(new Error("the lease is lost"));
+      timer = setTimeout(renew, everyMs);
+    };
+    let timer = setTimeout(renew, everyMs);
+    return () => (clearTimeout(timer), done?.abort());
   }
 }
 
@@ -171,9 +140,7 @@ function failure(error: unknown): Message {
   const delayMs = error instanceof Retry ? error.delayMs : NaN;
   return {
     verb: error instanceof Reject ? "PARK" : "NAK",
-    reason: describe(error)
-      .slice(0, maxReasonLength)
-      .replace(/\p{Surrogate}/gu, "\uFFFD"),
+    reason: reasonOf(error),
     delay: Number.isFinite(delayMs * 1e6) ? nanoseconds(Math.max(0, delayMs)) : undefined,
   };
 }

@@ -3,6 +3,8 @@ import { inspect } from "node:util";
 // Errors may be each other's causes.
 const maxCauses = 10;
 
+const failureMark = Symbol.for("edri.Failure");
+
 /** A call failed. If it was a commit, it had no effect and never will. */
 export class EdriError extends Error {
   override name = "EdriError";
@@ -13,6 +15,8 @@ export class EdriError extends Error {
     readonly detail: string,
     /** For "check_failed": the error of each failed operation, by its index in the commit. */
     readonly violations: ReadonlyMap<number, EdriError> = new Map(),
+    /** For "exists" of an idempotency key, and for "id_conflict": the position of the earlier event. */
+    readonly position?: number,
   ) {
     super(`${code}: ${detail}` + [...violations].map(([i, e]) => `; operation ${i}: ${e.message}`).join(""));
   }
@@ -51,6 +55,34 @@ export class RunFailed extends Error {
     readonly details?: unknown,
   ) {
     super(message);
+  }
+}
+
+/**
+ * The error of a step, run, query or update. Its type, message and details reach every caller.
+ * A workflow fails if it throws a Failure. Any other error pauses it.
+ */
+export class Failure extends Error {
+  override name = "Failure";
+  readonly details: unknown;
+  /** A step that throws it is not retried. */
+  readonly final: boolean;
+
+  constructor(
+    readonly type: string,
+    message = type,
+    options: { details?: unknown; final?: boolean; cause?: unknown } = {},
+  ) {
+    super(message, options);
+    this.details = options.details;
+    this.final = options.final ?? false;
+    Object.defineProperty(this, failureMark, { value: true });
+  }
+
+  /** A library may have its own copy of this package. Its failures count too. */
+  static [Symbol.hasInstance](value: unknown): boolean {
+    if (this !== Failure) return Function.prototype[Symbol.hasInstance].call(this, value);
+    return value instanceof Error && failureMark in value;
   }
 }
 

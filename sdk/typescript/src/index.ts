@@ -1,6 +1,16 @@
 // The TypeScript client of edri, for Node. docs/typescript.md is its manual. Begin with Client.
 
 export { Client } from "./client.js";
-export { EdriError, OutcomeUnknown, Problem, Reject, Retry, RunFailed } from "./errors.js";
+export type { Tunnel, TunnelOptions } from "./caller.js";
+export type * from "./context.js";
+export { eventType, guardType, requestType, tunnelType } from "./definitions.js";
+export type { EventType, RequestType, Schema, TunnelType, Visit } from "./definitions.js";
+export type { Duration } from "./duration.js";
+export { EdriError, Failure, OutcomeUnknown, Problem, Reject, Retry, RunFailed } from "./errors.js";
 export { ExactNumber } from "./json.js";
 export type * from "./types.js";
+export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber } from "./handler.js";
+export type { UpdateOptions, WorkflowOptions } from "./runs.js";
+export { work, type WorkOptions } from "./work.js";
+export { step, workflow } from "./workflow.js";
+export type { Attempt, RetryPolicy, Step, StepOptions, Workflow, Write } from "./workflow.js";

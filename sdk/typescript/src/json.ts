@@ -19,12 +19,14 @@ export class ExactNumber extends Number {
 const mayRound = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
+// It is made once, because a workflow's turn must not use randomness. It never leaves fromJSON.
+const mark = crypto.randomUUID();
+
 /** Like JSON.parse. But a number that would change becomes a bigint or an ExactNumber. */
 export function fromJSON(text: string): unknown {
   const rounded: unknown = JSON.parse(text); // from here on, the text is known to be JSON
   if (!mayRound.test(text)) return rounded;
   // Node 20 does not show a reviver the digits of a number. So they travel in a string with a unique mark.
-  const mark = crypto.randomUUID();
   const protect = (token: string) => (token[0] === '"' || fits(token) ? token : `"${mark}${token}"`);
   const marked = text.replace(stringOrNumber, protect);
   if (marked.length === text.length) return rounded;
@@ -37,7 +39,21 @@ export function fromJSON(text: string): unknown {
 
 /** Like JSON.stringify, also for a bigint. But it throws TypeError for a value that JSON cannot hold. */
 export function toJSON(value: unknown): string {
-  return encode(value, "", new Set());
+  return isPlain(value, 0) ? JSON.stringify(value) : encode(value, "", new Set());
+}
+
+/** Reports whether JSON.stringify, which is much faster than encode, keeps the value. */
+function isPlain(value: unknown, depth: number): boolean {
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return true;
+  if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0);
+  if (typeof value !== "object" || depth > 32 || "toJSON" in value) return false;
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i++) if (!isPlain(value[i], depth + 1)) return false;
+    return true;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype || Symbol.toStringTag in value) return false;
+  for (const item of Object.values(value)) if (item !== undefined && !isPlain(item, depth + 1)) return false;
+  return true;
 }
 
 function isInteger(digits: string): boolean {

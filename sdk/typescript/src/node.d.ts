@@ -9,14 +9,23 @@ declare module "node:http" {
   export interface IncomingMessage extends AsyncIterable<string> {
     statusCode: number;
     headers: Record<string, string | undefined>;
-    setEncoding(encoding: "utf8"): void;
+    setEncoding(encoding: "utf8" | "latin1"): void;
+  }
+  export interface Socket {
+    on(event: "data", listener: (bytes: Uint8Array) => void): this;
+    on(event: "error" | "end" | "close", listener: (error?: unknown) => void): this;
+    setNoDelay(on: boolean): void;
+    write(bytes: Uint8Array): void;
+    end(bytes: Uint8Array): void;
+    destroy(error?: Error): void;
   }
   export interface ClientRequest {
+    on(event: "upgrade", listener: (response: IncomingMessage, socket: Socket, head: Uint8Array) => void): this;
     reusedSocket: boolean;
     on(event: "socket", listener: (socket: { once(event: string, listener: () => void): void }) => void): this;
     on(event: "response", listener: (response: IncomingMessage) => void): this;
     on(event: "error", listener: (error: Error) => void): this;
-    end(body?: string): void;
+    end(body?: string | Uint8Array): void;
     destroy(error?: Error): void;
   }
   export function request(url: string, options: object): ClientRequest;
@@ -27,13 +36,25 @@ declare module "node:https" {
 }
 
 declare module "node:buffer" {
+  export interface Buffer extends Uint8Array<ArrayBuffer> {
+    toString(encoding?: "base64" | "utf8", start?: number, end?: number): string;
+    subarray(start?: number, end?: number): Buffer;
+    readUInt16BE(offset: number): number;
+    readUInt32BE(offset: number): number;
+    writeUInt32BE(value: number, offset: number): void;
+  }
   export const Buffer: {
-    from(bytes: Uint8Array): { toString(encoding: "base64"): string };
-    from(text: string, encoding: "base64"): Uint8Array;
+    from(bytes: Uint8Array): Buffer;
+    from(text: string, encoding: "base64" | "utf8" | "latin1"): Buffer;
+    alloc(size: number): Buffer;
+    allocUnsafe(size: number): Buffer;
+    concat(parts: Uint8Array[]): Buffer;
+    byteLength(text: string): number;
   };
 }
 
 declare module "node:fs" {
+  export function writeSync(descriptor: number, text: string): void;
   export function existsSync(path: string): boolean;
   export function readFileSync(path: string, encoding: "utf8"): string;
   export function readFileSync(path: string): Uint8Array;
@@ -49,8 +70,97 @@ declare module "node:util" {
 
 declare module "node:process" {
   export const env: Record<string, string | undefined>;
+  const process: {
+    pid: number;
+    cwd(): string;
+    exit(code: number): never;
+    kill(pid: number, signal: string): void;
+    nextTick(callback: () => void): void;
+    on(signal: string, listener: (signal: string) => void): void;
+    off(signal: string, listener: (signal: string) => void): void;
+  };
+  export default process;
 }
 
 declare module "node:timers/promises" {
+  const all: object;
+  export default all;
   export function setTimeout(ms: number, value?: undefined, options?: { signal?: AbortSignal }): Promise<void>;
+  export function setImmediate(): Promise<void>;
+}
+
+declare module "node:timers" {
+  export function setImmediate(callback: () => void): void;
+}
+
+declare module "node:crypto" {
+  const all: object;
+  export default all;
+  export function createHash(name: string): { update(text: string): { digest(encoding: "base64"): string } };
+  export function randomBytes(size: number): import("node:buffer").Buffer;
+}
+
+declare module "node:http2" {
+  export interface Stream extends AsyncIterable<Uint8Array> {
+    on(event: "response", listener: (headers: Record<string, string | undefined>) => void): this;
+    on(event: "error", listener: () => void): this;
+    write(bytes: Uint8Array): void;
+  }
+  export interface Session {
+    on(event: "error", listener: () => void): this;
+    request(headers: object): Stream;
+    ping(callback: () => void): void;
+    destroy(error?: Error): void;
+    connecting: boolean;
+    destroyed: boolean;
+  }
+  export function connect(url: string, options: object): Session;
+}
+
+declare module "node:worker_threads" {
+  interface Port {
+    on<T>(event: "message" | "error", listener: (value: T) => void): this;
+    postMessage(message: unknown): void;
+  }
+  export interface Worker extends Port {
+    terminate(): Promise<void>;
+  }
+  export const Worker: new (file: URL, options: object) => Worker;
+  export const parentPort: Port;
+  export const workerData: unknown;
+}
+
+declare module "node:inspector" {
+  export function url(): string | undefined;
+  export class Session {
+    connectToMainThread(): void;
+    post(
+      method: string,
+      parameters: object,
+      callback: (error: unknown, answer?: { result: { value: unknown } }) => void,
+    ): void;
+    disconnect(): void;
+  }
+}
+
+declare module "node:child_process" {
+  export interface ChildProcess {
+    stdin: { end(): void };
+    stdout: { on(event: "data", listener: (bytes: Uint8Array) => void): void };
+    on(event: "error", listener: (error: Error) => void): void;
+    on(event: "close", listener: () => void): void;
+  }
+  export function spawn(program: string, args: string[], options: object): ChildProcess;
+}
+
+declare module "node:events" {
+  export function setMaxListeners(count: number, target: EventTarget): void;
+}
+
+declare module "node:module" {
+  export function syncBuiltinESMExports(): void;
+}
+
+declare module "node:os" {
+  export function hostname(): string;
 }

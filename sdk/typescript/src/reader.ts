@@ -4,6 +4,7 @@
 // says "end". Some nodes do not mark the end. There the client asks for the read's last event, and goes
 // on until it has that event.
 
+import { nameOf } from "./definitions.js";
 import { EdriError } from "./errors.js";
 import { fromJSON } from "./json.js";
 import { join } from "./server.js";
@@ -20,8 +21,10 @@ export async function* readEvents<T>(
   follow: boolean,
 ): AsyncGenerator<Recorded<T>, void> {
   const { stream, streamPrefix, types = [], start, reverse, signal } = query;
-  const parameters = new URLSearchParams(types.map((type) => ["type", type]));
-  const others = { stream, stream_prefix: streamPrefix, from: start, reverse, follow, cursors: true };
+  const parameters = new URLSearchParams(types.map((type) => ["type", nameOf(type)]));
+  const { typePrefix, subject, source, correlation } = query;
+  const selected = { stream, stream_prefix: streamPrefix, type_prefix: typePrefix, subject, source, correlation };
+  const others = { ...selected, from: start, reverse, follow, cursors: true };
   for (const [name, value] of Object.entries(others)) if (value) parameters.set(name, String(value));
   if (!follow) parameters.set("consistency", "linearizable");
 
@@ -87,7 +90,8 @@ async function* batches(text: AsyncIterable<string>): AsyncGenerator<[Message[],
   }
 }
 
-function decode<T>(event: Message): Recorded<T> {
+/** Decodes a CloudEvent in JSON. */
+export function decode<T>(event: Message): Recorded<T> {
   const { specversion, type, id, source, data, data_base64, ...rest } = event;
   const { edristream, edrirevision, edriposition, edristamp, ...attributes } = rest;
   return {

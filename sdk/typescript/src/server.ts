@@ -29,8 +29,8 @@ const codeOfStatus: Record<number, string> = {
 
 export interface Exchange {
   path: string;
-  /** Without a body, the request is a GET. */
-  body?: string;
+  /** Without a body, the request is a GET. If the body is bytes, the answer has one character for each byte. */
+  body?: string | Uint8Array;
   headers: Record<string, string>;
   /** How long the node may be silent. */
   silenceMs: number;
@@ -41,7 +41,19 @@ export interface Exchange {
   mayRenew: () => boolean;
 }
 
+/** The data that another thread or protocol needs to reach a node. */
+export interface Address {
+  url: string;
+  headers: Record<string, string>;
+  tls: object;
+}
+
 export class Server {
+  /** When the node last began an answer. */
+  heard = 0;
+  /** The node's server id, if it has ever said that it leads. */
+  leaderId?: string;
+  readonly #requests = new Set<http.ClientRequest>();
   readonly #url: string;
   readonly #protocol: typeof http;
   readonly #agent: http.Agent;
@@ -83,9 +95,11 @@ export class Server {
           if (request?.reusedSocket) connected = true;
           else socket.once(this.#protocol === https ? "secureConnect" : "connect", () => (connected = true));
         });
+        this.#requests.add(request);
         request.end(body);
       });
-      response.setEncoding("utf8");
+      this.heard = performance.now();
+      response.setEncoding(typeof body === "object" && response.statusCode === 200 ? "latin1" : "utf8");
       if (response.statusCode !== 200) {
         const refused = await refusal(response, onDoubt);
         // A call may wait for longer than its token lasts.
@@ -105,7 +119,17 @@ export class Server {
       throw new EdriError("unavailable", `${this.#url}: ${describe(error)}`);
     } finally {
       clearTimeout(timer);
+      if (request) this.#requests.delete(request);
     }
+  }
+
+  async address(): Promise<Address> {
+    return { url: this.#url, headers: await this.#authorization(), tls: { ...this.#certificates(), ...trust } };
+  }
+
+  /** Fails all requests that are under way. */
+  abandon(): void {
+    for (const request of this.#requests) request.destroy(new Error("the node is silent, and another node answers"));
   }
 
   close(): void {
@@ -166,13 +190,22 @@ function readFolder(folder: string): Certificates {
 async function refusal(response: http.IncomingMessage, onDoubt: () => void): Promise<EdriError> {
   const [body, status, code] = [await join(response), response.statusCode, response.headers["edri-error-code"]];
   if (!code || doubtful.includes(code)) onDoubt();
+  return httpError(status, code, body);
+}
+
+export function httpError(status: number, code: string | undefined, body: string): EdriError {
   if (!code)
     return new EdriError(codeOfStatus[status] ?? "unavailable", `HTTP ${status}: ${body.slice(0, 200).trim()}`);
-  const answer = JSON.parse(body);
+  return connectError(JSON.parse(body), code);
+}
+
+/** Returns the error of a procedure from Connect's JSON. */
+export function connectError(answer: Message, code = answer.code): EdriError {
   const detail = answer.details?.find((d: Message) => d.type === "edri.v1.Error")?.debug;
   return decodeError(detail ?? { code, message: answer.detail ?? answer.message });
 }
 
-function decodeError({ code, message = "", violations = [] }: Message): EdriError {
-  return new EdriError(code, message, new Map(violations.map((v: Message) => [v.op ?? 0, decodeError(v.error)])));
+export function decodeError({ code, message = "", violations = [], position }: Message): EdriError {
+  const failed = new Map<number, EdriError>(violations.map((v: Message) => [v.op ?? 0, decodeError(v.error)]));
+  return new EdriError(code, message, failed, position && Number(position));
 }

@@ -44,12 +44,11 @@ export class Sessions {
 
   constructor(private readonly transport: Transport) {}
 
-  /** Returns the edri.v1.CommitResult of one or more operations. */
-  async commit(ops: Message[]): Promise<Message> {
-    const tries = new Tries(this.transport.timeoutMs);
+  /** Returns the edri.v1.CommitResult of one or more operations. With each, they fail one by one. */
+  async commit(ops: Message[], each = false, tries = new Tries(this.transport.timeoutMs)): Promise<Message> {
     if (++this.#commits > maxCommits) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     try {
-      return await this.#commit(ops, tries);
+      return await this.#commit(ops, each, tries);
     } finally {
       this.#commits--;
       this.#waiting.shift()?.();
@@ -60,12 +59,12 @@ export class Sessions {
     await Promise.allSettled(this.#idle.splice(0).map((s) => this.#send(s, [{ closeSession: {} }], new Tries(1000))));
   }
 
-  async #commit(ops: Message[], tries: Tries): Promise<Message> {
+  async #commit(ops: Message[], each: boolean, tries: Tries): Promise<Message> {
     while (tries.leftMs > 0) {
       // An unused session does no harm, so doubt about opening one does not count.
       const session = this.#idle.pop() ?? (await this.#open(new Tries(tries.leftMs)));
       try {
-        const result = await this.#send(session, ops, tries);
+        const result = await this.#send(session, ops, tries, each);
         this.#release(session);
         return result;
       } catch (error) {
@@ -96,7 +95,8 @@ export class Sessions {
   async #open(tries: Tries): Promise<Session> {
     for (;;) {
       // The epoch comes first: a session must never be paired with a later epoch than its own.
-      const { epoch } = await this.transport.call("Cluster/Status", {}, { tries });
+      const { epoch, role, leaderId } = await this.transport.call("Cluster/Status", {}, { tries });
+      if (role === "leader") this.transport.server.leaderId = leaderId;
       if (epoch) {
         const opened = await this.transport.call("Events/Commit", { epoch, ops: [{ openSession: {} }] }, { tries });
         return { epoch, id: opened.results[0].sessionOpened.session, done: 0 };
@@ -106,8 +106,8 @@ export class Sessions {
     }
   }
 
-  #send({ epoch, id, done }: Session, ops: Message[], tries: Tries): Promise<Message> {
-    const commit = { epoch, session: id, sequence: done + 1, ackedThrough: done, ops };
+  #send({ epoch, id, done }: Session, ops: Message[], tries: Tries, each = false): Promise<Message> {
+    const commit = { epoch, session: id, sequence: done + 1, ackedThrough: done, ops, each: each || undefined };
     return this.transport.call("Events/Commit", commit, { tries });
   }
 

@@ -3,26 +3,19 @@
 // The cluster replaces a config as a whole. So the client reads it, and sends the other settings back.
 // It writes only if a named setting differs: a restart cannot undo a change made at the same moment.
 
+import { nameOf } from "./definitions.js";
 import { EdriError, hasCode } from "./errors.js";
 import { toJSON } from "./json.js";
 import type { Sessions } from "./sessions.js";
 import { type Transport, Tries } from "./transport.js";
-import type { SubscribeOptions, Target } from "./types.js";
-import { nanoseconds } from "./wire.js";
+import type { Filter, SubscribeOptions, Target } from "./types.js";
+import { encodeTime, nanoseconds } from "./wire.js";
 
 type Config = Record<string, unknown> & { filter?: string; target?: Target };
 
 interface Subscription {
   config?: Config;
   warnings?: string[];
-}
-
-interface Filter {
-  exact?: Record<string, string>;
-  prefix?: Record<string, string>;
-  suffix?: Record<string, string>;
-  all?: Filter[];
-  any?: Filter[];
 }
 
 // The cluster shows these in the place of missing settings. If they were wrong, each call would write.
@@ -36,12 +29,17 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types = [], start = "first", target, ...options }: SubscribeOptions,
+  { types = [], typePrefix, start = "first", target, ...options }: SubscribeOptions,
 ): Promise<void> {
   const get = (): Promise<Subscription> =>
     transport.call("Subscriptions/Get", { name, consistency: "CONSISTENCY_LINEARIZABLE" });
   const warn = (text: string) => transport.warn(`edri: subscription ${name} ${text}`, new Error(text));
-  const first = typeof start === "string" ? { [start]: true } : { position: start };
+  const first =
+    typeof start === "string"
+      ? { [start]: true }
+      : start instanceof Date
+        ? { time: encodeTime(start) }
+        : { position: start };
   const tries = new Tries(transport.timeoutMs);
   let found: Subscription;
   for (;;) {
@@ -52,20 +50,31 @@ export async function subscribe(
       throw error;
     });
     const was = found.config;
+    if (options.version && Number(was?.version) > options.version) {
+      throw new EdriError(
+        "exists",
+        `subscription ${name} has version ${was?.version}, which is newer than ${options.version}`,
+      );
+    }
     const named: Config = {
-      filter: withTypes(was?.filter ?? "", types),
+      ...givenSettings(options),
+      filter: options.filter
+        ? wholeFilter(options.filter, withTypes("", types.map(nameOf), typePrefix))
+        : withTypes(was?.filter ?? "", types.map(nameOf), typePrefix),
       streamPrefix: options.streamPrefix,
       orderingKey: options.orderingKey || (target?.signal ? target.runId : undefined),
       ackWait: nanoseconds(options.ackWaitMs),
       maxDeliver: options.maxDeliver,
       backoff: options.backoffMs?.map(nanoseconds),
     };
-    const same = (k: string) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was?.[k] ?? "");
+    const same = (k: string) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was?.[k] ?? (named[k] === 0 ? 0 : ""));
     if (was && Object.keys(named).every(same) && (!target || targetText(target) === targetText(was.target))) break;
     // Without a target the cluster keeps the stored one, and its maker.
     const createSubscription = { name, config: { ...was, ...named, target }, start: first, ensure: was !== undefined };
     try {
-      await sessions.commit([{ createSubscription }]);
+      // A commit cannot start at a time.
+      if (start instanceof Date) await transport.call("Subscriptions/Create", createSubscription);
+      else await sessions.commit([{ createSubscription }]);
       found = await get().catch(() => ({})); // the write has taken effect
       break;
     } catch (error) {
@@ -77,21 +86,54 @@ export async function subscribe(
   for (const warning of found.warnings ?? []) warn(`may select nothing: ${warning}`);
 }
 
+export async function waitHandled(transport: Transport, name: string, position: number, signal?: AbortSignal) {
+  const waitMs = 10_000;
+  for (;;) {
+    const answer = await transport.call(
+      "Subscriptions/Wait",
+      { name, position, wait: nanoseconds(waitMs) },
+      { waitMs, signal },
+    );
+    if (answer.handled) return { dead: (answer.dead ?? []).map(Number), held: (answer.held ?? []).map(Number) };
+    position = answer.position;
+  }
+}
+
+/** Returns the settings that stay as they are unless they are given. */
+function givenSettings(options: SubscribeOptions): Config {
+  const { stream, maxInFlight, maxPending, priority, onDead, deadLetterStream, description, version } = options;
+  const hold = { maxHoldAge: nanoseconds(options.maxHoldAgeMs), maxHoldBytes: options.maxHoldBytes?.toString() };
+  const all = { stream, maxInFlight, maxPending, priority, onDead, deadLetterStream, description, version, ...hold };
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+}
+
 /** Returns a text that is the same for targets that do the same. */
 function targetText({ push, secret, binary, startWorkflow, signal, runId }: Target = {}): string {
   return toJSON([push, secret, binary, startWorkflow, signal, runId].map((value) => value || ""));
 }
 
 /** Returns a filter that selects these types, and keeps its other conditions. */
-function withTypes(filter: string, types: readonly string[]): string {
+function withTypes(filter: string, types: readonly string[], prefix?: string): string {
   const all = conditions(JSON.parse(filter || "{}") as Filter);
-  const byPattern = (c: Filter) => types.length > 0 && "type" in (c.prefix ?? c.suffix ?? {});
+  const choices: Filter[] = types.map((type) => ({ exact: { type } }));
+  if (prefix) choices.push({ prefix: { type: prefix } });
+  const byPattern = (c: Filter) => choices.length > 0 && (c.any ?? [c]).every(comparesType);
   const replaced = all.filter((c) => listedTypes(c).length > 0 || byPattern(c));
   const kept = all.filter((c) => !replaced.includes(c));
-  const wanted = types.length ? [{ any: types.map((type) => ({ exact: { type } })) }] : [];
-  if (toJSON(replaced.map(listedTypes)) === toJSON(wanted.map(listedTypes))) return filter;
+  const wanted = choices.length ? [{ any: choices }] : [];
+  const texts = (c: Filter) => (c.any ?? [c]).map((choice) => toJSON(choice)).sort();
+  if (toJSON(replaced.map(texts)) === toJSON(wanted.map(texts))) return filter;
   kept.push(...wanted);
   return kept.length ? toJSON(kept.length > 1 ? { all: kept } : kept[0]) : "";
+}
+
+/** Returns a filter with the program's conditions and its types, and without any stored condition. */
+function wholeFilter(given: Filter, types: string): string {
+  return toJSON(types ? { all: [given, JSON.parse(types)] } : given);
+}
+
+function comparesType(condition: Filter): boolean {
+  return /^\{"(exact|prefix|suffix)":\{"type":"([^"\\]|\\.)*"\}\}$/.test(toJSON(condition));
 }
 
 /** Splits a filter into conditions that must all hold. */

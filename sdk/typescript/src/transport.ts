@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./json.js";
+import { Lookout } from "./lookout.js";
 import { join, type Server } from "./server.js";
 import type { Message } from "./wire.js";
 
@@ -11,7 +12,7 @@ const patienceMs = 5000;
 // No node reads a larger request, and its refusal could be lost while the client still writes.
 const maxRequestBytes = (8 << 20) + (64 << 10);
 
-const retryable = ["unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"];
+export const retryable = ["unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"];
 
 /** The attempts of one call. */
 export class Tries {
@@ -41,6 +42,8 @@ interface CallOptions {
   tries?: Tries;
   /** How long the node may hold back its answer. */
   waitMs?: number;
+  /** The node is expected to use all of waitMs, so its silence means nothing until then. */
+  idles?: boolean;
   /** Aborts the call, also during an attempt. */
   signal?: AbortSignal;
 }
@@ -48,12 +51,19 @@ interface CallOptions {
 /** Stays with one node until that one fails. */
 export class Transport {
   #current = 0;
+  readonly #lookout: Lookout;
 
   constructor(
-    private readonly servers: Server[],
+    readonly servers: Server[],
     readonly timeoutMs: number,
     readonly warn: (message: string, error: unknown) => void,
-  ) {}
+  ) {
+    this.#lookout = new Lookout(servers, (index) => (this.#current = index));
+  }
+
+  get server(): Server {
+    return this.servers[this.#current];
+  }
 
   /** Calls a procedure that is safe to repeat. */
   async call(procedure: string, request: Message, options: CallOptions = {}): Promise<Message> {
@@ -79,21 +89,28 @@ export class Transport {
   /** Sends one request, and yields the response's text in pieces. */
   async *attempt(
     path: string,
-    body: string | undefined,
+    body: string | Uint8Array | undefined,
     options: CallOptions & { tries: Tries; headers: Record<string, string> },
   ): AsyncGenerator<string> {
     const { tries, headers, waitMs = 0, signal } = options;
     // A silent node must leave time for another.
     const silenceMs = Math.max(100, Math.min(patienceMs, tries.leftMs / 2)) + Math.min(waitMs, tries.leftMs);
     const index = this.#current;
+    const unwatch = this.#lookout.watch(this.servers[index], body === undefined || options.idles ? waitMs : 0);
     try {
       const onDoubt = () => (tries.inDoubt = true);
       const mayRenew = () => tries.refusals++ === 0;
-      yield* this.servers[index].exchange({ path, body, headers, silenceMs, signal, onDoubt, mayRenew });
+      const exchange = { path, body, headers, silenceMs, signal, onDoubt, mayRenew };
+      for await (const text of this.servers[index].exchange(exchange)) {
+        unwatch();
+        yield text;
+      }
     } catch (error) {
       if (error instanceof EdriError) tries.reasons.set(this.servers[index], error.detail);
       if (hasCode(error, ...retryable) && index === this.#current) this.failOver();
       throw error;
+    } finally {
+      unwatch();
     }
   }
 

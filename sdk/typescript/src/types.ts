@@ -1,10 +1,14 @@
+import type { Named, Schema } from "./definitions.js";
+
 export interface ClientOptions {
   /** The nodes' URLs. Default: EDRI_URL, else 127.0.0.1:7420. */
   servers?: string | readonly string[];
+  /** The URLs of `edri workflow host`, for a worker. Default: EDRI_HOST_URL, else the nodes. */
+  hosts?: string | readonly string[];
   /** A folder that `edri certs` made, or the certificates themselves. Default: EDRI_TLS. */
   tls?: string | Certificates;
-  /** A token, or a function that returns it. Default: EDRI_TOKEN, else the file EDRI_TOKEN_FILE. */
-  token?: string | (() => string | Promise<string>);
+  /** A token, or a function that returns it. Default: EDRI_TOKEN, else the file EDRI_TOKEN_FILE. null: none. */
+  token?: string | (() => string | Promise<string>) | null;
   /** The source of events that have none. Default: "/typescript". */
   source?: string;
   /** How long a call is retried. Default: 30,000. */
@@ -33,6 +37,8 @@ export interface NewEvent {
   source?: string;
   /** Such as subject, time (RFC 3339), datacontenttype, correlationid and your own. */
   attributes?: Attributes;
+  /** Checks the data before it is sent. An event type sets it. */
+  schema?: Schema;
 }
 
 /** An event in the history. The client does not check that its data is a T. */
@@ -62,7 +68,12 @@ export interface Appended {
 export interface Query {
   stream?: string;
   streamPrefix?: string;
-  types?: readonly string[];
+  types?: readonly Named[];
+  typePrefix?: string;
+  subject?: string;
+  source?: string;
+  /** The attribute correlationid. */
+  correlation?: string;
   /** The first position. */
   start?: number;
   /** Aborts the iteration, which then throws the signal's reason. */
@@ -94,37 +105,180 @@ export interface InBucket {
 export interface PutOptions extends InBucket, Expected {
   /** The time to live; 0 for no expiry. By default the bucket's. */
   ttlMs?: number;
+  /** By default text for a string, bytes for a Uint8Array, and JSON for the rest. */
+  contentType?: string;
 }
 
 /** Names a run of a workflow. */
-export interface Run {
+export interface Run<Result = unknown> {
   id: string;
   number: number;
+  /** Never set. It carries the result's type to wait. */
+  readonly "~result"?: Result;
 }
 
-/** An operation of a commit. Each does the same as the client's method of that name. */
+/** An operation of a commit. Each does the same as the client's method of that name. check only compares a key's revision. */
 export type Op =
   | ({ op: "append"; stream: string; event: NewEvent } & Expected)
   | ({ op: "put"; key: string; value: unknown } & PutOptions)
   | ({ op: "delete"; key: string } & InBucket & Expected)
-  | { op: "start"; workflow: string; input?: unknown; id?: string }
-  | { op: "signal"; run: Run | string; name: string; input?: unknown };
+  | ({ op: "start" } & Start)
+  | { op: "signal"; run: Run | string; name: string; input?: unknown }
+  | ({ op: "check"; key: string; expected: number } & InBucket)
+  | { op: "cancel" | "terminate"; run: Run | string; reason?: string }
+  | ({ op: "appendLater"; stream: string; event: NewEvent } & Due)
+  | { op: "cancelLater"; source: string; id: string };
+
+export interface Once {
+  /** A repeat with this key has no effect, for an hour at least. The same key with other data is "id_conflict". */
+  idempotencyKey?: string;
+}
+
+/** When a delayed event is appended. Give one of both. */
+export interface Due {
+  at?: Date;
+  /** Counts by this machine's clock. */
+  delayMs?: number;
+}
+
+/** Names a delayed event. */
+export interface Later {
+  source: string;
+  id: string;
+  at: Date;
+}
+
+/** docs/workflows-operating.md has the meaning of these options. */
+export interface StartOptions {
+  /** By default a new one. */
+  id?: string;
+  /** By default the version of new runs. */
+  version?: number;
+  /** Whether the id of an ended run may be used again. Default: "always". */
+  reuse?: "always" | "if_failed" | "never";
+  /** What happens if a run with the id is under way. Default: "fail". */
+  conflict?: "fail" | "use" | "terminate";
+  delayMs?: number;
+  timeoutMs?: number;
+  attributes?: Record<string, string | number | boolean | Date>;
+  memo?: unknown;
+  correlation?: string;
+  /** The run gets this signal first, also if it is under way already. */
+  signal?: { name: string; input?: unknown };
+}
+
+export interface Start extends StartOptions {
+  workflow: string | { name: string };
+  input?: unknown;
+}
+
+/** A run as it stands. */
+export interface RunState extends Run {
+  workflow: string;
+  version: number;
+  status: "running" | "completed" | "failed" | "canceled" | "terminated" | "timed_out" | "continued";
+  paused: boolean;
+  /** Why it is paused, or how it was ended from outside. */
+  note: string;
+  started?: Date;
+  ended?: Date;
+  attributes: Attributes;
+  memo?: unknown;
+}
+
+/** The limits of a bucket. docs/keys.md has their defaults. */
+export interface BucketOptions {
+  history?: number;
+  ttlMs?: number;
+  maxValueBytes?: number;
+  maxKeys?: number;
+  keepDeletedMs?: number;
+}
+
+export interface WatchOptions extends InBucket {
+  /** Only this key, instead of the prefix. */
+  key?: string;
+  /** The first position. By default the watch begins when you first ask it for a change. */
+  start?: number;
+  /** Begins with the keys as they are. A change may then come twice, but none is missed. */
+  initial?: boolean;
+  signal?: AbortSignal;
+}
+
+/** A change of a key. Only a put has a value. */
+export type Change<T = unknown> =
+  | ({ kind: "put" } & Entry<T>)
+  | { kind: "deleted" | "expired" | "bucket_deleted"; key: string; value?: undefined; revision: number };
+
+/** When a schedule fires, and what it does. Give one of cron, everyMs and at. See docs/schedules.md. */
+export interface Schedule {
+  cron?: string;
+  everyMs?: number;
+  at?: Date;
+  zone?: string;
+  excludeDates?: readonly string[];
+  excludeCron?: readonly string[];
+  jitterMs?: number;
+  start?: Date;
+  end?: Date;
+  limit?: number;
+  overlap?: "skip" | "buffer_one" | "buffer_all" | "cancel_other" | "allow";
+  catchUp?: "none" | "last" | "all";
+  catchUpCap?: number;
+  catchUpWindowMs?: number;
+  description?: string;
+  action:
+    | Extract<Op, { op: "append" | "start" | "put" | "delete" }>
+    | { op: "request"; stream?: string; event: NewEvent; timeoutMs?: number };
+}
+
+/** Tells a gateway how to send a response. */
+export interface Reply {
+  status?: number;
+  headers?: Record<string, string>;
+  /** Values of the header Set-Cookie. */
+  cookies?: readonly string[];
+}
 
 /** A handler may also answer its request. The default type is the request's, plus ".response". */
-export type Effect = Op | { op: "respond"; data?: unknown; type?: string };
+export type Effect = Op | { op: "respond"; data?: unknown; type?: string; http?: Reply };
 
 /** The settings of a subscription. docs/delivery.md has their meaning and defaults. */
 export interface SubscribeOptions {
-  types?: readonly string[];
+  types?: readonly Named[];
+  /** Also selects all types with this beginning. */
+  typePrefix?: string;
   streamPrefix?: string;
   /** Applies only to a new subscription. Default: "first". */
-  start?: "first" | "now" | number;
+  start?: "first" | "now" | number | Date;
   orderingKey?: string;
   ackWaitMs?: number;
   maxDeliver?: number;
   backoffMs?: readonly number[];
   /** If it is left out, a stored target stays. An empty one removes it. */
   target?: Target;
+  /** Conditions beside the types. This setting and all below stay as they are if they are left out. */
+  filter?: Filter;
+  stream?: string;
+  maxInFlight?: number;
+  maxPending?: number;
+  priority?: number;
+  onDead?: "continue" | "hold";
+  deadLetterStream?: string;
+  description?: string;
+  version?: number;
+  maxHoldAgeMs?: number;
+  maxHoldBytes?: number;
+}
+
+/** Compares the attributes of events, as in the CloudEvents Subscriptions API. */
+export interface Filter {
+  exact?: Record<string, string>;
+  prefix?: Record<string, string>;
+  suffix?: Record<string, string>;
+  all?: Filter[];
+  any?: Filter[];
+  not?: Filter;
 }
 
 /** Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md. */

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
-import type { Attributes, Entry, NewEvent, Op, Recorded, Run } from "./types.js";
+import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
 
 /** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
 export type Message = Record<string, any>;
@@ -23,6 +23,10 @@ export function mediaType(contentType: unknown): string {
   return String(contentType).split(";")[0].trim().toLowerCase();
 }
 
+export function toBase64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString("base64");
+}
+
 export function fromBase64(text = ""): Uint8Array {
   return new Uint8Array(Buffer.from(text, "base64"));
 }
@@ -34,7 +38,7 @@ export function encodeOp(op: Op, source: string): Message {
     case "put": {
       const [value, contentType] = encodeData(
         op.value,
-        typeof op.value === "string" ? "text/plain; charset=utf-8" : "",
+        op.contentType ?? (typeof op.value === "string" ? "text/plain; charset=utf-8" : ""),
       );
       const key = { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) };
       return { putKey: { ...key, value, contentType, ttl: nanoseconds(op.ttlMs) } };
@@ -42,12 +46,55 @@ export function encodeOp(op: Op, source: string): Message {
     case "delete":
       return { deleteKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
     case "start":
-      return { startRun: { type: op.workflow, id: op.id || crypto.randomUUID(), input: encodeInput(op.input) } };
+      return { startRun: { ...encodeStart(op), id: op.id || crypto.randomUUID() } };
+    case "appendLater":
+      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source), at: dueTime(op) } };
+    case "cancelLater":
+      return { cancelLater: { source: op.source, id: op.id } };
+    case "check":
+      return { compareKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
+    case "cancel":
+    case "terminate":
+      return { [op.op + "Run"]: { ...encodeRun(op.run), reason: op.reason } };
     case "signal":
       return { signalRun: { ...encodeRun(op.run), signal: { name: op.name, input: encodeInput(op.input) } } };
     default:
-      throw new TypeError(`${describe(op)} is not an operation: op is append, put, delete, start or signal`);
+      throw new TypeError(
+        `${describe(op)} is not an operation: op is append, put, delete, start, signal or another name of the type Op`,
+      );
   }
+}
+
+export function encodeStart(start: Start): Message {
+  const { workflow, id, version, correlation, signal } = start;
+  return {
+    type: typeof workflow === "string" ? workflow : workflow.name,
+    id,
+    version,
+    correlation,
+    input: encodeInput(start.input),
+    reuse: start.reuse?.toUpperCase(),
+    conflict: start.conflict?.toUpperCase(),
+    delay: nanoseconds(start.delayMs),
+    timeout: nanoseconds(start.timeoutMs),
+    attributes: encodeInput(start.attributes),
+    memo: encodeInput(start.memo),
+    signal: signal && { name: signal.name, input: encodeInput(signal.input) },
+  };
+}
+
+/** Returns nanoseconds since 1970. */
+export function encodeTime(time: Date | undefined): string | undefined {
+  return time && String(BigInt(time.getTime()) * 1_000_000n);
+}
+
+export function decodeTime(nanoseconds: string | undefined): Date | undefined {
+  return nanoseconds ? new Date(Number(BigInt(nanoseconds) / 1_000_000n)) : undefined;
+}
+
+function dueTime({ at, delayMs }: Due): string | undefined {
+  if ((at === undefined) === (delayMs === undefined)) throw new TypeError("a delayed event needs either at or delayMs");
+  return encodeTime(at ?? new Date(Date.now() + (delayMs ?? 0)));
 }
 
 export function encodeRun(run: Run | string): Message {
@@ -81,8 +128,8 @@ export function decodeRecorded<T>({ event, ...place }: Message): Recorded<T> {
   const attributes: Attributes = {};
   for (const [name, typed] of Object.entries<Message>(event.attributes ?? {}))
     attributes[name] = Object.values(typed)[0];
-  // Only the server's word counts.
-  for (const name of ["edriactor", "edricause"]) delete attributes[name];
+  // The other side of a link cannot name an actor. A local producer's own attributes of these names stay.
+  if (place.origin) for (const name of ["edriactor", "edricause"]) delete attributes[name];
   if (place.origin || /^[0-9a-f]{32}:\d+$/i.test(String(attributes.edriorigin)))
     for (const name of ["edriorigin", "edriroute"]) delete attributes[name];
   if (place.actor) attributes.edriactor = place.actor;
@@ -113,21 +160,20 @@ function revision(op: { expected?: number }): string | undefined {
   return op.expected?.toString();
 }
 
-function encodeInput(input: unknown): string | undefined {
+export function encodeInput(input: unknown): string | undefined {
   return input === undefined ? undefined : toJSON(input);
 }
 
 /** Returns the data in base64, and its content type. */
-function encodeData(data: unknown, contentType: string): [string, string] {
-  if (data instanceof Uint8Array)
-    return [Buffer.from(data).toString("base64"), contentType || "application/octet-stream"];
+export function encodeData(data: unknown, contentType: string): [string, string] {
+  if (data instanceof Uint8Array) return [toBase64(data), contentType || "application/octet-stream"];
   contentType ||= "application/json";
   const text = typeof data === "string" && !isJSON(contentType) ? data : toJSON(data);
   if (/\p{Surrogate}/u.test(text)) throw new TypeError("the text has a lone surrogate, which UTF-8 cannot hold");
-  return encodeData(encoder.encode(text), contentType);
+  return [Buffer.from(text, "utf8").toString("base64"), contentType];
 }
 
-function decodeData(bytes: Uint8Array, contentType: unknown): unknown {
+export function decodeData(bytes: Uint8Array, contentType: unknown): unknown {
   try {
     if (isJSON(contentType)) return fromJSON(decoder.decode(bytes));
     if (/^text\/|[/+]xml$/.test(mediaType(contentType))) return decoder.decode(bytes);

@@ -3,4 +3,6 @@
 import "./calls.js";
 import "./consume.js";
 import "./values.js";
+import "./features.js";
+import "./handlers.js";
 import "./faults.js";

@@ -54,6 +54,22 @@ test("follow outlasts an answer that ends", async (t) => {
   deepEqual((await take((await t.faulty("events", "empty,cut-cursor")).follow({ stream: t.name }), 1)).length, 1);
 });
 
+test("a frozen leader is left, and nothing is doubled", async (t) => {
+  const servers = (await control("/servers")).split(",");
+  await t.consume(() => [{ op: "respond", data: 1 }], t.connect({ servers: servers.slice(1) }));
+  const [client, hour] = [t.connect({ servers }), 3_600_000];
+  await client.put(t.name, "leaves a session and a connection");
+  t.cleanups.push(() => control("/thaw"));
+  await control("/freeze-leader");
+  // By its own timeout, this call would wait for the frozen node for an hour.
+  await Promise.all([
+    client.call(t.event(), { timeoutMs: hour }),
+    client.append(t.out, { type: "once" }, { expected: 0 }),
+  ]);
+  await control("/thaw");
+  deepEqual((await take(t.client.read({ types: [t.name] }))).length, 1);
+});
+
 test("the leader is killed", async (t) => {
   const client = t.connect({ servers: await control("/servers") });
   const handle: Handler = async ({ event }) => {

@@ -1,7 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { env } from "node:process";
 import { test as nodeTest } from "node:test";
-import { Client, type ClientOptions, type ConsumeOptions, type Effect, type Handler, type NewEvent } from "edri";
+import { Client, type ClientOptions, type ConsumeOptions, type Handler, type NewEvent, type Write } from "edri";
 
 const proxy = `http://${env.EDRI_TEST_PROXY}`;
 
@@ -59,7 +59,7 @@ export class Case {
     return { type: this.name, data, ...more };
   }
 
-  done(data: unknown): Effect {
+  done(data: unknown): Write {
     return { op: "append", stream: this.out, event: { type: "done", data } };
   }
 

@@ -2,6 +2,7 @@
 
 declare module "node:test" {
   export function test(name: string, body: () => Promise<void>): void;
+  export function after(body: () => Promise<void>): void;
 }
 
 declare module "node:assert/strict" {
@@ -9,4 +10,20 @@ declare module "node:assert/strict" {
   export function match(got: string, want: RegExp): void;
   export function rejects(promise: Promise<unknown>, want: object, message?: string): Promise<void>;
   export function throws(call: () => unknown, want: object): void;
+}
+
+declare module "node:fs" {
+  export function appendFileSync(path: string, text: string): void;
+}
+
+declare module "node:process" {
+  export const argv: string[];
+}
+
+declare module "node:crypto" {
+  export function randomUUID(): string;
+}
+
+declare module "node:fs/promises" {
+  export function stat(path: string): Promise<unknown>;
 }

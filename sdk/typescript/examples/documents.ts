@@ -1,0 +1,22 @@
+// documents.js work             runs a worker of pipeline.ts
+// documents.js submit ID FILE   starts a run, and prints its summary while the worker writes it
+import { readFileSync } from "node:fs";
+import { argv } from "node:process";
+import { Client, work } from "edri";
+import { review, steps, SummaryEnded } from "./pipeline.js";
+
+const [command, id, file] = argv.slice(2);
+const client = new Client({ source: "/documents" });
+
+if (command === "work") {
+  await work({ client, workflows: [review], steps });
+} else if (command === "submit" && file) {
+  await client.start(review, { id, text: readFileSync(file, "utf8") }, { id, reuse: "never" });
+  for await (const event of client.follow({ stream: "summaries/" + id })) {
+    if (event.type === SummaryEnded.type) break;
+    console.log(event.data);
+  }
+} else {
+  throw new Error("usage: documents.js work | submit ID FILE");
+}
+await client.close();

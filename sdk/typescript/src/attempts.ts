@@ -1,0 +1,181 @@
+// Calls the functions of steps. An attempt outlives its connection, and is kept until the host forgets it.
+
+import { Buffer } from "node:buffer";
+import type { Client } from "./client.js";
+import { describe, Failure } from "./errors.js";
+import { canceled, encodeFailure, encodeValue } from "./failures.js";
+import { toJSON } from "./json.js";
+import { type Link, maxLineBytes } from "./link.js";
+import type { Message } from "./wire.js";
+import type { Attempt, Step, Write } from "./workflow.js";
+import { Writes } from "./writes.js";
+
+// A step may call heartbeat for each row. Only the last of this time is sent.
+const beatMs = 20;
+
+/** An attempt as the SDK keeps it. */
+class Kept {
+  readonly began = performance.now();
+  ended?: number;
+  /** Its number in this connection, while the host waits for its result. */
+  id?: number;
+  /** The members of its result and of its last heartbeat, as JSON without braces. */
+  result?: string;
+  beat?: string;
+  beatAt = -Infinity;
+  beatTimer?: number;
+  /** The next host does not want it. */
+  lost = false;
+  #controller?: AbortController;
+
+  get controller(): AbortController {
+    return (this.#controller ??= new AbortController());
+  }
+
+  interrupt(reason: string): void {
+    if (this.ended === undefined)
+      this.controller.abort(new Failure(canceled, `the attempt was interrupted: ${reason}`));
+  }
+}
+
+export class Attempts {
+  readonly #steps = new Map<string, Step>();
+  readonly #byKey = new Map<string, Kept>();
+  readonly #byId = new Map<number, Kept>();
+
+  constructor(
+    steps: readonly Step[],
+    private readonly link: Link,
+    private readonly client: Client,
+    private readonly warn: (message: string, error: unknown) => void,
+  ) {
+    for (const step of steps) {
+      if ((this.#steps.get(step.name) ?? step) !== step) throw new TypeError(`two steps have the name ${step.name}`);
+      this.#steps.set(step.name, step);
+    }
+  }
+
+  get held(): Message[] {
+    return [...this.#byKey].map(([key, { began, ended }]) => {
+      return { key, ageMs: Math.round((ended ?? performance.now()) - began), done: ended !== undefined };
+    });
+  }
+
+  step(message: Message): void {
+    const { id, key, attach } = message;
+    if (!attach) this.forget(key);
+    const kept = this.#byKey.get(key) ?? new Kept();
+    if (attach && !this.#byKey.has(key)) {
+      kept.result = failed(
+        new Failure("edri.outcome_unknown", "the worker does not have the attempt", { final: true }),
+      );
+    } else this.#byKey.set(key, kept);
+    kept.id = id;
+    this.#byId.set(id, kept);
+    if (!attach) return void this.#run(kept, message);
+    if (kept.beat !== undefined) this.#beat(kept);
+    this.#report(kept);
+  }
+
+  cancel({ id, reason }: Message): void {
+    const kept = this.#byId.get(id);
+    if (kept && (reason === "gone" || reason === "shutdown")) kept.lost = true;
+    kept?.interrupt(reason);
+  }
+
+  forget(key: string): void {
+    this.#byKey.get(key)?.interrupt("gone");
+    this.#byKey.delete(key);
+  }
+
+  disconnected(): void {
+    for (const kept of this.#byId.values()) kept.id = undefined;
+    this.#byId.clear();
+    for (const [key, kept] of this.#byKey) if (kept.lost) this.#byKey.delete(key);
+  }
+
+  close(): void {
+    for (const key of this.#byKey.keys()) this.forget(key);
+  }
+
+  async #run(
+    kept: Kept,
+    { name, input, attempt: number, effectId, run: runId, workflow, heartbeat: details }: Message,
+  ): Promise<void> {
+    const writes = new Writes();
+    const attempt: Attempt = {
+      ...{ number, effectId, runId, workflow, details, client: this.client },
+      get signal() {
+        return kept.controller.signal;
+      },
+      commit(...effects: Write[]) {
+        if (kept.ended !== undefined) throw new Error(`step ${name} has returned: its effects cannot be committed`);
+        writes.add(effects);
+      },
+      heartbeat: (details?: unknown) => {
+        kept.beat = details === undefined ? (kept.beat ?? "") : `,"details":${encodeDetails(details)}`;
+        if (performance.now() - kept.beatAt >= beatMs) this.#beat(kept);
+        else kept.beatTimer ??= setTimeout(() => this.#beat(kept), beatMs);
+      },
+    };
+    try {
+      const step = this.#steps.get(name);
+      if (!step)
+        throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
+      const value = await step.run(input as never, attempt);
+      kept.result = succeeded(value, await writes.fields());
+    } catch (error) {
+      const { aborted, reason } = kept.controller.signal;
+      const gaveUp = aborted && error instanceof Error && error.name === "AbortError";
+      const expected = gaveUp || (error instanceof Failure && !error.type.startsWith("edri.")) || error === reason;
+      if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
+      kept.result = failed(gaveUp ? reason : error);
+    }
+    kept.ended = performance.now();
+    if (kept.beatTimer !== undefined) this.#beat(kept);
+    this.#report(kept);
+  }
+
+  /** Sends the last heartbeat. It needs no timer for that, since the step may keep the thread busy. */
+  #beat(kept: Kept): void {
+    clearTimeout(kept.beatTimer);
+    [kept.beatTimer, kept.beatAt] = [undefined, performance.now()];
+    if (kept.id === undefined) return;
+    this.link.send(`{"beat":{"id":${kept.id}${kept.beat}}}`);
+    this.link.flush();
+  }
+
+  #report(kept: Kept): void {
+    if (kept.id === undefined || kept.result === undefined) return;
+    this.link.send(`{"result":{"id":${kept.id}${kept.result}}}`);
+    this.#byId.delete(kept.id);
+    kept.id = undefined;
+  }
+}
+
+function members(message: Message): string {
+  const text = toJSON(message).slice(1, -1);
+  return text && "," + text;
+}
+
+function failed(error: unknown): string {
+  return members({ error: encodeFailure(error) });
+}
+
+/** A result that cannot be sent is final: another attempt would repeat the work, and fail in the same way. */
+function succeeded(value: unknown, effects: Message): string {
+  let text;
+  try {
+    text = members({ value, ...effects });
+  } catch (error) {
+    throw new Failure("edri.invalid", `the step's result: ${describe(error)}`, { final: true });
+  }
+  if (Buffer.byteLength(text) < maxLineBytes) return text;
+  throw new Failure("edri.too_large", "the step's result and effects have over 8 MiB", { final: true });
+}
+
+function encodeDetails(details: unknown): string {
+  const text = encodeValue(details);
+  if (Buffer.byteLength(text) > 64 << 10) throw new Failure("edri.too_large", "a heartbeat's details have over 64 KiB");
+  return text;
+}

@@ -1,0 +1,379 @@
+// Turns the calls of a workflow's code into commands. context.ts describes each call.
+
+import { setMaxListeners } from "node:events";
+import type {
+  Cancelable,
+  Checking,
+  ChildOptions,
+  Context,
+  EventOptions,
+  RequestOptions,
+  RunInfo,
+  WaitOptions,
+} from "./context.js";
+import { accept, badSignals, type Copy, outcome, type Program, Scope, type Waiter } from "./copy.js";
+import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
+import { type Duration, milliseconds } from "./duration.js";
+import { describe, Failure } from "./errors.js";
+import { canceled, encodeFailure, encodeValue, timedOut } from "./failures.js";
+import { unguarded } from "./guards.js";
+import { fromJSON } from "./json.js";
+import { decode } from "./reader.js";
+import type { Recorded } from "./types.js";
+import type { Message } from "./wire.js";
+import { encodeOptions, encodeRetry, type Step, type StepOptions, type Workflow } from "./workflow.js";
+
+/** Ends a wait with the result of a function, or with its error. */
+type Settle = (result: () => unknown) => void;
+
+/** Begins a wait. It returns the function that cancels it, which reports whether the wait is over at once. */
+type Begin = (settle: Settle) => (error: Failure) => boolean;
+
+const continuing = new WeakMap<Copy, (command: Message) => void>();
+
+export function programOf({ code, options, place }: Workflow): Program {
+  const run = async (copy: Copy): Promise<Message> => {
+    const ctx = new Calls(copy, copy.root) as unknown as Context;
+    const { input } = copy.start;
+    try {
+      return await new Promise<Message>((resolve, reject) => {
+        continuing.set(copy, resolve);
+        const call = (parsed: unknown) => code(ctx, parsed as never);
+        const result = options.input ? accept(options.input, input, "the input").then(call) : call(input);
+        Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
+      });
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return { op: "fail", error: await compensate(copy, encodeFailure(error)) };
+    }
+  };
+  return { place, run };
+}
+
+async function compensate(copy: Copy, error: Message): Promise<Message> {
+  const failed: string[] = [];
+  if (copy.compensations.length > 0) copy.command({ op: "undo" });
+  for (let undo; (undo = copy.compensations.pop());) {
+    await undo().catch((why: unknown) => {
+      if (!(why instanceof Failure)) throw why;
+      failed.push(`${why.type}: ${why.message}`);
+    });
+  }
+  return failed.length ? { ...error, message: `${error.message}; compensation: ${failed.join("; ")}` } : error;
+}
+
+/** Implements Context. */
+class Calls implements Record<keyof Context, unknown> {
+  readonly #copy: Copy;
+  readonly #scope: Scope;
+  #controller?: AbortController;
+
+  constructor(copy: Copy, scope: Scope) {
+    [this.#copy, this.#scope] = [copy, scope];
+  }
+
+  get info(): RunInfo {
+    const { id, workflow, version, parent, memo, scheduledFor, position = 0 } = this.#copy.start;
+    const { events = 0, replay: replaying = false } = this.#copy.turn;
+    const scheduled = scheduledFor ? new Date(scheduledFor) : undefined;
+    return {
+      id,
+      workflow,
+      version,
+      parent,
+      memo,
+      scheduledFor: scheduled,
+      position: Number(position),
+      events,
+      replaying,
+    };
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller) return this.#controller.signal;
+    const controller = (this.#controller = new AbortController());
+    if (this.#scope.error) controller.abort(this.#scope.error);
+    else this.#scope.listeners.add((error) => controller.abort(error));
+    return controller.signal;
+  }
+
+  run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
+    return this.#operation({ op: "step", name, value, ...encodeOptions({ ...own, ...options }) }, options);
+  }
+
+  sleep(time: Duration | Date, options: Cancelable = {}) {
+    const ms = time instanceof Date ? time.getTime() - this.now().getTime() : milliseconds(time);
+    return this.#operation({ op: "timer", ms: Math.max(0, ms) }, options);
+  }
+
+  child(workflow: { name: string } | string, value?: unknown, options: ChildOptions = {}) {
+    const { id, conflict, onClose, attributes, memo } = options;
+    const name = typeof workflow === "string" ? workflow : workflow.name;
+    const [reuse, delayMs, timeoutMs] = [
+      options.reuse?.replace("_", "-"),
+      milliseconds(options.delay),
+      milliseconds(options.timeout),
+    ];
+    const command = { op: "child", name, value, id, reuse, conflict, onClose, delayMs, timeoutMs, attributes, memo };
+    return this.#operation(command, { signal: options.signal });
+  }
+
+  request(type: string | { type: string; response?: Schema }, value?: unknown, options: RequestOptions = {}) {
+    const { stream, subject, retry, timeout, signal } = options;
+    const command = { op: "request", name: nameOf(type), value, stream, subject, timeoutMs: milliseconds(timeout) };
+    const schema = typeof type === "string" ? undefined : type.response;
+    const read = (data: unknown) => (schema ? accept(schema, data, "the response") : data);
+    return this.#operation({ ...command, retry: encodeRetry(retry) }, { signal }, read);
+  }
+
+  nextEvent(type: Named, options: EventOptions = {}) {
+    const { match, streamPrefix, filter, after } = options;
+    const command = { op: "event", name: nameOf(type), match, streamPrefix, filter, after: after?.toString() };
+    const read = async (value: unknown): Promise<Recorded> => {
+      const event = decode(value as Message);
+      return { ...event, data: await accept((type as Defined).schema, event.data, event.type) };
+    };
+    return this.#wait(options.signal, options.timeout, `event ${command.name}`, this.#begins(command, read));
+  }
+
+  receive(name: string, { schema, ...options }: WaitOptions & Checking<unknown> = {}) {
+    // The stack of the call names the line if the signal is wrong.
+    const wrong = schema && new TypeError();
+    const check = async (input: unknown, error: TypeError) => {
+      try {
+        return await parse(schema, input, `signal ${name}`);
+      } catch (why) {
+        badSignals.set(error, name);
+        throw Object.assign(error, { message: why instanceof Error ? why.message : describe(why) });
+      }
+    };
+    return this.#receive([name], options, ({ input }) => (wrong ? check(input, wrong) : input));
+  }
+
+  receiveAny(names: readonly string[], options: WaitOptions = {}) {
+    return this.#receive([...names], options, ({ name, input }) => ({ name, input }));
+  }
+
+  tryReceive(name: string) {
+    this.#copy.reads("peek");
+    const signal = this.#take([name]);
+    return signal && { input: signal.input };
+  }
+
+  until(condition: () => unknown, options: WaitOptions = {}) {
+    return this.#waitFor(options, "condition", undefined, () => (condition() ? () => undefined : undefined));
+  }
+
+  onQuery(name: string, handler: (input: unknown) => unknown, { schema }: Checking<unknown> = {}): void {
+    this.#copy.mayChange();
+    this.#copy.queries.set(name, async (input) => handler(await accept(schema, input, `query ${name}`)));
+  }
+
+  onUpdate(
+    name: string,
+    handler: (input: unknown) => unknown,
+    options: Checking<unknown> & { validate?(input: unknown): void } = {},
+  ): void {
+    this.#copy.mayChange();
+    const read = (input: unknown) => accept(options.schema, input, `update ${name}`);
+    const validate = (input: unknown) => read(input).then(options.validate);
+    this.#copy.updates.set(name, { validate, run: (input) => read(input).then(handler) });
+  }
+
+  drainUpdates() {
+    this.#copy.command({ op: "drain" });
+    return this.until(() => this.#copy.runningUpdates === 0);
+  }
+
+  compensate(undo: Step | ((ctx: Calls) => Promise<unknown>), input?: unknown, options?: StepOptions): void {
+    this.#copy.mayChange();
+    const [ctx, value] = [this.withoutCancel(), input === undefined ? input : fromJSON(encodeValue(input))];
+    this.#copy.compensations.push(async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options)));
+  }
+
+  async withTimeout(time: Duration, code: (ctx: Calls) => Promise<unknown>) {
+    const [scope, parent] = [new Scope(), this.#scope];
+    if (parent.error) throw parent.error;
+    const cancel = (error: Failure) => scope.cancel(error);
+    const stopTimer = this.#timer(time, () => cancel(new Failure(timedOut, `the time of ${time} is over`)));
+    parent.listeners.add(cancel);
+    try {
+      return await code(new Calls(this.#copy, scope));
+    } catch (error) {
+      throw error instanceof Failure && error.type === canceled ? (scope.error ?? error) : error;
+    } finally {
+      parent.listeners.delete(cancel);
+      stopTimer();
+      cancel(new Failure(canceled, "the code of withTimeout has ended"));
+    }
+  }
+
+  withSignal(signal: AbortSignal): Calls {
+    const scope = new Scope();
+    const error = this.#canceled(signal);
+    if (error) scope.cancel(error);
+    else this.#onCancel(signal, (error) => scope.cancel(error));
+    return new Calls(this.#copy, scope);
+  }
+
+  withoutCancel(): Calls {
+    return new Calls(this.#copy, new Scope());
+  }
+
+  continueAsNew(value?: unknown, { version }: { version?: number } = {}): Promise<never> {
+    this.#copy.mayChange();
+    continuing.get(this.#copy)?.(fromJSON(encodeValue({ op: "continue", value, version })) as Message);
+    return new Promise(() => {});
+  }
+
+  version(name: string, min: number, max: number): number {
+    const { versions, turn } = this.#copy;
+    let is = versions.get(name);
+    if (is !== undefined) return is;
+    is = Object.hasOwn(turn.marks ?? {}, name) ? Number(turn.marks[name]) : turn.replay ? min : max;
+    this.#copy.command({ op: "version", name, is, min, max });
+    versions.set(name, is);
+    return is;
+  }
+
+  upsert(attributes: object): void {
+    this.#copy.command({ op: "upsert", attributes });
+  }
+
+  now(): Date {
+    this.#copy.reads("clock");
+    return new Date(this.#copy.turn.now);
+  }
+
+  random(): number {
+    return Number(this.#bits() >> 11n) / 2 ** 53;
+  }
+
+  newId(): string {
+    const hex = [this.#bits(), this.#bits()].map((bits) => bits.toString(16).padStart(16, "0")).join("");
+    const variant = "89ab"[parseInt(hex[16], 16) % 4];
+    return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20)}`;
+  }
+
+  log(...values: unknown[]): void {
+    const [first] = values;
+    if (!this.#copy.turn.replay) unguarded(() => (typeof first === "function" ? first() : console.log(...values)));
+  }
+
+  /** SplitMix64. Histories depend on it. */
+  #bits(): bigint {
+    this.#copy.mayChange();
+    let z = (this.#copy.randomState = BigInt.asUintN(64, this.#copy.randomState + 0x9e3779b97f4a7c15n));
+    z = BigInt.asUintN(64, (z ^ (z >> 30n)) * 0xbf58476d1ce4e5b9n);
+    z = BigInt.asUintN(64, (z ^ (z >> 27n)) * 0x94d049bb133111ebn);
+    return z ^ (z >> 31n);
+  }
+
+  #operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value): Promise<unknown> {
+    return this.#wait(signal, undefined, "", this.#begins(command, read));
+  }
+
+  #begins(command: Message, read: (value: unknown) => unknown): Begin {
+    const copy = this.#copy;
+    return (settle) => {
+      const seq = copy.begin(command);
+      copy.operations.set(seq, (news) => (copy.operations.delete(seq), settle(() => read(outcome(news)))));
+      return ({ message }) => {
+        copy.command({ op: "cancel", seq, message });
+        // A step or child is only asked to end, and the code gets its outcome.
+        return command.op !== "step" && command.op !== "child" && copy.operations.delete(seq);
+      };
+    };
+  }
+
+  #receive(names: string[], options: WaitOptions, read: (signal: Message) => unknown): Promise<unknown> {
+    return this.#waitFor(options, `signal ${names.join(" or ")}`, names, () => {
+      const signal = this.#take(names);
+      return signal && (() => read(signal));
+    });
+  }
+
+  #take(names: string[]): Message | undefined {
+    const { mailbox } = this.#copy;
+    const index = mailbox.findIndex(({ name }) => names.includes(name));
+    if (index < 0) return undefined;
+    this.#copy.command({ op: "take", name: mailbox[index].name });
+    return mailbox.splice(index, 1)[0];
+  }
+
+  /** Waits until poll returns a function, which then gives the result. */
+  #waitFor(options: WaitOptions, what: string, signals: string[] | undefined, poll: () => (() => unknown) | undefined) {
+    const copy = this.#copy;
+    return this.#wait(options.signal, options.timeout, what, (settle) => {
+      const wake = () => {
+        let result;
+        try {
+          result = poll();
+        } catch (error) {
+          result = () => Promise.reject(error);
+        }
+        if (!result) return false;
+        copy.waiters.delete(waiter);
+        settle(result);
+        return true;
+      };
+      const waiter: Waiter = { signals, wake };
+      if (signals) copy.reads("peek");
+      if (!wake()) copy.waiters.add(waiter);
+      return () => copy.waiters.delete(waiter);
+    });
+  }
+
+  #wait(signal: AbortSignal | undefined, timeout: Duration | undefined, what: string, begin: Begin): Promise<unknown> {
+    if (!this.#copy.inTurn()) return new Promise(() => {});
+    this.#copy.mayChange();
+    return new Promise((resolve, reject) => {
+      const early = this.#canceled(signal);
+      if (early) return reject(early);
+      let over = false;
+      const cleanups: (() => void)[] = [];
+      const settle: Settle = (result) => {
+        over = true;
+        for (const cleanup of cleanups) cleanup();
+        try {
+          resolve(result());
+        } catch (error) {
+          reject(error);
+        }
+      };
+      const cancel = begin(settle);
+      if (over) return;
+      const stop = (error: Failure) => cancel(error) && settle(() => Promise.reject(error));
+      cleanups.push(this.#onCancel(signal, stop));
+      if (timeout !== undefined)
+        cleanups.push(this.#timer(timeout, () => stop(new Failure(timedOut, `no ${what} within ${timeout}`))));
+    });
+  }
+
+  /** Starts a timer that no scope cancels, and returns the function that stops it. */
+  #timer(time: Duration, onDue: () => void): () => void {
+    const { operations } = this.#copy;
+    const seq = this.#copy.begin({ op: "timer", ms: Math.max(0, milliseconds(time)) });
+    operations.set(seq, () => (operations.delete(seq), onDue()));
+    return () => operations.delete(seq) && this.#copy.command({ op: "cancel", seq });
+  }
+
+  #canceled(signal?: AbortSignal): Failure | undefined {
+    if (this.#scope.error || !signal?.aborted) return this.#scope.error;
+    return signal.reason instanceof Failure ? signal.reason : new Failure(canceled, "the wait was canceled");
+  }
+
+  /** Calls a listener once, when the scope or the signal cancels. Returns the function that removes it. */
+  #onCancel(signal: AbortSignal | undefined, listener: (error: Failure) => void): () => void {
+    const remove = () => (this.#scope.listeners.delete(fire), signal?.removeEventListener("abort", fire));
+    const fire = () => {
+      remove();
+      const error = this.#canceled(signal);
+      if (error && this.#copy.inTurn() && !this.#copy.looking) listener(error);
+    };
+    this.#scope.listeners.add(fire);
+    if (signal) setMaxListeners(0, signal);
+    signal?.addEventListener("abort", fire);
+    return remove;
+  }
+}

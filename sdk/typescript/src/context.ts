@@ -1,0 +1,142 @@
+// The calls of a workflow's code.
+
+import type { EventType, Named, RequestType, Schema } from "./definitions.js";
+import type { Duration } from "./duration.js";
+import type { Startable } from "./runs.js";
+import type { Filter, Recorded, StartOptions } from "./types.js";
+import type { RetryPolicy, Step, StepOptions } from "./workflow.js";
+
+export interface RunInfo {
+  id: string;
+  workflow: string;
+  version: number;
+  /** ID/NUMBER of the run that started this run. */
+  parent?: string;
+  memo?: unknown;
+  /** The time for which a schedule started the run. */
+  scheduledFor?: Date;
+  /** The position of the run's first event. No event that the run causes is before it. */
+  position: number;
+  /** The length of the history. Continue as new before it reaches 50,000. */
+  events: number;
+  /** The code repeats a turn of the history. Never branch on it. */
+  replaying: boolean;
+}
+
+export interface Cancelable {
+  /** Cancels the wait, which throws the Failure "edri.canceled". A step or child may still succeed. */
+  signal?: AbortSignal;
+}
+
+export interface WaitOptions extends Cancelable {
+  /** After this time, the wait throws the Failure "edri.timeout". */
+  timeout?: Duration;
+}
+
+export interface ChildOptions extends Cancelable, Pick<StartOptions, "id" | "reuse" | "attributes" | "memo"> {
+  conflict?: "fail" | "terminate";
+  /** What happens to the child if this run ends first. Default: "terminate". */
+  onClose?: "terminate" | "cancel" | "abandon";
+  delay?: Duration;
+  timeout?: Duration;
+}
+
+export interface RequestOptions extends Cancelable {
+  stream?: string;
+  subject?: string;
+  /** Of each attempt. Default: 30 s. */
+  timeout?: Duration;
+  retry?: RetryPolicy;
+}
+
+export interface EventOptions extends WaitOptions {
+  /** Values by attribute, or by a JSON pointer into the data. */
+  match?: Record<string, string>;
+  streamPrefix?: string;
+  filter?: Filter;
+  /** Events after this position count, also earlier ones than the call. By default only new events do. */
+  after?: number;
+}
+
+export interface Checking<T> {
+  /** Checks the input. */
+  schema?: Schema<unknown, T>;
+}
+
+/** The input may be left out if its type allows that. */
+type Arguments<In, Options> = undefined extends In ? [input?: In, options?: Options] : [input: In, options?: Options];
+
+/**
+ * All waits throw Failure. They begin at the call, so Promise.all and Promise.race work.
+ * The loser of a race keeps waiting until you cancel it.
+ */
+export interface Context {
+  readonly info: RunInfo;
+  /** Aborted when the waits of this context are canceled. */
+  readonly signal: AbortSignal;
+
+  /** Runs a step. The options replace the step's own options. */
+  run<In, Out>(step: Step<In, Out>, ...rest: Arguments<In, StepOptions & Cancelable>): Promise<Out>;
+  /** Waits for a durable timer. */
+  sleep(time: Duration | Date, options?: Cancelable): Promise<void>;
+  /** Starts a run, and returns its result. */
+  child<In, Out>(workflow: Startable<In, Out>, ...rest: Arguments<In, ChildOptions>): Promise<Out>;
+  child<Out = unknown>(workflow: string, input?: unknown, options?: ChildOptions): Promise<Out>;
+  /** Sends a request to a handler, and returns the response's data. */
+  request<In, Out, Answer, Response>(
+    type: RequestType<In, Out, Answer, Response>,
+    data: In,
+    options?: RequestOptions,
+  ): Promise<Response>;
+  request<Response = unknown>(type: string, data?: unknown, options?: RequestOptions): Promise<Response>;
+  /** Waits for an event. */
+  nextEvent<In, Out>(type: EventType<In, Out>, options?: EventOptions): Promise<Recorded<Out>>;
+  nextEvent<T = unknown>(type: Named, options?: EventOptions): Promise<Recorded<T>>;
+
+  /** Returns the input of the oldest signal with this name. If it does not fit the schema, it throws TypeError. */
+  receive<T = unknown>(name: string, options?: WaitOptions & Checking<T>): Promise<T>;
+  /** Returns the oldest signal that has one of the names. */
+  receiveAny<Name extends string>(
+    names: readonly Name[],
+    options?: WaitOptions,
+  ): Promise<{ name: Name; input: unknown }>;
+  /** Returns the oldest signal with this name, if one has come. */
+  tryReceive<T = unknown>(name: string): { input: T } | undefined;
+  /** Waits until a condition holds. The condition may only read the code's variables. */
+  until(condition: () => unknown, options?: WaitOptions): Promise<void>;
+
+  /** Answers a query, also after the run's end. The handler must neither wait nor change anything. */
+  onQuery<In = unknown>(name: string, handler: (input: In) => unknown, options?: Checking<In>): void;
+  /** Handles an update, unless validate throws. The handler may wait. */
+  onUpdate<In = unknown>(
+    name: string,
+    handler: (input: In) => unknown,
+    options?: Checking<In> & { validate?(input: In): void },
+  ): void;
+  /** Accepts no more updates, and waits for the handlers that run. */
+  drainUpdates(): Promise<void>;
+
+  /** Registers work that undoes a step. If the workflow throws a Failure, it runs, the last registered first. */
+  compensate<In>(step: Step<In, unknown>, ...rest: Arguments<In, StepOptions>): void;
+  compensate(undo: (ctx: Context) => Promise<unknown>): void;
+  /** Calls code with a context whose waits end after a time, with the Failure "edri.timeout". */
+  withTimeout<T>(time: Duration, code: (ctx: Context) => Promise<T>): Promise<T>;
+  /** Returns a context whose waits are also canceled by a signal. */
+  withSignal(signal: AbortSignal): Context;
+  /** Returns a context whose waits go on after a cancel. */
+  withoutCancel(): Context;
+  /** Ends the run, and starts a run with the same id and a new history. Return its promise, which never settles. */
+  continueAsNew(input?: unknown, options?: { version?: number }): Promise<never>;
+
+  /** Returns max in new runs. In a run that passed this place before the change, it returns min. */
+  version(change: string, min: number, max: number): number;
+  /** Sets attributes of the run. null removes one. */
+  upsert(attributes: Record<string, string | number | boolean | Date | null>): void;
+  /** The run's time. It, random and newId give the same values in each replay. */
+  now(): Date;
+  /** Returns a number from 0 to below 1. */
+  random(): number;
+  newId(): string;
+  /** Prints values, or calls a function that uses your logger. It does nothing in a replay. */
+  log(...values: unknown[]): void;
+}

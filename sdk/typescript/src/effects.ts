@@ -1,0 +1,70 @@
+// Calls a handler, and turns its outcome into the operations that are committed with the acknowledgement.
+
+import { checkOps } from "./definitions.js";
+import { describe, Problem, Reject } from "./errors.js";
+import { toJSON } from "./json.js";
+import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "./types.js";
+import { copyAttributes, encodeEvent, encodeOp, type Message, problemType } from "./wire.js";
+
+const maxReasonLength = 8 << 10;
+
+export async function handle<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>): Promise<Message[]> {
+  const id = delivery.effectId.slice(subscription.length + 1);
+  const effects = new Effects(delivery.event, id, "/subscriptions/" + encodeURIComponent(subscription));
+  try {
+    const returned = (await handler(delivery)) ?? [];
+    await checkOps(returned);
+    return returned.map((effect, i) => effects.encode(effect, i));
+  } catch (error) {
+    if (!(error instanceof Problem && effects.mayRespond)) throw error;
+    const { status, title, detail, type } = error;
+    return [effects.respond({ data: { status, title, detail, type }, attributes: { datacontenttype: problemType } })];
+  }
+}
+
+/** Returns the reason of a failed attempt, as the cluster stores it. */
+export function reasonOf(error: unknown): string {
+  return describe(error)
+    .slice(0, maxReasonLength)
+    .replace(/\p{Surrogate}/gu, "\uFFFD");
+}
+
+/** Encodes the effects of one delivery. Their events get stable ids, and name their cause. */
+export class Effects {
+  constructor(
+    private readonly cause: Recorded,
+    private readonly id: string,
+    private readonly source: string,
+  ) {}
+
+  get mayRespond(): boolean {
+    return this.cause.attributes.edrikind === "request";
+  }
+
+  encode(effect: Effect, index: number): Message {
+    if (effect.op === "respond") return this.respond(effect);
+    if ("event" in effect) effect = { ...effect, event: this.#complete(effect.event, String(index)) };
+    return encodeOp(effect, this.source);
+  }
+
+  respond({
+    type = this.cause.type + ".response",
+    data,
+    attributes,
+    http,
+  }: Partial<NewEvent> & { http?: Reply }): Message {
+    if (!this.mayRespond) throw new Reject("the handler responded, but the event is not a request");
+    if (http) attributes = { ...attributes, edrihttp: toJSON(http) };
+    const event = this.#complete({ type, data, attributes: { ...attributes, edrikind: "response" } }, "response");
+    return { respond: { request: this.cause.position, event: encodeEvent(event, this.source) } };
+  }
+
+  #complete(event: NewEvent, index: string): NewEvent {
+    const inherited: Attributes = { correlationid: this.cause.id, causationid: this.cause.id };
+    for (const name of ["correlationid", ...(event.attributes?.traceparent ? [] : ["traceparent", "tracestate"])]) {
+      if (name in this.cause.attributes) inherited[name] = this.cause.attributes[name];
+    }
+    const attributes = { ...inherited, ...copyAttributes(event) };
+    return { ...event, id: event.id || `${this.id}/${index}`, attributes };
+  }
+}

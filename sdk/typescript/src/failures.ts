@@ -1,0 +1,42 @@
+// Errors and values in the lines of the host protocol.
+
+import { describe, Failure } from "./errors.js";
+import { toJSON } from "./json.js";
+import type { Message } from "./wire.js";
+
+export const [canceled, timedOut] = ["edri.canceled", "edri.timeout"];
+
+// Three bytes for each character still fit a line of 8 MiB. The host refuses values of over 1 MiB itself.
+const maxLength = 2 << 20;
+const maxMessageLength = 8 << 10;
+
+export function decodeFailure({ type, message = "", details }: Message): Failure {
+  return new Failure(type, message, { details });
+}
+
+export function encodeFailure(error: unknown): Message {
+  if (!(error instanceof Failure)) {
+    const type = error instanceof Error ? error.name : "Error";
+    return { type, message: shorten(describe(error).replace(type + ": ", "")) };
+  }
+  const { type, message, details, final } = error;
+  try {
+    encodeValue(details ?? null);
+  } catch (why) {
+    return { type, message: shorten(`${message} (without its details: ${describe(why)})`), final };
+  }
+  return { type, message: shorten(message), details, final };
+}
+
+export function shorten(text: string): string {
+  return text.slice(0, maxMessageLength).replace(/\p{Surrogate}/gu, "\uFFFD");
+}
+
+/** Returns JSON that fits a line. */
+export function encodeValue(value: unknown): string {
+  const text = toJSON(value);
+  if (text.length <= maxLength) return text;
+  throw new Failure("edri.too_large", `the value has ${text.length} characters, and the limit is 1 MiB`, {
+    final: true,
+  });
+}

@@ -1,0 +1,202 @@
+// The connection to a host: it chooses a node, and connects again after a loss. thread.ts owns the socket.
+
+import { Buffer } from "node:buffer";
+import { setImmediate } from "node:timers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
+import { describe, EdriError, NoToken } from "./errors.js";
+import type { Settings } from "./hosts.js";
+import { fromJSON } from "./json.js";
+import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
+import { httpError, type Server } from "./server.js";
+import type { Message } from "./wire.js";
+
+/** A line of the SDK has less than 8 MiB. This leaves room for its name and id. */
+export const maxLineBytes = (8 << 20) - 100;
+
+// A node without the route, or a proxy that drops the header Upgrade, gives one of these answers.
+const notHosts = [400, 404, 405, 415, 426];
+
+export interface Served {
+  hello(): Message;
+  receive(kind: string, message: Message, line: string): void;
+  disconnected(): void;
+  /** Reports whether a worker that stops still has work for a host. */
+  busy(): boolean;
+}
+
+/** None of the addresses is a host. */
+export class NoHost extends EdriError {}
+
+interface Ending extends Closed {
+  bye?: Message;
+  /** The host has answered the hello. */
+  worked?: boolean;
+  /** The node leads, and was left for a follower. */
+  leads?: boolean;
+}
+
+export class Link {
+  readonly #shared = new Int32Array(new SharedArrayBuffer(12));
+  readonly #stopping = new AbortController();
+  #thread?: Worker;
+  #open = false;
+  #lines = "";
+  #onMessage: (message: FromThread) => void = () => {};
+
+  constructor(private readonly settings: Settings) {}
+
+  /** Drops the line if there is no connection. */
+  send(line: string): void {
+    if (!this.#open) return;
+    if (!this.#lines) setImmediate(() => this.flush());
+    this.#lines += line + "\n";
+  }
+
+  flush(): void {
+    if (this.#lines) this.#post(this.#lines);
+    this.#lines = "";
+  }
+
+  /** Tells the watchdog which copy has the thread; 0 for none. */
+  playing(copy: number): void {
+    Atomics.add(this.#shared, slots.turn, 1);
+    Atomics.store(this.#shared, slots.copy, copy);
+  }
+
+  /** Says goodbye. run returns when the host has answered. */
+  stop(): void {
+    if (this.#stopping.signal.aborted) return;
+    this.#stopping.abort();
+    this.send('{"bye":{}}');
+  }
+
+  /** Serves the worker until the host says goodbye, or the signal aborts. */
+  async run(worker: Served, abort: AbortSignal): Promise<void> {
+    // The program's loaders and inspector flags are not for this thread.
+    const thread = new Worker(new URL("./thread.js", import.meta.url), {
+      workerData: this.#shared,
+      execArgv: [],
+      env: {},
+    });
+    this.#thread = thread.on("message", (message: FromThread) => this.#onMessage(message));
+    const inspector = await import("node:inspector").catch(() => undefined);
+    const look = () => Atomics.store(this.#shared, slots.debugger, Number(!!inspector?.url()));
+    const looking = setInterval(look, 500);
+    look();
+    const ended = new AbortController();
+    try {
+      await new Promise<void>((resolve, reject) => {
+        thread.on("error", reject);
+        if (abort.aborted) resolve();
+        abort.addEventListener("abort", () => resolve());
+        this.#connect(worker, ended.signal).then(resolve, reject);
+      });
+    } finally {
+      ended.abort();
+      [this.#open, this.#onMessage] = [false, () => {}];
+      clearInterval(looking);
+      worker.disconnected();
+      await thread.terminate();
+    }
+  }
+
+  async #connect(worker: Served, ended: AbortSignal): Promise<void> {
+    const { hosts: servers, warn } = this.settings;
+    // Workers spread over the nodes.
+    let index = Math.floor(Math.random() * servers.length);
+    let [failures, refusals, mayLead, renewed] = [0, 0, servers.length === 1, false];
+    while (!ended.aborted && (!this.#stopping.signal.aborted || worker.busy())) {
+      const server = servers[index++ % servers.length];
+      const rounds = Math.floor(failures / servers.length);
+      const { reason, answer, bye, worked, leads } = await this.#serve(
+        server,
+        worker,
+        mayLead || rounds > 0,
+        Math.min(1000 << Math.min(rounds, 4), 10_000),
+      );
+      if (bye && !bye.code) return;
+      if (worked) [failures, mayLead, renewed] = [0, true, false];
+      const error = bye
+        ? new EdriError(bye.code, bye.message ?? "")
+        : answer
+          ? httpError(answer.status, answer.code, answer.body)
+          : new EdriError("unavailable", reason);
+      const refused = bye ? !bye.retry : answer?.status === 401 || answer?.status === 403;
+      // A token may have ended, and its successor be at hand.
+      if (refused && (error.code !== "unauthenticated" || renewed)) throw error;
+      renewed ||= refused;
+      refusals = answer && notHosts.includes(answer.status) ? refusals + 1 : 0;
+      if (refusals === servers.length) {
+        const advice = "upgrade the nodes, or let the proxy pass the header Upgrade";
+        throw new NoHost("unavailable", `no address takes a WebSocket at /v1/work: ${advice} (${error.detail})`);
+      }
+      if (!leads && (worked || failures % (10 * servers.length) === servers.length)) {
+        warn(`edri: the worker has no host, and connects again: ${error.message}`, error);
+      }
+      if (!worked && ++failures % servers.length === 0) {
+        await sleep(Math.min(50 * 2 ** rounds, 1000) * (1 - Math.random() / 2), undefined, { signal: ended }).catch(
+          () => {},
+        );
+      }
+    }
+  }
+
+  /** Runs one connection, and returns how it has ended. */
+  async #serve(server: Server, worker: Served, mayLead: boolean, timeoutMs: number): Promise<Ending> {
+    let address;
+    try {
+      address = await server.address();
+    } catch (error) {
+      if (error instanceof NoToken) return { reason: describe(error) };
+      throw error;
+    }
+    const ending: Partial<Ending> = {};
+    const closed = await new Promise<Closed>((resolve, reject) => {
+      const take = (message: FromThread) => {
+        if (typeof message === "string") return this.#open && this.#receive(message, worker, ending);
+        if (message.closed) {
+          [this.#open, this.#lines] = [false, ""];
+          worker.disconnected();
+          return resolve(message.closed);
+        }
+        if ((ending.leads = message.opened?.leads && !mayLead)) return this.#post({});
+        this.#open = true;
+        this.send(JSON.stringify({ hello: worker.hello() }));
+        if (this.#stopping.signal.aborted) this.send('{"bye":{}}');
+      };
+      this.#onMessage = (message) => {
+        try {
+          take(message);
+        } catch (error) {
+          reject(error);
+        }
+      };
+      this.#post({ address, timeoutMs });
+    });
+    return { ...ending, ...closed, reason: `${address.url}: ${closed.reason}` };
+  }
+
+  #receive(lines: string, worker: Served, ending: Partial<Ending>): void {
+    for (const line of lines.split("\n")) {
+      if (!line) continue;
+      const [kind, message] = Object.entries(fromJSON(line) as Message)[0] ?? [""];
+      if (kind === "hello") ending.worked = true;
+      if (kind !== "bye") worker.receive(kind, message, line);
+      else {
+        ending.bye = message;
+        this.#post({});
+      }
+    }
+  }
+
+  #post(message: ToThread): void {
+    this.#thread?.postMessage(message);
+  }
+}
+
+/** Throws if a line is too long for the host, which would end the connection. */
+export function checkLine(line: string): string {
+  if (line.length * 3 < maxLineBytes || Buffer.byteLength(line) < maxLineBytes) return line;
+  throw new EdriError("too_large", "the effects have over 8 MiB");
+}

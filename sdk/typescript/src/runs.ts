@@ -1,0 +1,124 @@
+// Calls that read runs or wait for them.
+
+import type { Schema } from "./definitions.js";
+import { type Duration, milliseconds } from "./duration.js";
+import { Failure, hasCode, OutcomeUnknown, RunFailed } from "./errors.js";
+import { fromJSON } from "./json.js";
+import { type Transport, Tries } from "./transport.js";
+import type { Attributes, Run, RunState } from "./types.js";
+import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
+
+export const linearizable = "CONSISTENCY_LINEARIZABLE";
+
+// A long wait for a run is made of several calls, so that a silent node is noticed.
+const waitMs = 10_000;
+
+export interface WorkflowOptions {
+  description?: string;
+  /** Checks the input at the start, and again before the code gets it. */
+  input?: Schema;
+  /** The attributes by which runs are found. */
+  attributes?: Record<string, "string" | "number" | "bool" | "time">;
+  /** How long an ended run is kept. Default: 7 days. */
+  retention?: Duration;
+  retentionCount?: number;
+  /** An error that is no Failure fails the run, instead of pausing it. */
+  crashFails?: boolean;
+}
+
+/** The part of a workflow that its callers need. */
+export interface Startable<In, Out> {
+  readonly name: string;
+  readonly version: number;
+  readonly options: WorkflowOptions;
+  /** Never set. It carries the types. */
+  readonly "~call"?: (input: In) => Out;
+}
+
+export interface UpdateOptions {
+  /** By default a new one. */
+  id?: string;
+  /** How long to wait for the answer. Default: 30,000. */
+  timeoutMs?: number;
+}
+
+export async function define(
+  transport: Transport,
+  { name, version, options }: Startable<never, unknown>,
+): Promise<void> {
+  const { description, retentionCount } = options;
+  const attributes = Object.entries(options.attributes ?? {}).map(([name, type]) => ({
+    name,
+    type: type.toUpperCase(),
+  }));
+  const retentionAge = nanoseconds(milliseconds(options.retention));
+  try {
+    await transport.call("Workflows/Define", { name, version, description, attributes, retentionAge, retentionCount });
+  } catch (error) {
+    if (!hasCode(error, "exists")) throw error; // a newer version is known
+  }
+}
+
+export async function wait<T>(transport: Transport, run: Run | string, signal?: AbortSignal): Promise<T> {
+  const request: Message = { ...encodeRun(run), wait: nanoseconds(waitMs) };
+  for (;;) {
+    const outcome = await transport.call("Workflows/Wait", request, { waitMs, signal });
+    if (outcome.status === "COMPLETED") return fromJSON(outcome.result ?? "null") as T;
+    if (outcome.status !== "RUNNING") {
+      const { type = "", message = "", details } = fromJSON(outcome.error ?? "{}") as Message;
+      throw new RunFailed(outcome.status.toLowerCase(), type, message, details);
+    }
+    request.number = outcome.number; // a later run may reuse the id
+  }
+}
+
+export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
+  const request = { ...encodeRun(run), name, input: encodeInput(input) };
+  return answer(await transport.call("Workflows/Query", request, { tries: new Tries(transport.timeoutMs), waitMs }));
+}
+
+export async function update<T>(
+  transport: Transport,
+  run: Run | string,
+  name: string,
+  input: unknown,
+  { id = crypto.randomUUID(), timeoutMs = 30_000 }: UpdateOptions,
+): Promise<T> {
+  const request = { ...encodeRun(run), updateId: id, name, input: encodeInput(input) };
+  const tries = new Tries(timeoutMs);
+  const outcome = await transport.call("Workflows/Update", request, { tries, waitMs: timeoutMs }).catch((cause) => {
+    throw tries.inDoubt ? new OutcomeUnknown(`update ${id} was sent and may be handled`, { cause }) : cause;
+  });
+  return answer(outcome);
+}
+
+export async function* list(transport: Transport, filter: string): AsyncGenerator<RunState, void> {
+  let cursor: string | undefined;
+  do {
+    const page = await transport.call("Workflows/List", { filter, cursor, consistency: linearizable });
+    yield* (page.runs ?? []).map(decodeRun);
+    cursor = page.cursor;
+  } while (cursor);
+}
+
+export function decodeRun(run: Message): RunState {
+  return {
+    id: run.id,
+    number: Number(run.number),
+    workflow: run.type,
+    version: run.version,
+    status: run.status.toLowerCase(),
+    paused: run.paused ?? false,
+    note: run.note ?? "",
+    started: decodeTime(run.started),
+    ended: decodeTime(run.ended),
+    attributes: fromJSON(run.attributes ?? "{}") as Attributes,
+    memo: run.memo && fromJSON(run.memo),
+  };
+}
+
+function answer<T>({ result = "null", error }: Message): T {
+  if (!error) return fromJSON(result) as T;
+  const { type = "", message = "", details } = fromJSON(error) as Message;
+  throw new Failure(type, message, { details });
+}

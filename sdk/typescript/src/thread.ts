@@ -1,0 +1,131 @@
+// The thread that owns the socket to the host. It sends pings and watches the program's thread, also
+// while that thread is busy, stuck or paused by a debugger. link.ts is its other side.
+//
+// It counts ticks, not time. So a process that was suspended blames neither its host nor its code.
+
+import { randomBytes } from "node:crypto";
+import { writeSync } from "node:fs";
+import * as http from "node:http";
+import * as https from "node:https";
+import process from "node:process";
+import { parentPort, workerData } from "node:worker_threads";
+import { describe } from "./errors.js";
+import { placeOf } from "./guards.js";
+import { type FromThread, slots, type ToThread } from "./messages.js";
+import { type Address, join } from "./server.js";
+import { receiver, sendText } from "./websocket.js";
+
+const tickMs = 500;
+const [silentTicks, stuckTicks, fatalTicks] = [10, 20, 30];
+
+const shared = workerData as Int32Array;
+const tell = (message: FromThread) => parentPort.postMessage(message);
+
+let socket: http.Socket | undefined;
+let [unheard, unsaid, debugging] = [0, 0, false];
+const watched = { turn: 0, ticks: 0, reason: "" };
+
+parentPort.on("message", (message: ToThread) => {
+  if (typeof message === "string") send(message);
+  else if (message.address) open(message.address, message.timeoutMs);
+  else socket?.destroy();
+});
+
+setInterval(() => {
+  const debug = Atomics.load(shared, slots.debugger) === 1;
+  if (++unheard > silentTicks) socket?.destroy(new Error("the host is silent"));
+  // The first line must be the program's hello.
+  if (unsaid >= 0 && (++unsaid >= 2 || debug !== debugging) && socket) {
+    send(debug ? '{"ping":{"debug":true}}\n' : '{"ping":{}}\n');
+    debugging = debug;
+  }
+  void watch(debug);
+}, tickMs);
+
+function send(lines: string): void {
+  if (socket) sendText(socket, lines);
+  unsaid = 0;
+}
+
+/** Tells `opened` if it connects, and in any case `closed` once. */
+function open({ url, headers, tls }: Address, timeoutMs = 0): void {
+  const key = randomBytes(16).toString("base64");
+  const upgrade = {
+    Connection: "Upgrade",
+    Upgrade: "websocket",
+    "Sec-WebSocket-Version": "13",
+    "Sec-WebSocket-Key": key,
+  };
+  let [reason, told] = ["the connection has ended", false];
+  const closed = (answer?: { status: number; code?: string; body: string }) => {
+    clearTimeout(timer);
+    if (told) return;
+    [socket, told] = [undefined, true];
+    tell({ closed: { reason, answer } });
+  };
+  const fail = (error: unknown) => ((reason = describe(error)), closed());
+  const timer = setTimeout(() => request?.destroy(new Error("no answer in time")), timeoutMs);
+  let request: http.ClientRequest | undefined;
+  try {
+    request = (url.startsWith("https:") ? https : http).request(url + "/v1/work", {
+      ...tls,
+      agent: false,
+      headers: { ...headers, ...upgrade },
+    });
+  } catch (error) {
+    return fail(error);
+  }
+  request.on("error", fail).on("response", (response) => {
+    response.setEncoding("utf8");
+    join(response).then(
+      (body) => closed({ status: response.statusCode, code: response.headers["edri-error-code"], body }),
+      fail,
+    );
+  });
+  request.on("upgrade", (response, upgraded, head) => {
+    clearTimeout(timer);
+    [socket, unheard, unsaid, debugging] = [upgraded, 0, -1, false];
+    tell({ opened: { leads: response.headers["edri-leads"] === "true" } });
+    const receive = receiver(upgraded, tell);
+    upgraded.setNoDelay(true);
+    upgraded.on("data", (bytes) => ((unheard = 0), receive(bytes)));
+    upgraded.on("error", (error) => (reason = describe(error)));
+    upgraded.on("end", () => upgraded.destroy());
+    upgraded.on("close", () => closed());
+    receive(head);
+  });
+  request.end();
+}
+
+async function watch(debug: boolean): Promise<void> {
+  const [turn, copy] = [Atomics.load(shared, slots.turn), Atomics.load(shared, slots.copy)];
+  if (debug || copy === 0 || turn !== watched.turn) return void Object.assign(watched, { turn, ticks: 0 });
+  if (++watched.ticks === stuckTicks) {
+    const connection = socket;
+    const stack = await stackOfProgram();
+    watched.reason = `${placeOf({ stack }) || "an unknown line"}: the code has run for 10 s without waiting: move that work into a step`;
+    if (socket === connection) send(JSON.stringify({ crash: { copy, message: watched.reason, stack } }) + "\n");
+  } else if (watched.ticks === fatalTicks) {
+    // Node cannot interrupt code safely, and all other runs wait behind it. Its own console would wait too.
+    writeSync(2, `edri: ending the process, because a workflow blocks its thread: ${watched.reason}\n`);
+    process.kill(process.pid, "SIGKILL");
+  }
+}
+
+/** The inspector interrupts the main thread, so a new error there has the stack of the code that is stuck. */
+async function stackOfProgram(): Promise<string> {
+  try {
+    const session = new (await import("node:inspector")).Session();
+    session.connectToMainThread();
+    const stack = await new Promise<unknown>((resolve) => {
+      session.post("Runtime.evaluate", { expression: "new Error('stuck').stack" }, (_, answer) =>
+        resolve(answer?.result.value),
+      );
+      setTimeout(resolve, 2 * tickMs);
+    });
+    session.disconnect();
+    return typeof stack === "string" ? stack : "";
+  } catch {
+    return ""; // this Node has no inspector
+  }
+}

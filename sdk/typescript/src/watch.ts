@@ -1,0 +1,48 @@
+// Watches of keys that resume at another node, without gaps or repeats.
+
+import { envelope, messages, streamType } from "./envelopes.js";
+import { hasCode } from "./errors.js";
+import { retryable, type Transport, Tries } from "./transport.js";
+import type { Change, WatchOptions } from "./types.js";
+import { decodeEntry, type Message } from "./wire.js";
+
+// A node sends a cursor this often, even without changes.
+const progressMs = 5000;
+
+export async function* watch<T>(
+  transport: Transport,
+  prefix: string,
+  { bucket = "default", key, start, initial = false, signal }: WatchOptions,
+): AsyncGenerator<Change<T>, void> {
+  // The watch begins where the first page was read. A later page may have seen changes that come again.
+  for (let after = "", more = initial; more;) {
+    const page = await transport.call("Keys/List", { bucket, prefix: key ?? prefix, after }, { signal });
+    const { keys = [], position = 0 } = page;
+    start ??= Number(position) + 1;
+    yield* keys.filter((entry: Message) => entry.key === (key ?? entry.key)).map(decodeChange);
+    [after, more] = [keys.at(-1)?.key, page.more && key === undefined];
+  }
+  let place: Message = { from: start === undefined ? 0 : Math.max(1, start) };
+  for (let tries = new Tries(Infinity); ;) {
+    const { server } = transport;
+    try {
+      const options = { tries, waitMs: progressMs, idles: true, signal, headers: { "Content-Type": streamType } };
+      const pieces = transport.attempt("/edri.v1.Keys/Watch", envelope({ bucket, prefix, key, ...place }), options);
+      for await (const { changes = [], cursor } of messages(pieces)) {
+        for (const change of changes) {
+          signal?.throwIfAborted();
+          yield decodeChange(change);
+        }
+        [place, tries] = [{ cursor }, new Tries(Infinity)];
+      }
+    } catch (error) {
+      if (server === transport.server && hasCode(error, ...retryable)) transport.failOver();
+      await transport.backOff(tries, error);
+    }
+  }
+}
+
+function decodeChange<T>(entry: Message): Change<T> {
+  if (!entry.kind) return { kind: "put", ...decodeEntry<T>(entry) };
+  return { kind: entry.kind.toLowerCase(), key: entry.key ?? "", revision: Number(entry.revision) };
+}

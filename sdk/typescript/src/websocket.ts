@@ -1,0 +1,61 @@
+// The client's side of a WebSocket (RFC 6455) that carries lines.
+
+import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
+import type { Socket } from "node:http";
+
+const [continuation, text, binary, close, ping, pong] = [0, 1, 2, 8, 9, 10];
+const final = 0x80;
+const newline = 10;
+
+let masks = randomBytes(0);
+
+export function sendText(socket: Socket, message: string): void {
+  socket.write(frame(text, Buffer.from(message, "utf8")));
+}
+
+function frame(opcode: number, payload: Uint8Array): Uint8Array {
+  const { length } = payload;
+  const start = (length < 126 ? 2 : length < 1 << 16 ? 4 : 10) + 4;
+  const bytes = Buffer.allocUnsafe(start + length).fill(0, 0, start);
+  bytes[0] = final | opcode;
+  bytes[1] = final | (length < 126 ? length : length < 1 << 16 ? 126 : 127);
+  if (length >= 1 << 16) bytes.writeUInt32BE(length, 6);
+  else if (length >= 126) [bytes[2], bytes[3]] = [length >> 8, length];
+  if (masks.length === 0) masks = randomBytes(4096);
+  bytes.set(masks.subarray(0, 4), start - 4);
+  for (let i = 0; i < length; i++) bytes[start + i] = payload[i] ^ masks[i & 3];
+  masks = masks.subarray(4);
+  return bytes;
+}
+
+/** Returns the function that takes the socket's bytes. It passes whole lines on. */
+export function receiver(socket: Socket, onLines: (lines: string) => void): (bytes: Uint8Array) => void {
+  let [parts, size, need] = [[] as Uint8Array[], 0, 2];
+  let unfinished: Uint8Array[] = [];
+  return (bytes) => {
+    parts.push(bytes);
+    if ((size += bytes.length) < need) return;
+    let [rest, lines] = [Buffer.concat(parts), ""];
+    while (rest.length >= (need = 2)) {
+      const short = rest[1] & 0x7f;
+      const start = short < 126 ? 2 : short === 126 ? 4 : 10;
+      if (rest.length < (need = start)) break;
+      need += short < 126 ? short : short === 126 ? rest.readUInt16BE(2) : rest.readUInt32BE(6);
+      if (rest.length < need) break;
+      const [opcode, payload] = [rest[0] & 0x0f, rest.subarray(start, need)];
+      rest = rest.subarray(need);
+      if (opcode === ping) socket.write(frame(pong, payload));
+      if (opcode === close) socket.end(frame(close, payload.subarray(0, 2)));
+      if (opcode !== continuation && opcode !== text && opcode !== binary) continue;
+      const end = payload.lastIndexOf(newline) + 1;
+      if (end > 0) {
+        lines += Buffer.concat([...unfinished, payload.subarray(0, end)]).toString("utf8");
+        unfinished = [];
+      }
+      if (end < payload.length) unfinished.push(payload.subarray(end));
+    }
+    [parts, size] = [rest.length ? [rest] : [], rest.length];
+    if (lines) onLines(lines);
+  };
+}

@@ -1,0 +1,161 @@
+// A worker: workflows, steps and handlers on one connection to a host.
+
+import { hostname } from "node:os";
+import process from "node:process";
+import { Attempts } from "./attempts.js";
+import { Client } from "./client.js";
+import { Copies } from "./copies.js";
+import { Deliveries, handlerOf, typesOf } from "./deliveries.js";
+import { type Duration, milliseconds } from "./duration.js";
+import { hasCode, OutcomeUnknown } from "./errors.js";
+import type { Subscriber } from "./handler.js";
+import { settingsOf } from "./hosts.js";
+import { Link, NoHost } from "./link.js";
+import type { ClientOptions } from "./types.js";
+import type { Message } from "./wire.js";
+import type { Step, Workflow } from "./workflow.js";
+
+export interface WorkOptions extends ClientOptions {
+  workflows?: readonly Workflow[];
+  /** All steps that the workflows run. */
+  steps?: readonly Step[];
+  handlers?: readonly Subscriber[];
+  /** Connects as this client does, instead of by the other options. */
+  client?: Client;
+  /** The worker's name for people. Default: HOSTNAME/PID. */
+  name?: string;
+  /** How many attempts of steps run at a time. Default: 100. */
+  concurrency?: number;
+  /** How many runs of each workflow stay in memory. Default: 1,000. */
+  runs?: number;
+  /** How long steps and handlers may go on after the stop. Default: 5 s. */
+  grace?: Duration;
+  /** Stops the worker. Without it, SIGTERM and Ctrl-C do, and a second one ends the process. */
+  signal?: AbortSignal;
+  /** Called each time that a host has accepted the worker. */
+  onReady?: () => void;
+}
+
+// The host cancels work after the grace, and waits as long again. Its goodbye may take this long on top.
+const goodbyeMs = 5000;
+
+/** Works until it is stopped, and then lets running work finish. It throws if the cluster refuses the worker. */
+export async function work(options: WorkOptions): Promise<void> {
+  const { workflows = [], handlers = [] } = options;
+  if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
+  const client = options.client ?? new Client(options);
+  const signals = options.signal ? undefined : onSignals();
+  const stop = options.signal ?? signals?.signal ?? new AbortController().signal;
+  try {
+    await serve(client, options, stop);
+  } catch (error) {
+    if (!(error instanceof NoHost) || workflows.length > 0) throw error;
+    settingsOf(client).warn(`edri: the handlers fetch their events: ${error.detail}`, error);
+    await fetchAll(client, handlers, stop);
+  } finally {
+    signals?.remove();
+    if (!options.client) await client.close();
+  }
+}
+
+async function serve(client: Client, options: WorkOptions, stop: AbortSignal): Promise<void> {
+  const { workflows = [], steps = [], handlers = [] } = options;
+  const settings = settingsOf(client);
+  const link = new Link(settings);
+  const [copies, attempts] = [
+    new Copies(workflows, link, settings.warn),
+    new Attempts(steps, link, client, settings.warn),
+  ];
+  const deliveries = new Deliveries(handlers, link, settings.warn);
+  const graceMs = milliseconds(options.grace ?? "5s");
+  const hello = {
+    ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
+    ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
+    workflows: workflows.map(
+      ({ name, version, options: { description, attributes, retention, retentionCount, crashFails } }) => {
+        return {
+          name,
+          version,
+          description,
+          attributes,
+          retentionMs: milliseconds(retention),
+          retentionCount,
+          crashFails,
+        };
+      },
+    ),
+  };
+  const receive = (kind: string, message: Message, line: string) => {
+    if (kind === "turn") copies.turn(message);
+    else if (kind === "hello") options.onReady?.();
+    else if (kind === "look") copies.look(message);
+    else if (kind === "drop") copies.drop(message.copy);
+    else if (kind === "step") attempts.step(message);
+    else if (kind === "cancel") attempts.cancel(message);
+    else if (kind === "forget") attempts.forget(message.key);
+    else if (kind === "deliver") void deliveries.deliver(message);
+    else if (kind === "abort") deliveries.abort(message.id, "the delivery has timed out or lost its lease");
+    else deliveries.receive(kind, message, line);
+  };
+  const disconnected = () => [copies, attempts, deliveries].forEach((part) => part.disconnected());
+
+  for (const each of handlers) await subscribe(client, each, stop);
+  if (stop.aborted) return;
+  const abort = new AbortController();
+  let deadline: number | undefined;
+  const onStop = () => {
+    link.stop();
+    deadline = setTimeout(() => abort.abort(), 2 * graceMs + goodbyeMs);
+  };
+  stop.addEventListener("abort", onStop);
+  try {
+    const busy = () => attempts.held.length > 0;
+    await link.run({ hello: () => ({ ...hello, held: attempts.held }), receive, disconnected, busy }, abort.signal);
+  } finally {
+    stop.removeEventListener("abort", onStop);
+    clearTimeout(deadline);
+    attempts.close();
+  }
+}
+
+/** A worker may start before its cluster. */
+async function subscribe(client: Client, subscriber: Subscriber, stop: AbortSignal): Promise<void> {
+  while (!stop.aborted) {
+    try {
+      return await client.subscribe(subscriber.name, { ...subscriber.options, types: typesOf(subscriber) });
+    } catch (error) {
+      if (!hasCode(error, "unavailable") && !(error instanceof OutcomeUnknown)) throw error;
+    }
+  }
+}
+
+/** Serves handlers without a host. If one consumer fails, all stop. */
+async function fetchAll(client: Client, handlers: readonly Subscriber[], stop: AbortSignal): Promise<void> {
+  const all = new AbortController();
+  const end = () => all.abort();
+  if (stop.aborted) return;
+  stop.addEventListener("abort", end);
+  const consuming = handlers.map((each) => {
+    const { concurrency, timeout } = each.options;
+    return client
+      .consume(each.name, handlerOf(each), { concurrency, timeoutMs: milliseconds(timeout), signal: all.signal })
+      .finally(end);
+  });
+  await Promise.allSettled(consuming);
+  stop.removeEventListener("abort", end);
+  await Promise.all(consuming);
+}
+
+function onSignals(): { signal: AbortSignal; remove(): void } {
+  const stop = new AbortController();
+  let first = 0;
+  const listener = (name: string) => {
+    // A terminal and npm both pass Ctrl-C on, so one key press may come twice.
+    if (stop.signal.aborted && performance.now() - first > 200) process.exit(name === "SIGINT" ? 130 : 143);
+    first ||= performance.now();
+    stop.abort();
+  };
+  const names = ["SIGTERM", "SIGINT"];
+  for (const name of names) process.on(name, listener);
+  return { signal: stop.signal, remove: () => names.forEach((name) => process.off(name, listener)) };
+}

@@ -1,0 +1,128 @@
+// Definitions of steps and workflows.
+
+import type { Client } from "./client.js";
+import type { Context } from "./context.js";
+import type { Schema } from "./definitions.js";
+import { type Duration, milliseconds } from "./duration.js";
+import { placeOf } from "./guards.js";
+import type { Startable, WorkflowOptions } from "./runs.js";
+import type { Op } from "./types.js";
+import type { Message } from "./wire.js";
+
+export interface RetryPolicy {
+  /** Default: no limit. With 1, a step runs at most once. */
+  attempts?: number;
+  /** The wait before the second attempt. Default: 1 s. */
+  initial?: Duration;
+  /** Each wait is so many times longer than the last. Default: 2. */
+  factor?: number;
+  /** The longest wait. Default: 100 times initial. */
+  max?: Duration;
+  /** The share by which a wait varies. Default: 0.2. */
+  jitter?: number;
+  /** The types of failures that reach the workflow at once. */
+  nonRetryable?: readonly string[];
+  /** Pauses the run when no attempt is left, so that a person can retry the step. */
+  pause?: boolean;
+}
+
+/** A timeout that is left out does not apply. */
+export interface StepOptions {
+  retry?: RetryPolicy;
+  /** How long one attempt may run. */
+  timeout?: Duration;
+  /** How long all attempts may take together. */
+  totalTimeout?: Duration;
+  /** How long an attempt may wait for a free slot. */
+  queueTimeout?: Duration;
+  /** The longest time between two heartbeats. */
+  heartbeat?: Duration;
+}
+
+/** An effect of a step, or of a tunnel's commit. */
+export type Write = Extract<Op, { op: "append" | "put" | "delete" }>;
+
+/** One call of a step's function. */
+export interface Attempt {
+  /** Counts from 1. */
+  readonly number: number;
+  /** The same in every attempt: the idempotency key for other systems. */
+  readonly effectId: string;
+  readonly runId: string;
+  readonly workflow: string;
+  /** The details of the last heartbeat of earlier attempts. */
+  readonly details: unknown;
+  /** Aborted when the step is canceled or timed out, or the worker has lost the run. */
+  readonly signal: AbortSignal;
+  /** The worker's client. Its calls take effect at once, and again in each attempt. */
+  readonly client: Client;
+  /** Adds effects. They are committed once, with the step's result. */
+  commit(...effects: Write[]): void;
+  /** Says that the step is alive. The next attempt gets the details. */
+  heartbeat(details?: unknown): void;
+}
+
+type StepFunction<In, Out> = (input: In, attempt: Attempt) => Out | Promise<Out>;
+
+export interface Step<In = never, Out = unknown> {
+  readonly name: string;
+  readonly options: StepOptions;
+  readonly run: StepFunction<In, Out>;
+}
+
+type Code<In, Out> = (ctx: Context, input: In) => Promise<Out>;
+
+export interface Workflow<In = never, Out = unknown> extends Startable<In, Out> {
+  readonly code: Code<never, Out>;
+  /** The file and line of the definition. */
+  readonly place: string;
+}
+
+/** Defines a step. Its name identifies it in histories. Input and result travel as JSON. */
+export function step<In = void, Out = void>(name: string, run: StepFunction<In, Out>): Step<In, Out>;
+export function step<In = void, Out = void>(
+  name: string,
+  options: StepOptions,
+  run: StepFunction<In, Out>,
+): Step<In, Out>;
+export function step(name: string, ...rest: [Step["run"]] | [StepOptions, Step["run"]]): Step {
+  const [options, run] = rest.length === 1 ? [{}, ...rest] : rest;
+  encodeOptions(options); // a wrong duration shows at once
+  return { name, options, run };
+}
+
+/** Defines one version of a workflow, from 1. Its code waits only for promises that come from its context. */
+export function workflow<In = void, Out = void>(name: string, version: number, code: Code<In, Out>): Workflow<In, Out>;
+export function workflow<In, Parsed, Out>(
+  name: string,
+  version: number,
+  options: WorkflowOptions & { input: Schema<In, Parsed> },
+  code: Code<Parsed, Out>,
+): Workflow<In, Out>;
+export function workflow<In = void, Out = void>(
+  name: string,
+  version: number,
+  options: WorkflowOptions,
+  code: Code<In, Out>,
+): Workflow<In, Out>;
+export function workflow(
+  name: string,
+  version: number,
+  ...rest: [Workflow["code"]] | [WorkflowOptions, Workflow["code"]]
+): Workflow {
+  const [options, code] = rest.length === 1 ? [{}, ...rest] : rest;
+  return { name, version, options, code, place: placeOf(new Error()) };
+}
+
+export function encodeOptions({ retry, timeout, totalTimeout, queueTimeout, heartbeat }: StepOptions): Message {
+  const [timeoutMs, totalMs, waitMs, heartbeatMs] = [timeout, totalTimeout, queueTimeout, heartbeat].map((d) =>
+    milliseconds(d),
+  );
+  return { retry: encodeRetry(retry), timeoutMs, totalMs, waitMs, heartbeatMs };
+}
+
+export function encodeRetry(retry: RetryPolicy | undefined): Message | undefined {
+  if (!retry) return undefined;
+  const { initial, max, jitter, ...same } = retry;
+  return { ...same, initialMs: milliseconds(initial), maxMs: milliseconds(max), jitter: jitter === 0 ? -1 : jitter };
+}

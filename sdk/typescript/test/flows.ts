@@ -1,0 +1,282 @@
+// Workflows on virtual time, beyond the conformance suite. They need the program edri, on the PATH or in EDRI_BINARY.
+import { deepEqual, match, rejects } from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { stat } from "node:fs/promises";
+import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Context, eventType, Failure, handler, requestType, step, type Workflow, workflow } from "edri";
+import { testCluster } from "edri/testing";
+import * as pipeline from "../examples/pipeline.js";
+import { count } from "./schemas.js";
+
+const echo = step("echo", (value: unknown) => value);
+const fail = step("fail", (type: string) => Promise.reject(new Failure(type, "no", { final: true })));
+const hang = step("hang", (_: void, { signal }) => sleep(2 ** 31 - 1, undefined, { signal }));
+const clock = step("clock", () => Date.now() + Math.random() > 0 && randomUUID().length);
+const unsendable = step("unsendable", (size: number) => (size ? "x".repeat(size) : new Map()));
+const Paid = eventType("paid", count());
+const pay = step("pay", (n: string, attempt) =>
+  attempt.commit({ op: "append", stream: "payments", event: Paid({ n }) }),
+);
+const Tax = requestType("tax", { data: count(), response: count() });
+
+const workflows: Workflow[] = [pipeline.review];
+const cases: [string, () => Promise<void>][] = [];
+const typeOf = (error: Failure) => error.type;
+
+/** Adds a test with its workflow. Its run has the test's name as id, and is started before the test's body. */
+function flow(name: string, code: (ctx: Context) => Promise<unknown>, body: (id: string) => Promise<unknown>): void {
+  const id = name.replace(/\W+/g, "-");
+  const defined = workflow(id, 1, code);
+  workflows.push(defined);
+  cases.push([name, async () => void (await body((await cluster.client.start(defined, undefined, { id })).id))]);
+}
+
+const returns = (want: unknown) => async (id: string) => deepEqual(await cluster.result(id), want);
+
+/** Expects a pause whose reason names a line of this file with a text. */
+const pausedAt = (text: string, reason: RegExp) => async (id: string) => {
+  const message = await cluster.result(id).then(String, (error: Error) => error.message);
+  match(message, reason);
+  const line = Number(/flows\.js:(\d+)/.exec(message)?.[1]);
+  const source = readFileSync(new URL(import.meta.url).pathname, "utf8").split("\n")[line - 1];
+  deepEqual(source?.includes(text), true, `${message} names ${source}`);
+};
+
+flow(
+  "a month passes at once",
+  async (ctx) => {
+    const began = ctx.now().getTime();
+    await ctx.sleep(new Date(began + 30 * 86_400_000));
+    return [Math.round((ctx.now().getTime() - began) / 86_400_000), await ctx.run(clock)];
+  },
+  returns([30, 36]),
+);
+
+flow("Date now pauses", async () => Date.now(), pausedAt("Date.now()", /ctx\.now/));
+flow("new Date pauses", async () => [new Date(0), new Date()], pausedAt("new Date()", /ctx\.now/));
+flow("Math random pauses", async () => Math.random(), pausedAt("Math.random()", /ctx\.random/));
+flow("an imported randomUUID pauses", async () => randomUUID(), pausedAt("randomUUID()", /ctx\.newId/));
+flow(
+  "setTimeout pauses",
+  () => new Promise((resolve) => setTimeout(resolve, 1)),
+  pausedAt("setTimeout(", /ctx\.sleep/),
+);
+flow("a caught violation pauses", () => sleep(1).catch(() => 0), pausedAt("sleep(1)", /ctx\.sleep/));
+flow("a foreign promise pauses", () => stat("/"), pausedAt("workflow(id", /does not come from its context/));
+flow("a value that is no JSON pauses", (ctx) => ctx.run(echo, new Set()), pausedAt("new Set()", /JSON cannot hold/));
+
+flow(
+  "a bug in a branch pauses",
+  async (ctx) => {
+    void ctx.run(echo, null).then((value) => (value as string).length);
+    await ctx.sleep("1d");
+  },
+  pausedAt("value.length", /TypeError/),
+);
+
+let calls = 0;
+flow(
+  "code that differs in a replay pauses",
+  async (ctx) => {
+    if (calls++ === 0) await ctx.sleep("1h");
+    await ctx.run(echo, "changed");
+  },
+  pausedAt('"changed"', /diverge/),
+);
+
+flow(
+  "a branch may fail before it is awaited",
+  async (ctx) => {
+    const branch = (async () => ctx.run(fail, "early"))();
+    void ctx.run(fail, "never awaited");
+    await ctx.sleep("1h");
+    return branch.catch(typeOf);
+  },
+  returns("early"),
+);
+
+flow(
+  "newId and log work in replays",
+  async (ctx) => {
+    const id = ctx.newId();
+    ctx.log(() => logged.push(Date.now()));
+    const same = (await ctx.run(echo, id)) === id && id !== ctx.newId();
+    await ctx.sleep("1h");
+    return same && /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/.test(id);
+  },
+  async (id) => deepEqual([await cluster.result(id), logged.length], [true, 1]),
+);
+const logged: number[] = [];
+
+flow(
+  "withTimeout ends waits and steps",
+  async (ctx) => [
+    await ctx.withTimeout("1h", (ctx) => ctx.receive("never")).catch(typeOf),
+    await ctx.withTimeout("50ms", (ctx) => ctx.run(hang)).catch(typeOf),
+    await ctx.withTimeout("1h", (ctx) => ctx.run(echo, 1)),
+    await ctx.until(() => false, { timeout: "1d" }).catch(typeOf),
+  ],
+  returns(["edri.timeout", "edri.timeout", 1, "edri.timeout"]),
+);
+
+flow(
+  "a canceled wait loses no signal",
+  async (ctx) => {
+    const stop = new AbortController();
+    await Promise.race([ctx.withSignal(stop.signal).receive("a"), ctx.sleep("1h")]);
+    stop.abort();
+    await ctx.receive("go");
+    return [await ctx.receiveAny(["b", "a"]), ctx.tryReceive("b"), ctx.tryReceive("b") ?? "none"];
+  },
+  async (id) => {
+    await cluster.advance("2h");
+    for (const name of ["a", "b", "go"]) await cluster.client.signal(id, name, name);
+    await returns([{ name: "a", input: "a" }, { input: "b" }, "none"])(id);
+  },
+);
+
+flow(
+  "a wrong signal pauses",
+  (ctx) => ctx.receive("n", { schema: count() }),
+  async (id) => {
+    await cluster.client.signal(id, "n", "x");
+    await pausedAt("schema: count()", /invalid signal[^]*must be digits/)(id);
+  },
+);
+
+flow(
+  "updates are checked and drained",
+  async (ctx) => {
+    let [sum, closing] = [0, false];
+    ctx.onQuery("sum", () => sum);
+    ctx.onQuery("change", () => ctx.run(echo, 1));
+    ctx.onUpdate("add", async (n) => ((closing = true), await ctx.sleep(20), (sum += n)), { schema: count() });
+    await ctx.until(() => closing);
+    await ctx.drainUpdates();
+    return sum;
+  },
+  async (id) => {
+    const { client } = cluster;
+    await rejects(client.update(id, "add", "x"), { name: "Failure", type: "edri.invalid" });
+    await rejects(client.query(id, "change"), /must not change/);
+    await rejects(client.query(id, "other"), { type: "edri.not_found" });
+    deepEqual(
+      [await client.update(id, "add", { n: "5" }), await cluster.result(id), await client.query(id, "sum")],
+      [5, 5, 5],
+    );
+  },
+);
+
+flow(
+  "a cancel spares only withoutCancel and compensations",
+  async (ctx) => {
+    ctx.compensate(async (ctx) => ctx.run(pay, "2"));
+    ctx.compensate(fail, "stuck");
+    ctx.compensate(echo, 1n << 70n);
+    try {
+      await ctx.until(() => false);
+    } finally {
+      await ctx.withoutCancel().run(pay, ctx.signal.aborted ? "1" : "0");
+    }
+  },
+  async (id) => {
+    await cluster.advance();
+    await cluster.client.cancel(id, "enough");
+    await rejects(cluster.result(id), { status: "canceled", message: "enough; compensation: stuck: no" });
+    const paid = [];
+    for await (const { data } of cluster.client.read({ stream: "payments", correlation: id })) paid.push(data);
+    deepEqual(paid, [{ n: "1" }, { n: "2" }]);
+  },
+);
+
+flow(
+  "events and requests have their types",
+  async (ctx) => {
+    await ctx.run(pay, "40");
+    const { data } = await ctx.nextEvent(Paid, { after: ctx.info.position, timeout: "1h" });
+    return ctx.request(Tax, { n: String(data) });
+  },
+  returns(8),
+);
+
+flow(
+  "values that cannot be sent fail only their step",
+  async (ctx) => [
+    await ctx.run(unsendable, 0).catch(typeOf),
+    await ctx.run(unsendable, 9 << 20).catch(typeOf),
+    await ctx.run(echo, "x".repeat(9 << 20)).catch(typeOf),
+    await ctx.run(step("unlisted", { retry: { attempts: 2 } }, () => {})).catch(typeOf),
+    await ctx.run(echo, [1n << 70n, "\u2028😀"]),
+  ],
+  returns(["edri.invalid", "edri.too_large", "edri.too_large", "edri.not_found", [1n << 70n, "\u2028😀"]]),
+);
+
+flow(
+  "nested branches and races replay",
+  async (ctx) => {
+    const order: string[] = [];
+    const inner = async (name: string) => {
+      await Promise.race([ctx.sleep(Math.floor(ctx.random() * 3)), ctx.run(echo, name)]);
+      order.push(name);
+    };
+    await Promise.all(
+      ["x", "y"].map((outer) =>
+        Promise.all(["a", "b", "c"].map((name) => inner(outer + name))).then(() => inner(outer)),
+      ),
+    );
+    const recorded = await ctx.run(echo, order.join());
+    await ctx.sleep("1h");
+    return [order.length, recorded === order.join()];
+  },
+  returns([8, true]),
+);
+
+flow(
+  "a wait that is canceled before it begins sends nothing",
+  async (ctx) => {
+    const stop = new AbortController();
+    const both = [ctx.sleep("1h", stop), ctx.run(hang, undefined, stop)];
+    stop.abort();
+    both.push(ctx.run(hang, undefined, stop));
+    return [...(await Promise.all(both.map((wait) => wait.catch(typeOf)))), await ctx.run(echo, 1)];
+  },
+  returns(["edri.canceled", "edri.canceled", "edri.canceled", 1]),
+);
+
+const twin = (await import(String("../src/errors.js?twin"))) as { Failure: typeof Failure };
+flow(
+  "a failure of another copy of the package counts",
+  () => Promise.reject(new twin.Failure("twin")),
+  (id) => rejects(cluster.result(id), { type: "twin" }),
+);
+flow("a thrown text pauses", () => Promise.reject("no error"), pausedAt("workflow(id", /no error/));
+
+const checked = workflow("checked", 1, { input: count() }, async (_, n) => n + 1);
+const cluster = await testCluster({
+  workflows: [...workflows, checked],
+  steps: [echo, fail, hang, clock, unsendable, pay, ...pipeline.steps],
+  handlers: [handler("tax").answer(Tax, (n) => ({ n: String(n / 5) }))],
+  warn() {},
+});
+after(() => cluster.close());
+for (const [name, body] of cases) test(name, body);
+
+test("a workflow's input is checked", async () => {
+  deepEqual(await cluster.result(await cluster.client.start(checked, { n: "1" })), 2);
+  await rejects(cluster.client.start(checked, { n: "x" }), TypeError);
+  await rejects(cluster.result(await cluster.client.start("checked", 1)), { type: "edri.invalid" });
+});
+
+test("the example discards a draft that nobody approves", async () => {
+  const { client } = cluster;
+  const run = await client.start(pipeline.review, { id: "d", text: "One. Two.\n\nThree." });
+  await cluster.advance("47h");
+  deepEqual(
+    [await client.query(run, "stage"), (await client.get("drafts/d"))?.key],
+    ["waiting for a decision", "drafts/d"],
+  );
+  await rejects(cluster.result(run), { type: "edri.timeout" });
+  deepEqual(await client.get("drafts/d"), undefined);
+});
