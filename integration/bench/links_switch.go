@@ -95,7 +95,11 @@ func (s *site) call(ctx context.Context, _, _ int) error {
 	return err
 }
 
-// edgeMemory compares single nodes with and without a link, when they are new and after some events.
+// edgeLoadTimes is how many durations an edge node's load lasts. Until its first collections, a node's
+// memory shows only how fast it makes garbage.
+const edgeLoadTimes = 8
+
+// edgeMemory compares single nodes with and without a link, when they are new and at their largest under a load.
 func (s *sites) edgeMemory(ctx context.Context) error {
 	hub, err := s.start(ctx, "switch", "switch", 1)
 	if err != nil {
@@ -121,9 +125,11 @@ func (s *sites) edgeMemory(ctx context.Context) error {
 		}
 	}
 	load := func() (float64, error) {
-		_, err := edge.steadily(ctx, edge.name, int(s.duration/time.Millisecond))
-		bytes, memoryErr := anonymous(edge.Nodes()[0].Pid())
-		return float64(bytes), errors.Join(err, memoryErr, edge.Close())
+		most, err := mostMemory(ctx, edge.Nodes()[0].Pid(), func() error {
+			_, err := edge.steadily(ctx, edge.name, int(edgeLoadTimes*s.duration/time.Millisecond))
+			return err
+		})
+		return float64(most), errors.Join(err, edge.Close())
 	}
 	var idle, loaded [2]float64
 	if err := s.inRounds(step{&idle[0], begin(false)}, step{&loaded[0], load}, step{&idle[1], begin(true)}, step{&loaded[1], load}); err != nil {

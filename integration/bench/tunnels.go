@@ -257,38 +257,47 @@ func (b *bench) tunnelPause(ctx context.Context, t *tunnelBench) error {
 		return err
 	}
 	defer producer.Close()
-	tunnel, err := client.OpenTunnel(ctx, t.caller, echoTunnel, nil)
-	if err != nil {
-		return err
-	}
-	sides := [2]func() error{func() error { return appendOne(ctx, producer, "bench/pause") }, func() error { return roundTrip(tunnel) }}
 	var pauses [2][]float64
 	for range b.kills {
-		if err := errors.Join(sides[0](), sides[1]()); err != nil {
-			return err
-		}
-		leader, err := t.cluster.Leader(ctx)
+		took, err := pausesOfAKill(ctx, t.cluster, producer)
 		if err != nil {
 			return err
 		}
-		if err := leader.Kill(); err != nil {
-			return err
-		}
-		killed := time.Now()
-		var failed [2]error
-		var waiting sync.WaitGroup
-		for i, side := range sides {
-			waiting.Go(func() {
-				failed[i] = side()
-				pauses[i] = append(pauses[i], time.Since(killed).Seconds())
-			})
-		}
-		waiting.Wait()
-		if err := errors.Join(failed[0], failed[1], leader.Start(), leader.WaitReady(ctx)); err != nil {
-			return err
-		}
+		pauses[0], pauses[1] = append(pauses[0], took[0]), append(pauses[1], took[1])
 	}
 	appends, live := middle(pauses[0]), middle(pauses[1])
-	fmt.Printf("pause after a SIGKILL of the leader, p50 of %d kills: live tunnel %.3fs, appends %.3fs; ratio %.2f\n", b.kills, live, appends, live/appends)
+	fmt.Printf("pause after a SIGKILL of the leader, p50 of %d kills: live tunnel through it %.3fs, appends %.3fs; ratio %.2f\n", b.kills, live, appends, live/appends)
 	return nil
+}
+
+// pausesOfAKill returns the seconds of an append and of a round trip. The tunnel's caller has joined at the leader.
+func pausesOfAKill(ctx context.Context, c *cluster.Cluster, producer *client.Client) (took [2]float64, _ error) {
+	leader, err := c.Leader(ctx)
+	if err != nil {
+		return took, err
+	}
+	caller, err := client.New(client.Config{Servers: append([]string{leader.URL()}, c.URLs()...)})
+	if err != nil {
+		return took, err
+	}
+	defer caller.Close()
+	tunnel, err := client.OpenTunnel(ctx, caller, echoTunnel, nil)
+	if err != nil {
+		return took, err
+	}
+	sides := [2]func() error{func() error { return appendOne(ctx, producer, "bench/pause") }, func() error { return roundTrip(tunnel) }}
+	if err := errors.Join(sides[0](), sides[1](), leader.Kill()); err != nil {
+		return took, err
+	}
+	killed := time.Now()
+	var failed [2]error
+	var waiting sync.WaitGroup
+	for i, side := range sides {
+		waiting.Go(func() {
+			failed[i] = side()
+			took[i] = time.Since(killed).Seconds()
+		})
+	}
+	waiting.Wait()
+	return took, errors.Join(failed[0], failed[1], tunnel.Close(), leader.Start(), leader.WaitReady(ctx))
 }

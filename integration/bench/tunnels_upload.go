@@ -80,15 +80,20 @@ func (b *bench) upload(ctx context.Context, c *cluster.Cluster, site string, mib
 			return 0, fmt.Errorf("start a gateway: %w\n%s", err, log)
 		}
 	}
+	return mostMemory(ctx, gateway.Pid(), func() error { return post(ctx, url, mib<<20) })
+}
+
+// mostMemory returns the most anonymous memory that a process had during some work.
+func mostMemory(ctx context.Context, pid int, work func() error) (most int64, err error) {
 	watching, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		for ; watching.Err() == nil; time.Sleep(10 * time.Millisecond) {
-			now, _ := anonymous(gateway.Pid()) // the upload notices a gateway that is gone
+			now, _ := anonymous(pid) // the work notices a process that is gone
 			most = max(most, now)
 		}
 	})
-	err = post(ctx, url, mib<<20)
+	err = work()
 	stop()
 	watcher.Wait()
 	return most, err
