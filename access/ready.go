@@ -24,11 +24,11 @@ const (
 var later = map[string]uint32{OnCall: feature.OnCallRole, Link: feature.Links}
 
 var (
-	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.Producers, core.EventTypes, core.Links)
+	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.Producers, core.EventTypes, core.Links, core.Queues)
 	writes = grant([]core.Verb{core.Append, core.Respond, core.Write, core.Produce, core.Start, core.Signal},
 		core.Streams, core.Sources, core.Keys, core.Producers, core.Workflows)
-	works = grant([]core.Verb{core.Define, core.Control, core.Consume, core.Work},
-		core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.EventTypes)
+	works = grant([]core.Verb{core.Define, core.Control, core.Consume, core.Work, core.Use},
+		core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.EventTypes, core.Queues)
 	sees = Grant{May: []core.Verb{core.Read}, Names: map[core.Object][]string{core.Cluster: {core.PartStatus}}}
 )
 
@@ -42,7 +42,7 @@ var readyMade = map[string][]Grant{
 	OnCall: {
 		{May: []core.Verb{core.Read}, Names: map[core.Object][]string{core.Cluster: {core.PartStatus, core.PartMetrics}}},
 		grant([]core.Verb{core.Read}, core.Streams, core.Producers, core.EventTypes),
-		grant([]core.Verb{core.Read, core.Control}, core.Subscriptions, core.Schedules, core.Workflows, core.Links),
+		grant([]core.Verb{core.Read, core.Control}, core.Subscriptions, core.Schedules, core.Workflows, core.Links, core.Queues),
 	},
 	Link: {
 		sees,

@@ -40,6 +40,7 @@ var verbsOf = map[core.Object][]core.Verb{
 	core.Keys:          {core.Read, core.Write, core.Define},
 	core.Schedules:     {core.Read, core.Define, core.Control},
 	core.Workflows:     {core.Read, core.Define, core.Control, core.Start, core.Signal, core.Work},
+	core.Queues:        {core.Read, core.Define, core.Control, core.Use},
 	core.Links:         {core.Read, core.Define, core.Control, core.Connect},
 	core.Producers:     {core.Read, core.Produce},
 	core.EventTypes:    {core.Read, core.Define},

@@ -121,6 +121,16 @@ func (s *service) getRun(ctx context.Context, f *wire.Frame[edriv1.GetRunRequest
 		return nil, err
 	}
 	run := runMessage(&r, &d)
+	permits, err := engine.PermitsOf(v, r.Number, s.cfg.Node.Now())
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range permits {
+		if !p.Held && !callerOf(ctx).may(core.Read, core.Queues, p.Queue) {
+			p.Why = "" // it tells of the queue's limits and use
+		}
+		run.Permits = append(run.Permits, runwire.PermitMessage(p))
+	}
 	run.Worker = s.cfg.Workflows.Holder(r.Number)
 	if n, known := s.cfg.Workflows.Workers(workflows.Workflow{Type: r.Type, Version: r.Version}); known {
 		run.Workers = proto.Uint32(uint32(n))
@@ -176,7 +186,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		Note: d.Note, Started: r.Started, Ended: r.Ended, Advance: r.Advance, Events: r.Events,
 		Attributes: string(d.Attributes), Memo: string(d.Memo), Correlation: r.Correlation,
 		Result: string(d.Result), Error: string(d.Failure), Parent: d.Parent, Next: r.Next, Unread: r.Unread, Busy: r.Busy,
-		ScheduledFor: d.Scheduled,
+		ScheduledFor: d.Scheduled, Queued: r.Queued,
 	}
 	m.AwaitedSignals = r.Signals
 	if f := d.Failing; f.Seq != 0 {

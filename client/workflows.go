@@ -208,13 +208,13 @@ func newOutcomeOf(id string, m *edriv1.RunOutcome) (RunOutcome, error) {
 
 // Define implements workflows.Cluster.
 func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
-	m, err := runwire.DefinitionMessage(d)
-	if err != nil {
-		return err
-	}
-	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := workflowsDefine.call(ctx, n, m)
-		return err
+	return runwire.Define(d, func(m *edriv1.DefineWorkflow) (kept bool, err error) {
+		err = c.repeat(ctx, func(ctx context.Context, n *server) error {
+			response, err := workflowsDefine.call(ctx, n, m)
+			kept = response.GetKeptQueue() != ""
+			return err
+		})
+		return kept, err
 	})
 }
 
@@ -232,6 +232,9 @@ func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error
 				Name: m.Name, Version: m.Version, Description: m.Description,
 				RetentionAge: time.Duration(m.RetentionAge), RetentionCount: m.RetentionCount,
 				Attributes: map[string]workflows.AttributeType{},
+			}
+			if q := m.Queue; q.GetName() != "" {
+				d.Queue, d.KeyAttribute = workflows.NewQueue(q.Name, runwire.LimitsOf(q.Limits)), m.KeyAttribute
 			}
 			for _, a := range m.Attributes {
 				d.Attributes[a.Name] = runwire.AttributeTypeOf(a.Type)

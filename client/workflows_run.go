@@ -41,6 +41,10 @@ type Run struct {
 	Open         []OpenItem
 	Busy         bool   // steps are under way, or its code is to be called
 	Worker       string // the worker that holds the run
+	// Queued says that it waits for a permit of its workflow's queue. Permits are those that it and its steps have
+	// or wait for; lists leave them out.
+	Queued  bool
+	Permits []workflows.Permit
 	// Signals are the names of the signals that its code waits for, as far as they are known.
 	Signals []string
 	// Workers is how many workers have its code; nil: the leader was not asked, or does not say.
@@ -90,7 +94,10 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		First: m.First, Next: m.Next, Unread: m.Unread, Busy: m.Busy, Worker: m.Worker,
 		History: rangesOf(m.History), ScheduledFor: timeOf(m.ScheduledFor),
 	}
-	r.Signals = m.AwaitedSignals
+	r.Signals, r.Queued = m.AwaitedSignals, m.Queued
+	for _, p := range m.Permits {
+		r.Permits = append(r.Permits, runwire.PermitOf(p))
+	}
 	if f := m.Failing; f != nil {
 		r.Failing = &FailingStep{Seq: f.Seq, Name: f.Name, Attempts: int(f.Attempts), Error: f.Error}
 	}

@@ -70,7 +70,7 @@ const (
 	Connect Verb = "connect" // be the other side of a link
 	Work    Verb = "work"    // on runs of a workflow
 	Push    Verb = "push"    // events to a URL
-	Use     Verb = "use"     // a secret, by naming it in a link or a push
+	Use     Verb = "use"     // a secret, by naming it in a link or a push; a queue, by naming it in code
 )
 
 // Object is a kind of thing that rights are about.
@@ -84,6 +84,7 @@ const (
 	Keys          Object = "keys"
 	Schedules     Object = "schedules"
 	Workflows     Object = "workflows"
+	Queues        Object = "queues"
 	Links         Object = "links"
 	Producers     Object = "producers"
 	EventTypes    Object = "types"   // of events

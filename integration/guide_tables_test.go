@@ -24,6 +24,7 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/workflows"
 )
 
 // The guide has every metric that a node prints in /metrics, and no others. Rows with a *
@@ -82,6 +83,7 @@ func printedMetrics(t *testing.T) map[string]bool {
 			break
 		}
 	}
+	must(t, pushes.SetQueue(t.Context(), "imports", workflows.Limits{}))
 	toItself := client.LinkConfig{To: c.URLs(), Send: []string{"none"}} // it stays, and is stopped
 	waitUntil(t, within(t, time.Minute), func() bool {
 		_, err := pushes.EnsureLink(within(t, 20*time.Second), "link", toItself, managers.Start{})

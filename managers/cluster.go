@@ -139,6 +139,8 @@ type Effects struct {
 	Appends []Append
 	// Keys are changed in their order, after the appends.
 	Keys []KeyChange
+	// Runs are started and signaled in their order, after the keys.
+	Runs []RunChange
 	// Response answers the delivered request; nil: no answer. If the event is not a request, a
 	// response makes the manager move it to the dead letters.
 	Response *event.Event
@@ -153,4 +155,6 @@ type Append struct {
 	// does not exist. Use event.ExpectAny for no condition.
 	Expected event.Expected
 	Event    event.Event
+	// At delays the append until then; zero: no delay. Expected must be event.ExpectAny.
+	At time.Time
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"strconv"
+	"time"
 
 	"github.com/edri-io/edri/event"
 )
@@ -30,6 +31,12 @@ func Emit(stream, typ string, data any) Effects {
 func (e *Effects) Emit(stream, typ string, data any) {
 	made := e.newEvent(typ, data)
 	e.Appends = append(e.Appends, Append{Stream: stream, Expected: event.ExpectAny, Event: made})
+}
+
+// EmitAt is Emit for an event that is appended at a time, or at once if the time has passed.
+func (e *Effects) EmitAt(at time.Time, stream, typ string, data any) {
+	e.Emit(stream, typ, data)
+	e.Appends[len(e.Appends)-1].At = at
 }
 
 // Respond answers the request with data as in Emit. The response's type is that of the request with
@@ -117,6 +124,9 @@ func (o origin) complete(e Effects) (Effects, error) {
 		}
 	}
 	done.Keys = e.Keys
+	if len(e.Runs) > 0 {
+		done.Runs = o.completeRuns(e.Runs)
+	}
 	if e.Response != nil {
 		r := *e.Response
 		if r.Type == "" {
@@ -144,11 +154,7 @@ func (o origin) fill(e *event.Event, index string) {
 	}
 	e.Extensions = maps.Clone(e.Extensions)
 	cause := o.delivery.Extensions
-	correlation, ok := cause[event.AttrCorrelation]
-	if !ok {
-		correlation = event.String(o.delivery.ID)
-	}
-	setDefault(e, event.AttrCorrelation, correlation)
+	setDefault(e, event.AttrCorrelation, o.correlation())
 	setDefault(e, event.AttrCausation, event.String(o.delivery.ID))
 	if _, own := e.Extensions[event.AttrTraceParent]; own {
 		return // and the handler's trace has its own state, or none
@@ -158,6 +164,13 @@ func (o origin) fill(e *event.Event, index string) {
 			setDefault(e, name, v)
 		}
 	}
+}
+
+func (o origin) correlation() event.Value {
+	if correlation, ok := o.delivery.Extensions[event.AttrCorrelation]; ok {
+		return correlation
+	}
+	return event.String(o.delivery.ID)
 }
 
 func setDefault(e *event.Event, name string, v event.Value) {

@@ -142,6 +142,8 @@ type workerAck struct {
 	Append  []workerAppend  `json:"append"`
 	Put     []workerPut     `json:"put"`
 	Delete  []workerDelete  `json:"delete"`
+	Start   []workerStart   `json:"start"`
+	Signal  []workerSignal  `json:"signal"`
 	Respond json.RawMessage `json:"respond"`
 	HTTP    *Reply          `json:"http"`
 	// Ops are only on a socket.
@@ -152,6 +154,7 @@ type workerAppend struct {
 	Stream   name            `json:"stream"`
 	Expected expectedJSON    `json:"expected"`
 	Event    json.RawMessage `json:"event"`
+	At       time.Time       `json:"at"`
 }
 
 // workerEnd is a nak, a park or a skip.
@@ -182,7 +185,7 @@ func (n *name) UnmarshalJSON(b []byte) error {
 // checkNames refuses names that are not Unicode text.
 func checkNames(names ...name) error {
 	if slices.Contains(names, noName) {
-		return event.Errorf(event.CodeInvalid, "the name of a stream, bucket or key is not Unicode text")
+		return event.Errorf(event.CodeInvalid, "the name of a stream, bucket, key or run is not Unicode text")
 	}
 	return nil
 }

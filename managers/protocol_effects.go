@@ -2,6 +2,7 @@ package managers
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -21,9 +22,9 @@ func (a *workerAck) effects(o origin) (Effects, error) {
 		if err != nil {
 			return e, fmt.Errorf("effect %d: %w", i, err)
 		}
-		e.Appends = append(e.Appends, Append{Stream: string(w.Stream), Expected: w.Expected.orAny(), Event: decoded})
+		e.Appends = append(e.Appends, Append{Stream: string(w.Stream), Expected: w.Expected.orAny(), Event: decoded, At: w.At})
 	}
-	if err := a.keyEffects(&e); err != nil {
+	if err := cmp.Or(a.keyEffects(&e), a.runEffects(&e)); err != nil {
 		return e, err
 	}
 	responds := len(a.Respond) > 0 && string(a.Respond) != "null"

@@ -33,7 +33,7 @@ type served struct {
 func (s *served) complete(e Effects) (any, error) {
 	commit := s.name + "." + strconv.FormatUint(s.commits.Add(1), 10) + "/"
 	e, err := origin{s.source, s.delivery, commit}.complete(e)
-	if err != nil || len(e.Appends)+len(e.Keys) == 0 {
+	if err != nil || len(e.Appends)+len(e.Keys)+len(e.Runs) == 0 {
 		return nil, err
 	}
 	return &e, nil

@@ -99,13 +99,14 @@ func fromThisMachine(h http.Handler) http.Handler {
 	})
 }
 
-// metricsHandler serves the common series, and the series of the subscriptions and links that the
+// metricsHandler serves the common series, and the series of the subscriptions, queues and links that the
 // caller may read: the right to read metrics alone reveals no name.
 func (s *Server) metricsHandler(common prometheus.Gatherer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		named := prometheus.NewRegistry()
 		named.MustRegister(&subscriptionsCollector{s.machines.Router, api.HiddenFrom(r, core.Subscriptions)})
 		named.MustRegister(pushCollector{s.targets, api.HiddenFrom(r, core.Subscriptions)})
+		named.MustRegister(queuesCollector{s.node, s.machines.Workflows, api.HiddenFrom(r, core.Queues)})
 		named.MustRegister(&linksCollector{s.connector, api.HiddenFrom(r, core.Links)})
 		promhttp.HandlerFor(prometheus.Gatherers{common, named}, promhttp.HandlerOpts{
 			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at

@@ -29,6 +29,9 @@ var nested = map[string]string{
 	"RunRecord.send_request":   "append streams",
 	"RunRecord.await_event":    "read streams",
 	"RunRecord.start_child":    "start workflows",
+	"RunRecord.ask_permit":     "use queues",
+	"RunRecord.send":           "start workflows",
+	"RunRecord.drop_permit":    "",
 	"RunRecord.cancel_child":   "",
 	"RunRecord.set_timer":      "",
 	"RunRecord.cancel_timer":   "",
@@ -55,6 +58,7 @@ var kindOf = map[protoreflect.Name]string{
 	"send_request": workflows.KindRequestSent, "drop_request": workflows.KindRequestDropped,
 	"await_event": workflows.KindEventAwaited, "drop_event": workflows.KindEventDropped,
 	"start_child": workflows.KindChildStarted, "cancel_child": workflows.KindChildCanceled,
+	"ask_permit": workflows.KindPermitAsked, "drop_permit": workflows.KindPermitDropped, "send": workflows.KindRunStarted,
 	"finish_update": workflows.KindUpdateCompleted, "set_attributes": workflows.KindAttributesSet, "end": workflows.KindCompleted,
 }
 

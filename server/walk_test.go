@@ -39,6 +39,7 @@ var allowed = []struct{ role, follows, may string }{
 		Workflows: ListDefinitions ListVersions List
 		Types: List
 		Links: List
+		Queues: List
 		Tunnels: List
 		Op: open_session close_session
 		Paths: / GET/v1/events GET/v1/events/{position}`},
@@ -48,6 +49,7 @@ var allowed = []struct{ role, follows, may string }{
 		Schedules: Get
 		Types: Get
 		Links: Get
+		Queues: Get
 		Workflows: Get Query Wait WaitMany
 		Tunnels: Get
 		Op: compare_key`},
@@ -73,6 +75,8 @@ var allowed = []struct{ role, follows, may string }{
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription
 		Op: change_pending retry_step
 		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
+		Queues: Set Pause Delete
+		Op: set_queue pause_queue delete_queue
 		Tunnels: Attach Close
 		Op: attach_tunnel close_tunnel
 		Op: create_schedule update_schedule delete_schedule pause_schedule trigger_schedule backfill_schedule stop_backfill
@@ -98,6 +102,8 @@ const onCall = `
 	Schedules: Get Pause Trigger Backfill StopBackfill
 	Types: Get
 	Links: Get Pause Resume Skip
+	Queues: Get Pause
+	Op: pause_queue
 	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
 	Tunnels: Get Close
 	Op: close_tunnel change_pending retry_step

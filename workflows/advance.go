@@ -123,7 +123,8 @@ func (r *live) nextIsEntry() bool {
 	if len(r.front) > 0 {
 		return r.front[0].entry != nil
 	}
-	return len(r.entries) > 0 && !r.refusedOnce
+	// A worker that begins no more steps leaves a permit to the next one.
+	return len(r.entries) > 0 && !r.refusedOnce && !(r.draining && r.entries[0].Kind == KindPermitGranted)
 }
 
 // hasRoom reports whether an advance has room for another input.
@@ -174,9 +175,8 @@ func endOf(a *Advance) *End {
 // nextInput takes the next input: entries before results, so that the code has them
 // before it ends by a result. Effects are of one step an advance.
 func (r *live) nextInput(a *Advance) (p pending, ok bool) {
-	hasEffects := len(a.Effects.Appends)+len(a.Effects.Keys) > 0
 	fits := func(res *result) bool {
-		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects && effectsSize(&res.effects) < maxFedBytes
+		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && effectsSize(&res.effects) < maxFedBytes
 	}
 	switch {
 	case len(r.front) > 0:
@@ -266,7 +266,7 @@ func failStep(rec *StepRecord, o *op, res *result) Command {
 
 // mergeEffects returns those of the two that are any.
 func mergeEffects(a, b managers.Effects) managers.Effects {
-	if len(a.Appends)+len(a.Keys) > 0 {
+	if hasEffects(&a) {
 		return a
 	}
 	return b

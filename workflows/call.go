@@ -64,6 +64,10 @@ func (m *machine) give(in input) {
 		// alone.
 		c.late = append(c.late, late{in, place})
 		return
+	case KindPermitGranted:
+		// No worker has used it, so a loss among these inputs costs the step no attempt.
+		c.late = append(c.late, late{in, place})
+		return
 	case KindWorkerLost:
 		if c.begins {
 			// The worker may have been lost in steps for which the code asks only now: nothing is
@@ -105,6 +109,9 @@ func (m *machine) giveLate(l late) bool {
 	switch {
 	case m.halt != nil:
 		return !isNew
+	case l.kind == KindPermitGranted && l.record >= 0 && m.isStale(l.input):
+		m.out[l.record].Reject = &Error{Type: ErrorTimeout, Message: "the permit is too old"}
+		return true
 	case isNew && (m.end != nil || m.drainsUpdates):
 		// By these very words the cluster defers the update: if the run continues as new, the next
 		// run gets it.

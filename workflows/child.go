@@ -26,6 +26,7 @@ type ChildOptions struct {
 	Delay, Timeout time.Duration
 	Attributes     map[string]any
 	Memo           any // encoded as JSON; at most 32 KiB
+	Priority       int // in queues; 0: this run's
 }
 
 // RunChild starts a run and waits for its result. An error is an *Error.
@@ -55,8 +56,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	o := m.open(ctx.s, opChild, workflow)
 	child := &Child[Out]{Future: Future[Out]{o}, ID: with.ID}
 	if child.ID == "" {
-		own := fmt.Sprintf("/%08x", uint32(m.seedOf(o.seq)))
-		child.ID = cut(m.run.ID, maxRunID-len(own)) + own
+		child.ID = m.idOf(o.seq)
 	}
 	if with.OnClose == "" {
 		with.OnClose = CloseTerminate
@@ -67,7 +67,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	input, err := encode("input of workflow "+workflow, in)
 	start := Start{
 		ID: child.ID, Type: workflow, Input: input, Reuse: with.Reuse, Conflict: with.Conflict,
-		Delay: with.Delay, Timeout: with.Timeout, Attributes: with.Attributes,
+		Delay: with.Delay, Timeout: with.Timeout, Attributes: with.Attributes, Priority: with.Priority,
 	}
 	if err == nil && with.Memo != nil {
 		start.Memo, err = encode("memo of workflow "+workflow, with.Memo)
@@ -85,6 +85,12 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	data := mustMarshal(ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose})
 	m.emitOpen(o, KindChildStarted, data, StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose})
 	return child
+}
+
+// idOf is the default ID of a run that this run starts.
+func (m *machine) idOf(seq uint64) string {
+	own := fmt.Sprintf("/%08x", uint32(m.seedOf(seq)))
+	return cut(m.run.ID, maxRunID-len(own)) + own
 }
 
 // seedOf is a number that belongs to one thing that one run asked for.

@@ -35,6 +35,9 @@ type Definition struct {
 	// are more than RetentionCount (0: no limit).
 	RetentionAge   time.Duration
 	RetentionCount uint64
+	// Queue and KeyAttribute are as in Options.
+	Queue        *Queue
+	KeyAttribute string
 }
 
 // AttributeType is the type of an attribute's values.

@@ -61,7 +61,7 @@ type Record struct {
 	// Entry is the number of the consumed entry; 0: none. Entries are consumed in order, without
 	// gaps.
 	Entry uint64
-	// Reject refuses the update in the entry. The history does not record it.
+	// Reject refuses the update in the entry, or a permit that is too old. The history does not record it.
 	Reject *Error
 
 	Kind string
@@ -72,7 +72,7 @@ type Record struct {
 }
 
 // Command is one of SetTimer, CancelTimer, SendRequest, DropRequest, AwaitEvent,
-// DropEvent, StartChild, CancelChild, FinishUpdate, SetAttributes and End.
+// DropEvent, StartChild, CancelChild, FinishUpdate, SetAttributes, AskPermit, DropPermit, Send and End.
 type Command interface{ command() }
 
 // SetTimer sets the timer of a sequence number. When it is due, the run gets a KindTimerFired
@@ -149,6 +149,28 @@ type FinishUpdate struct {
 // SetAttributes sets search attributes of the run; a nil value removes one.
 type SetAttributes struct{ Attributes map[string]any }
 
+// AskPermit has an attempt of a step wait in a queue. The run gets a KindPermitGranted or KindPermitRefused entry.
+// It needs feature level 4, as DropPermit and Send do.
+type AskPermit struct {
+	Seq      uint64
+	Queue    *Queue
+	Key      string
+	Priority int
+}
+
+// DropPermit releases a step's permit, or ends its wait for one. The result of an attempt does so by itself.
+type DropPermit struct{ Seq uint64 }
+
+// Send commits one effect for the code: a start, a signal or a delayed event. The run gets a KindSendCompleted
+// or KindSendFailed entry.
+type Send struct {
+	Seq    uint64
+	Start  *Start
+	Run    string // that gets Signal
+	Signal *Signal
+	Later  *managers.Append
+}
+
 // End ends the run.
 type End struct {
 	Status Status
@@ -176,3 +198,6 @@ func (CancelChild) command()   {}
 func (FinishUpdate) command()  {}
 func (SetAttributes) command() {}
 func (End) command()           {}
+func (AskPermit) command()     {}
+func (DropPermit) command()    {}
+func (Send) command()          {}

@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"time"
 
@@ -25,6 +26,10 @@ type Options struct {
 	// PanicFails makes a panic in the code fail the run. By default a panic blocks the run, which
 	// can continue after the code is fixed.
 	PanicFails bool
+	// Queue makes each run wait for a permit, which it holds until it ends. KeyAttribute names the attribute whose
+	// value is the run's key there. It is a string unless Attributes declares it.
+	Queue        *Queue
+	KeyAttribute string
 }
 
 // Defined is a Function with any type parameters.
@@ -57,6 +62,11 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 	}
 	if d.err = d.check(); d.err == nil && code == nil {
 		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code; pass a function to Define", name)
+	}
+	if key := d.options.KeyAttribute; key != "" && d.options.Attributes[key] == "" {
+		all := map[string]AttributeType{key: TypeString}
+		maps.Copy(all, d.options.Attributes)
+		d.options.Attributes = all
 	}
 	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
 		var in In
@@ -96,6 +106,7 @@ func (d *definition) told() Definition {
 		Name: d.name, Version: d.version, Description: d.options.Description,
 		Attributes:   d.options.Attributes,
 		RetentionAge: d.options.RetentionAge, RetentionCount: d.options.RetentionCount,
+		Queue: d.options.Queue, KeyAttribute: d.options.KeyAttribute,
 	}
 }
 

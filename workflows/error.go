@@ -33,7 +33,7 @@ const (
 	ErrorRefused    = "edri.refused"   // the effects of a step cannot be committed
 	ErrorUnhandled  = "edri.unhandled" // the run ended before it handled the update
 	ErrorUnknown    = "edri.outcome_unknown"
-	ErrorQuota      = "edri.quota_exceeded" // more steps, timers or children than a run may have open
+	ErrorQuota      = "edri.quota_exceeded" // more steps, timers or children than a run may have open, or a full queue
 )
 
 func (e *Error) Error() string {

@@ -29,6 +29,8 @@ type StartOptions struct {
 	// Signal is the first signal of the new run. If the start uses an existing run, that run gets
 	// it. SignalOf.Message makes one.
 	Signal *Signal
+	// Priority is the priority in queues of the run, its steps and its children: 1, the highest, to 5; 0: 3.
+	Priority int
 }
 
 // RunOf is the handle of a run whose result is an Out.
@@ -66,7 +68,7 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 func (d *definition) start(in any, with StartOptions) (Start, error) {
 	s := Start{
 		ID: with.ID, Type: d.name, Reuse: with.Reuse, Conflict: with.Conflict, Delay: with.Delay, Timeout: with.Timeout,
-		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal,
+		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal, Priority: with.Priority,
 	}
 	err := d.err
 	if err == nil {

@@ -32,6 +32,12 @@ const (
 	KindRetryRequested = "retry.requested" // Note
 	// KindStepResolved says that a person gave a step its result or its error.
 	KindStepResolved = "step.resolved" // StepResolved
+	// KindPermitGranted lets an attempt of a step begin, and KindPermitRefused fails the step.
+	KindPermitGranted = "permit.granted" // seq, queue; valid_ms if it may be used only for so long
+	KindPermitRefused = "permit.refused" // seq, error
+	// These answer KindRunStarted, KindSignalSent and KindEventDelayed, in the same commit.
+	KindSendCompleted = "send.completed" // seq; run: the other run's number
+	KindSendFailed    = "send.failed"    // seq, error
 	// KindReset marks the point of a reset in the new run's history. There the code asks again for
 	// the operations that it was waiting for. It is never an entry.
 	KindReset = "reset" // ResetRecord
@@ -55,6 +61,11 @@ const (
 	KindVersionMarked   = "version.marked"   // VersionRecord
 	KindCalled          = "code.called"      // CallRecord; after the inputs of the call
 	KindAttributesSet   = "attributes.set"   // the attributes, with SetAttributes
+	KindPermitAsked     = "permit.asked"     // seq, name, attempt, queue, key; with AskPermit
+	KindPermitDropped   = "permit.dropped"   // Seq, with DropPermit
+	KindRunStarted      = "run.started"      // seq, type, id; with Send
+	KindSignalSent      = "signal.sent"      // seq, name, id; with Send
+	KindEventDelayed    = "event.delayed"    // seq, type, at; with Send
 	KindCompleted       = "completed"        // EndRecord, with End
 	KindFailed          = "failed"           // EndRecord, with End
 	KindCanceled        = "canceled"         // EndRecord, with End
@@ -84,6 +95,8 @@ type Started struct {
 	Parent string `json:"parent,omitempty"` // ID/number
 	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
 	ScheduledFor time.Time `json:"scheduled_for,omitzero"`
+	// Priority is the run's priority in queues; absent: the default.
+	Priority int `json:"priority,omitempty"`
 	// Continues is the number of the previous run in the same chain.
 	Continues string `json:"continues,omitempty"`
 	// Signals are the signals that the previous run did not receive.

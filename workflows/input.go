@@ -35,11 +35,13 @@ func classOf(kind string) class {
 	switch kind {
 	case KindStarted, KindSignal, KindUpdate, KindTimerFired, KindResponse, KindRequestExpired,
 		KindEvent, KindChildCompleted, KindChildFailed, KindCancelRequested, KindWorkerLost,
-		KindRetryRequested, KindStepResolved, KindStepHeartbeat, KindStepCompleted, KindStepFailed, KindReset:
+		KindRetryRequested, KindStepResolved, KindStepHeartbeat, KindStepCompleted, KindStepFailed, KindReset,
+		KindPermitGranted, KindPermitRefused, KindSendCompleted, KindSendFailed:
 		return classInput
 	case KindStepStarted, KindTimerSet, KindTimerCanceled, KindRequestSent, KindRequestDropped,
 		KindEventAwaited, KindEventDropped, KindChildStarted, KindChildCanceled, KindUpdateCompleted,
-		KindVersionMarked, KindAttributesSet, KindCompleted, KindFailed, KindCanceled, KindContinued:
+		KindVersionMarked, KindAttributesSet, KindCompleted, KindFailed, KindCanceled, KindContinued,
+		KindPermitAsked, KindPermitDropped, KindRunStarted, KindSignalSent, KindEventDelayed:
 		return classAsked
 	case KindCalled:
 		return classCall
@@ -74,6 +76,10 @@ func (m *machine) apply(in input) {
 		into(m, in, func(r EventReceived) { m.applyEvent(in, r) })
 	case KindChildCompleted, KindChildFailed:
 		into(m, in, func(c ChildEnded) { m.applyChild(in, c) })
+	case KindPermitGranted, KindPermitRefused:
+		into(m, in, func(a answered) { m.applyPermit(in, a) })
+	case KindSendCompleted, KindSendFailed:
+		into(m, in, func(a answered) { m.applySent(in, a) })
 	case KindCancelRequested:
 		into(m, in, m.applyCancel)
 	case KindWorkerLost:
@@ -125,7 +131,7 @@ func (m *machine) find(in input, seq uint64, kinds ...opKind) *op {
 
 // asking and identity describe an open op, for a divergence.
 func (o *op) asking() string {
-	return [...]string{opStep: "step", opTimer: KindTimerSet, opRequest: KindRequestSent, opEvent: KindEventAwaited, opChild: KindChildStarted, opLocal: "coroutine"}[o.kind]
+	return [...]string{opStep: "step", opTimer: KindTimerSet, opRequest: KindRequestSent, opEvent: KindEventAwaited, opChild: KindChildStarted, opLocal: "coroutine", opSend: o.opened.kind}[o.kind]
 }
 
 func (o *op) identity() []byte {

@@ -57,34 +57,36 @@ func cut(s string, n int) string {
 	return strings.ToValidUTF8(s, "\uFFFD")
 }
 
-// check returns the error for which a cluster would refuse the start of a child.
+// check returns the error for which a cluster would refuse a start that the code asks for.
 func (s *Start) check() error {
 	if err := checkRunID(s.ID); err != nil {
 		return err
 	}
-	err := event.CheckName("type of a child", s.Type)
+	err := event.CheckName("type of a run", s.Type)
 	if err == nil {
-		err = event.CheckName("source of the events of a child", sourceOf(s.Type))
+		err = event.CheckName("source of the events of a run", sourceOf(s.Type))
 	}
 	switch {
 	case err != nil:
 		return refusal(err)
 	case !s.Reuse.known():
-		return invalid("reuse of child %s: there is no policy %q", s.ID, s.Reuse)
+		return invalid("reuse of run %s: there is no policy %q", s.ID, s.Reuse)
 	case !s.Conflict.known():
-		return invalid("conflict of child %s: there is no policy %q", s.ID, s.Conflict)
+		return invalid("conflict of run %s: there is no policy %q", s.ID, s.Conflict)
 	case s.Delay < 0 || s.Delay > maxTimer:
-		return invalid("delay of child %s: %v is not within 0 and 100 years", s.ID, s.Delay)
+		return invalid("delay of run %s: %v is not within 0 and 100 years", s.ID, s.Delay)
 	case s.Timeout < 0 || s.Timeout > maxTimer:
-		return invalid("timeout of child %s: %v is not within 0 and 100 years", s.ID, s.Timeout)
+		return invalid("timeout of run %s: %v is not within 0 and 100 years", s.ID, s.Timeout)
+	case s.Priority < 0 || s.Priority > lowestPriority:
+		return invalid("priority of run %s: %d is not within 1 and %d", s.ID, s.Priority, lowestPriority)
 	}
 	return s.checkRoom()
 }
 
 func checkRunID(id string) error {
-	err := event.CheckName("id of a child", id)
+	err := event.CheckName("id of a run", id)
 	if err == nil && len(id) > maxRunID {
-		err = event.TooLarge("id of a child in bytes", int64(len(id)), maxRunID)
+		err = event.TooLarge("id of a run in bytes", int64(len(id)), maxRunID)
 	}
 	if err != nil {
 		return refusal(err)

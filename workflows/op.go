@@ -14,6 +14,7 @@ const (
 	opEvent
 	opChild
 	opLocal // a coroutine of the run; it has no number
+	opSend  // a start, a signal or a delayed event
 )
 
 // op is something that the code asked for, until it is done and after.
@@ -25,7 +26,8 @@ const (
 //	request  asked (sent) ─▶ done, or backoff as above and sent again
 //	others   asked ─▶ done
 //
-// Of many steps some are queued before they are asked for, see turns.go.
+// Of many steps some are queued before they are asked for, see turns.go. A step with a queue waits for
+// a permit before each attempt, see permit.go.
 type op struct {
 	m     *machine
 	scope *scope
@@ -55,6 +57,8 @@ type op struct {
 	blockedBy *Error
 	// lost: its step.started is of the past, so that some worker may have run it.
 	lost bool
+	// claims: the step has a permit, or waits for one.
+	claims bool
 }
 
 type opState uint8
@@ -64,6 +68,7 @@ const (
 	opBackoff
 	opBlocked
 	opQueued
+	opPermit
 )
 
 // resolve ends an op.
@@ -93,6 +98,9 @@ func (o *op) cancel(why *Error) {
 		o.resolve(nil, why)
 	case o.state == opBlocked, o.state == opQueued:
 		o.resolve(nil, why)
+	case o.state == opPermit:
+		m.dropPermit(o)
+		o.resolve(nil, why)
 	case o.kind == opStep:
 		m.todo = append(m.todo, o)
 	case o.kind == opTimer:
@@ -120,10 +128,10 @@ func (o *op) ask() {
 
 // leaveAsked is for a step that waits for something else than a worker.
 func (o *op) leaveAsked(state opState) {
-	o.state = state
-	if o.kind == opStep {
+	if o.kind == opStep && o.state == opAsked {
 		o.m.underway--
 	}
+	o.state = state
 }
 
 // block is for a step that waits for a person.

@@ -29,12 +29,21 @@ func (r *live) resend() {
 func (a *Advance) level() uint32 {
 	level := uint32(feature.First)
 	for i := range a.Records {
-		switch await, ok := a.Records[i].Do.(AwaitEvent); {
-		case !ok:
-		case await.StreamPrefix != "":
-			return feature.AwaitStreamPrefix
-		case await.After != 0:
-			level = feature.AwaitAfter
+		switch c := a.Records[i].Do.(type) {
+		case AskPermit, DropPermit:
+			return feature.Queues
+		case Send:
+			return feature.RunsSend
+		case StartChild:
+			if c.Start.Priority != 0 {
+				return feature.Queues
+			}
+		case AwaitEvent:
+			if c.StreamPrefix != "" {
+				level = feature.AwaitStreamPrefix
+			} else if c.After != 0 {
+				level = max(level, feature.AwaitAfter)
+			}
 		}
 	}
 	return level
@@ -107,9 +116,8 @@ func (r *live) extend(a *Advance, end event.Revision) {
 
 // refused takes the refusal of an advance.
 func (r *live) refused(err *event.Error) {
-	hasEffects := len(r.sent.Effects.Appends)+len(r.sent.Effects.Keys) > 0
 	// own: it is the advance itself that cannot be, and not the effects in its commit.
-	own := !hasEffects || err.Stream == HistoryStream(r.run.ID)
+	own := !hasEffects(&r.sent.Effects) || err.Stream == HistoryStream(r.run.ID)
 	switch code := err.Code; {
 	case code == event.CodeOverloaded && err.Stream == HistoryStream(r.run.ID) && r.m != nil:
 		r.lookFirst() // a person has given the step another result

@@ -15,6 +15,8 @@ func (r *Record) size() int {
 		}
 	case StartChild:
 		n += len(c.Start.Input) + len(c.Start.Memo)
+	case Send:
+		n += c.size()
 	case FinishUpdate:
 		n += len(c.Result)
 	case End:
@@ -43,5 +45,28 @@ func effectsSize(e *managers.Effects) (n int) {
 	for i := range e.Keys {
 		n += len(e.Keys[i].Value)
 	}
+	for i := range e.Runs {
+		n += len(e.Runs[i].Input) + len(e.Runs[i].SignalInput)
+	}
 	return n
+}
+
+func (s *Send) size() (n int) {
+	if s.Start != nil {
+		n += len(s.Start.Input) + len(s.Start.Memo)
+	}
+	if signal := s.signal(); signal != nil {
+		n += len(signal.Input)
+	}
+	if s.Later != nil {
+		n += len(s.Later.Event.Data)
+	}
+	return n
+}
+
+func (s *Send) signal() *Signal {
+	if s.Start != nil {
+		return s.Start.Signal
+	}
+	return s.Signal
 }

@@ -39,6 +39,10 @@ func (m *machine) applyReset(cut event.Revision, ended []uint64) {
 		}
 		behind := o.opened.kind != "" && (o.opened.at == 0 || o.opened.at > cut)
 		switch {
+		case o.claims && (o.state == opAsked || !behind): // the permit, or the place in the queue, was the earlier run's
+			o.leaveAsked(opBlocked)
+			o.claims = false
+			m.begin(o)
 		case behind: // it is this run's
 		case o.kind == opChild && slices.Contains(ended, o.seq):
 		case o.kind == opStep && o.state == opBackoff:
@@ -52,7 +56,7 @@ func (m *machine) applyReset(cut event.Revision, ended []uint64) {
 				o.state = opAsked
 			}
 			m.send(o)
-		case o.kind == opTimer, o.kind == opEvent, o.kind == opChild:
+		case o.kind == opTimer, o.kind == opEvent, o.kind == opChild, o.kind == opSend:
 			m.emitOpen(o, o.opened.kind, o.opened.data, o.opened.do)
 			if o.kind == opChild && o.canceled {
 				m.emitSeq(KindChildCanceled, o.seq, o.closing)

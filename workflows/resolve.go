@@ -41,6 +41,7 @@ func (m *machine) applyResolved(in input, r StepResolved) {
 	if o.state == opBackoff {
 		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
 	}
+	m.dropPermit(o)
 	if undone {
 		// The run failed by this error, and was retried: the step has all its attempts again.
 		if o.state == opAsked {

@@ -22,6 +22,8 @@ type Start struct {
 	// Signal is the first signal of the new run. If the start uses an existing run, that run gets
 	// it (signal-with-start).
 	Signal *Signal
+	// Priority is the priority in queues of the run, its steps and its children: 1, the highest, to 5; 0: 3.
+	Priority int
 }
 
 // Signal is a message to a run.

@@ -30,6 +30,11 @@ type StepOptions struct {
 	// Heartbeat is the longest time allowed between calls of the function Heartbeat. Heartbeat
 	// details are kept even without this timeout.
 	Heartbeat time.Duration
+	// Queue makes each attempt wait for a permit. Key is the step's key there. Priority is 1, the highest,
+	// to 5; 0: the run's.
+	Queue    *Queue
+	Key      string
+	Priority int
 }
 
 // stepSpec is a Step without its types.
@@ -88,6 +93,13 @@ func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
 	return Step[In, Out]{&spec}
 }
 
+// WithKey returns the same step with another key in its queue.
+func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
+	options := s.spec.options
+	options.Key = key
+	return s.With(options)
+}
+
 // Do runs the step and waits for its result. An error is an *Error.
 func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 	f := s.Start(ctx, in)
@@ -107,6 +119,9 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	if s.spec.err != nil {
 		err = refusal(s.spec.err)
 	}
+	if err == nil {
+		err = s.spec.options.checkQueue()
+	}
 	if err != nil {
 		if o.state != opQueued {
 			o.state = opBlocked // it was never under way
@@ -119,8 +134,17 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	return &Future[Out]{o}
 }
 
-// begin has an attempt of a step begin.
+// begin has an attempt of a step begin, once it has the permit that it needs. The step is not under way.
 func (m *machine) begin(o *op) {
+	if m.needsPermit(o) {
+		m.askPermit(o)
+	} else {
+		m.proceed(o)
+	}
+}
+
+// proceed has an attempt of a step begin now.
+func (m *machine) proceed(o *op) {
 	o.lost = false
 	if o.step.once() {
 		m.emitStarted(o)
@@ -164,6 +188,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	if r.Heartbeat != nil {
 		o.heartbeat = r.Heartbeat
 	}
+	o.claims = o.claims && in.kind == KindStepHeartbeat
 	switch {
 	case in.kind == KindStepHeartbeat:
 	case in.kind == KindStepCompleted:
@@ -188,6 +213,7 @@ func (m *machine) applyWorkerLost(in input) {
 		retry := &o.step.options.Retry
 		lost := &Error{Type: ErrorWorkerLost, Message: fmt.Sprintf("the worker of step %s is gone", o.name)}
 		undone := m.replay.undone[in.at]
+		m.dropPermit(o)
 		switch {
 		case o.step.once() && m.call.begins:
 			// The code asks for it only now, and it is announced before it begins.
@@ -196,8 +222,12 @@ func (m *machine) applyWorkerLost(in input) {
 		case o.step.once():
 			o.resolve(nil, outcomeUnknown(o.name))
 		case retry.Attempts == 0 || o.attempt < retry.Attempts:
-			o.attempt++
-			m.todo = append(m.todo, o)
+			if o.attempt++; !o.canceled && m.needsPermit(o) {
+				m.underway--
+				m.askPermit(o)
+			} else {
+				m.todo = append(m.todo, o)
+			}
 		case retry.Exhausted == Pause && !o.canceled:
 			o.block(lost)
 			m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, lost})

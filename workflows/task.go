@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -80,7 +81,9 @@ type result struct {
 	foreign      *foreign.Attempt // that has ended; nil: none, or Go code
 }
 
-func (r *result) hasEffects() bool { return len(r.effects.Appends)+len(r.effects.Keys) > 0 }
+func (r *result) hasEffects() bool { return hasEffects(&r.effects) }
+
+func hasEffects(e *managers.Effects) bool { return len(e.Appends)+len(e.Keys)+len(e.Runs) > 0 }
 
 // refuse makes a failure of a result whose effects cannot be committed.
 func (r *result) refuse(err *event.Error) {
@@ -298,6 +301,12 @@ func (t *task) complete() error {
 		}
 		if err := made.Validate(); err != nil {
 			return invalid("effect %d: %v", i, err)
+		}
+	}
+	for i := range e.Runs {
+		if c := &e.Runs[i]; c.Workflow != "" {
+			c.ID = cmp.Or(c.ID, fmt.Sprintf("effect/run/%d/%d/%d", t.r.run.Number, t.seq, i))
+			c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
 		}
 	}
 	for i, k := range e.Keys {

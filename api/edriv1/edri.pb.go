@@ -385,6 +385,9 @@ type Op struct {
 	//	*Op_DeleteKey
 	//	*Op_CompareKey
 	//	*Op_KeyTransaction
+	//	*Op_SetQueue
+	//	*Op_PauseQueue
+	//	*Op_DeleteQueue
 	//	*Op_CreateSchedule
 	//	*Op_UpdateSchedule
 	//	*Op_DeleteSchedule
@@ -676,6 +679,33 @@ func (x *Op) GetKeyTransaction() *KeyTransaction {
 	if x != nil {
 		if x, ok := x.Op.(*Op_KeyTransaction); ok {
 			return x.KeyTransaction
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetSetQueue() *SetQueue {
+	if x != nil {
+		if x, ok := x.Op.(*Op_SetQueue); ok {
+			return x.SetQueue
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetPauseQueue() *PauseQueue {
+	if x != nil {
+		if x, ok := x.Op.(*Op_PauseQueue); ok {
+			return x.PauseQueue
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetDeleteQueue() *DeleteQueue {
+	if x != nil {
+		if x, ok := x.Op.(*Op_DeleteQueue); ok {
+			return x.DeleteQueue
 		}
 	}
 	return nil
@@ -1048,6 +1078,18 @@ type Op_KeyTransaction struct {
 	KeyTransaction *KeyTransaction `protobuf:"bytes,46,opt,name=key_transaction,json=keyTransaction,proto3,oneof"`
 }
 
+type Op_SetQueue struct {
+	SetQueue *SetQueue `protobuf:"bytes,47,opt,name=set_queue,json=setQueue,proto3,oneof"`
+}
+
+type Op_PauseQueue struct {
+	PauseQueue *PauseQueue `protobuf:"bytes,48,opt,name=pause_queue,json=pauseQueue,proto3,oneof"`
+}
+
+type Op_DeleteQueue struct {
+	DeleteQueue *DeleteQueue `protobuf:"bytes,49,opt,name=delete_queue,json=deleteQueue,proto3,oneof"`
+}
+
 type Op_CreateSchedule struct {
 	CreateSchedule *CreateSchedule `protobuf:"bytes,50,opt,name=create_schedule,json=createSchedule,proto3,oneof"`
 }
@@ -1213,6 +1255,12 @@ func (*Op_DeleteKey) isOp_Op() {}
 func (*Op_CompareKey) isOp_Op() {}
 
 func (*Op_KeyTransaction) isOp_Op() {}
+
+func (*Op_SetQueue) isOp_Op() {}
+
+func (*Op_PauseQueue) isOp_Op() {}
+
+func (*Op_DeleteQueue) isOp_Op() {}
 
 func (*Op_CreateSchedule) isOp_Op() {}
 
@@ -8998,7 +9046,7 @@ var File_edriv1_edri_proto protoreflect.FileDescriptor
 
 const file_edriv1_edri_proto_rawDesc = "" +
 	"\n" +
-	"\x11edriv1/edri.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\x1a\x0fedriv1/kv.proto\x1a\x11edriv1/cron.proto\x1a\x13edriv1/tunnel.proto\x1a\x15edriv1/workflow.proto\"\x9b\x03\n" +
+	"\x11edriv1/edri.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\x1a\x0fedriv1/kv.proto\x1a\x11edriv1/cron.proto\x1a\x12edriv1/queue.proto\x1a\x13edriv1/tunnel.proto\x1a\x15edriv1/workflow.proto\"\x9b\x03\n" +
 	"\x06Commit\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\fR\x05epoch\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12%\n" +
@@ -9015,7 +9063,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\xaf\x19\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\xd4\x1a\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -9044,7 +9092,11 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"delete_key\x18, \x01(\v2\x12.edri.v1.DeleteKeyH\x00R\tdeleteKey\x126\n" +
 	"\vcompare_key\x18- \x01(\v2\x13.edri.v1.CompareKeyH\x00R\n" +
 	"compareKey\x12B\n" +
-	"\x0fkey_transaction\x18. \x01(\v2\x17.edri.v1.KeyTransactionH\x00R\x0ekeyTransaction\x12B\n" +
+	"\x0fkey_transaction\x18. \x01(\v2\x17.edri.v1.KeyTransactionH\x00R\x0ekeyTransaction\x120\n" +
+	"\tset_queue\x18/ \x01(\v2\x11.edri.v1.SetQueueH\x00R\bsetQueue\x126\n" +
+	"\vpause_queue\x180 \x01(\v2\x13.edri.v1.PauseQueueH\x00R\n" +
+	"pauseQueue\x129\n" +
+	"\fdelete_queue\x181 \x01(\v2\x14.edri.v1.DeleteQueueH\x00R\vdeleteQueue\x12B\n" +
 	"\x0fcreate_schedule\x182 \x01(\v2\x17.edri.v1.CreateScheduleH\x00R\x0ecreateSchedule\x12B\n" +
 	"\x0fupdate_schedule\x183 \x01(\v2\x17.edri.v1.UpdateScheduleH\x00R\x0eupdateSchedule\x12B\n" +
 	"\x0fdelete_schedule\x184 \x01(\v2\x17.edri.v1.DeleteScheduleH\x00R\x0edeleteSchedule\x12?\n" +
@@ -9842,44 +9894,47 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*DeleteKey)(nil),                  // 114: edri.v1.DeleteKey
 	(*CompareKey)(nil),                 // 115: edri.v1.CompareKey
 	(*KeyTransaction)(nil),             // 116: edri.v1.KeyTransaction
-	(*CreateSchedule)(nil),             // 117: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 118: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 119: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 120: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 121: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 122: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 123: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 124: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 125: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 126: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 127: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 128: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 129: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 130: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 131: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 132: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 133: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 134: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 135: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 136: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 137: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 138: edri.v1.CompleteStep
-	(*OpenTunnel)(nil),                 // 139: edri.v1.OpenTunnel
-	(*AttachTunnel)(nil),               // 140: edri.v1.AttachTunnel
-	(*WriteTunnel)(nil),                // 141: edri.v1.WriteTunnel
-	(*CloseTunnel)(nil),                // 142: edri.v1.CloseTunnel
-	(*CloudEvent)(nil),                 // 143: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 144: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 145: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 146: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 147: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 148: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 149: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 150: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 151: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 152: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 153: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 154: edri.v1.RunAdvanced
+	(*SetQueue)(nil),                   // 117: edri.v1.SetQueue
+	(*PauseQueue)(nil),                 // 118: edri.v1.PauseQueue
+	(*DeleteQueue)(nil),                // 119: edri.v1.DeleteQueue
+	(*CreateSchedule)(nil),             // 120: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 121: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 122: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 123: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 124: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 125: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 126: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 127: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 128: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 129: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 130: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 131: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 132: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 133: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 134: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 135: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 136: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 137: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 138: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 139: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 140: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 141: edri.v1.CompleteStep
+	(*OpenTunnel)(nil),                 // 142: edri.v1.OpenTunnel
+	(*AttachTunnel)(nil),               // 143: edri.v1.AttachTunnel
+	(*WriteTunnel)(nil),                // 144: edri.v1.WriteTunnel
+	(*CloseTunnel)(nil),                // 145: edri.v1.CloseTunnel
+	(*CloudEvent)(nil),                 // 146: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 147: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 148: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 149: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 150: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 151: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 152: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 153: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 154: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 155: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 156: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 157: edri.v1.RunAdvanced
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -9908,202 +9963,205 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	114, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
 	115, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
 	116, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	117, // 26: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	118, // 27: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	119, // 28: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	120, // 29: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	121, // 30: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	122, // 31: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	123, // 32: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	124, // 33: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	125, // 34: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	126, // 35: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	127, // 36: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	128, // 37: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	129, // 38: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	130, // 39: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	131, // 40: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	132, // 41: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	133, // 42: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	134, // 43: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	135, // 44: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	136, // 45: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	137, // 46: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	138, // 47: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	6,   // 48: edri.v1.Op.receive:type_name -> edri.v1.Receive
-	27,  // 49: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
-	29,  // 50: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	139, // 51: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
-	140, // 52: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
-	141, // 53: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
-	142, // 54: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
-	143, // 55: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	12,  // 56: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	11,  // 57: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 58: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 59: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 60: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 61: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	143, // 62: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	25,  // 63: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	143, // 64: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	38,  // 65: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	44,  // 66: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	39,  // 67: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	40,  // 68: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	41,  // 69: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	31,  // 70: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	32,  // 71: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	34,  // 72: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	33,  // 73: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	35,  // 74: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	36,  // 75: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	144, // 76: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	145, // 77: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	146, // 78: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	44,  // 79: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	147, // 80: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	148, // 81: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	149, // 82: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	150, // 83: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	151, // 84: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	152, // 85: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	153, // 86: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	154, // 87: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	28,  // 88: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	30,  // 89: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	3,   // 90: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	37,  // 91: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	45,  // 92: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	44,  // 93: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 94: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	48,  // 95: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	143, // 96: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 97: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 98: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	52,  // 99: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 100: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	55,  // 101: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 102: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	60,  // 103: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	62,  // 104: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	69,  // 105: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	70,  // 106: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	71,  // 107: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	77,  // 108: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	79,  // 109: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 110: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 111: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	84,  // 112: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 113: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	85,  // 114: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	92,  // 115: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
-	86,  // 116: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	92,  // 117: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 118: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	91,  // 119: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	48,  // 120: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	92,  // 121: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	94,  // 122: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	95,  // 123: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	94,  // 124: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	94,  // 125: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	23,  // 126: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 127: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	97,  // 128: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	98,  // 129: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	94,  // 130: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	48,  // 131: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	37,  // 132: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	44,  // 133: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	97,  // 134: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	94,  // 135: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	94,  // 136: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	94,  // 137: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	105, // 138: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	24,  // 139: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	107, // 140: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	108, // 141: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	44,  // 142: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 143: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	48,  // 144: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 145: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	42,  // 146: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	46,  // 147: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	46,  // 148: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	49,  // 149: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	50,  // 150: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	53,  // 151: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 152: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	67,  // 153: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	72,  // 154: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	73,  // 155: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	74,  // 156: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	57,  // 157: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	58,  // 158: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	59,  // 159: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	63,  // 160: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	65,  // 161: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	13,  // 162: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	15,  // 163: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	16,  // 164: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	18,  // 165: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	19,  // 166: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	81,  // 167: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	82,  // 168: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	89,  // 169: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	22,  // 170: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	20,  // 171: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	87,  // 172: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	93,  // 173: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	99,  // 174: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	101, // 175: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	24,  // 176: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	24,  // 177: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	104, // 178: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	103, // 179: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	78,  // 180: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	37,  // 181: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	43,  // 182: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	47,  // 183: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	47,  // 184: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	48,  // 185: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	51,  // 186: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	54,  // 187: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	56,  // 188: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	68,  // 189: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	76,  // 190: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	76,  // 191: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	75,  // 192: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	61,  // 193: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	61,  // 194: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	61,  // 195: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	64,  // 196: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	66,  // 197: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	84,  // 198: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	84,  // 199: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	17,  // 200: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	84,  // 201: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	84,  // 202: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	84,  // 203: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	83,  // 204: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	90,  // 205: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	32,  // 206: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	33,  // 207: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	88,  // 208: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	96,  // 209: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	100, // 210: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	102, // 211: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	35,  // 212: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	108, // 213: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	106, // 214: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	108, // 215: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	80,  // 216: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	181, // [181:217] is the sub-list for method output_type
-	145, // [145:181] is the sub-list for method input_type
-	145, // [145:145] is the sub-list for extension type_name
-	145, // [145:145] is the sub-list for extension extendee
-	0,   // [0:145] is the sub-list for field type_name
+	117, // 26: edri.v1.Op.set_queue:type_name -> edri.v1.SetQueue
+	118, // 27: edri.v1.Op.pause_queue:type_name -> edri.v1.PauseQueue
+	119, // 28: edri.v1.Op.delete_queue:type_name -> edri.v1.DeleteQueue
+	120, // 29: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	121, // 30: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	122, // 31: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	123, // 32: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	124, // 33: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	125, // 34: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	126, // 35: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	127, // 36: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	128, // 37: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	129, // 38: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	130, // 39: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	131, // 40: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	132, // 41: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	133, // 42: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	134, // 43: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	135, // 44: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	136, // 45: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	137, // 46: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	138, // 47: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	139, // 48: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	140, // 49: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	141, // 50: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	6,   // 51: edri.v1.Op.receive:type_name -> edri.v1.Receive
+	27,  // 52: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
+	29,  // 53: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
+	142, // 54: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
+	143, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
+	144, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
+	145, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
+	146, // 58: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	12,  // 59: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	11,  // 60: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 61: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 62: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 63: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 64: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	146, // 65: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	25,  // 66: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	146, // 67: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	38,  // 68: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	44,  // 69: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	39,  // 70: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	40,  // 71: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	41,  // 72: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	31,  // 73: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	32,  // 74: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	34,  // 75: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	33,  // 76: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	35,  // 77: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	36,  // 78: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	147, // 79: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	148, // 80: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	149, // 81: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	44,  // 82: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	150, // 83: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	151, // 84: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	152, // 85: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	153, // 86: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	154, // 87: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	155, // 88: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	156, // 89: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	157, // 90: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	28,  // 91: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	30,  // 92: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	3,   // 93: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	37,  // 94: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	45,  // 95: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	44,  // 96: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 97: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	48,  // 98: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	146, // 99: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 100: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 101: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	52,  // 102: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 103: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	55,  // 104: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 105: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	60,  // 106: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	62,  // 107: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	69,  // 108: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	70,  // 109: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	71,  // 110: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	77,  // 111: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	79,  // 112: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 113: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 114: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	84,  // 115: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 116: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	85,  // 117: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	92,  // 118: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	86,  // 119: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	92,  // 120: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 121: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	91,  // 122: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	48,  // 123: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	92,  // 124: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	94,  // 125: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	95,  // 126: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	94,  // 127: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	94,  // 128: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	23,  // 129: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 130: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	97,  // 131: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	98,  // 132: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	94,  // 133: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	48,  // 134: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	37,  // 135: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	44,  // 136: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	97,  // 137: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	94,  // 138: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	94,  // 139: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	94,  // 140: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	105, // 141: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	24,  // 142: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	107, // 143: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	108, // 144: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	44,  // 145: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 146: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	48,  // 147: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 148: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	42,  // 149: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	46,  // 150: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	46,  // 151: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	49,  // 152: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	50,  // 153: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	53,  // 154: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 155: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	67,  // 156: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	72,  // 157: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	73,  // 158: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	74,  // 159: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	57,  // 160: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	58,  // 161: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	59,  // 162: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	63,  // 163: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	65,  // 164: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	13,  // 165: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	15,  // 166: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	16,  // 167: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	18,  // 168: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	19,  // 169: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	81,  // 170: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	82,  // 171: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	89,  // 172: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	22,  // 173: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	20,  // 174: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	87,  // 175: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	93,  // 176: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	99,  // 177: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	101, // 178: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	24,  // 179: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	24,  // 180: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	104, // 181: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	103, // 182: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	78,  // 183: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	37,  // 184: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	43,  // 185: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	47,  // 186: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	47,  // 187: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	48,  // 188: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	51,  // 189: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	54,  // 190: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	56,  // 191: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	68,  // 192: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	76,  // 193: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	76,  // 194: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	75,  // 195: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	61,  // 196: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	61,  // 197: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	61,  // 198: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	64,  // 199: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	66,  // 200: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	84,  // 201: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	84,  // 202: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	17,  // 203: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	84,  // 204: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	84,  // 205: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	84,  // 206: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	83,  // 207: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	90,  // 208: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	32,  // 209: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	33,  // 210: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	88,  // 211: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	96,  // 212: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	100, // 213: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	102, // 214: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	35,  // 215: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	108, // 216: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	106, // 217: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	108, // 218: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	80,  // 219: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	184, // [184:220] is the sub-list for method output_type
+	148, // [148:184] is the sub-list for method input_type
+	148, // [148:148] is the sub-list for extension type_name
+	148, // [148:148] is the sub-list for extension extendee
+	0,   // [0:148] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -10114,6 +10172,7 @@ func file_edriv1_edri_proto_init() {
 	file_edriv1_cloudevents_proto_init()
 	file_edriv1_kv_proto_init()
 	file_edriv1_cron_proto_init()
+	file_edriv1_queue_proto_init()
 	file_edriv1_tunnel_proto_init()
 	file_edriv1_workflow_proto_init()
 	file_edriv1_edri_proto_msgTypes[1].OneofWrappers = []any{
@@ -10142,6 +10201,9 @@ func file_edriv1_edri_proto_init() {
 		(*Op_DeleteKey)(nil),
 		(*Op_CompareKey)(nil),
 		(*Op_KeyTransaction)(nil),
+		(*Op_SetQueue)(nil),
+		(*Op_PauseQueue)(nil),
+		(*Op_DeleteQueue)(nil),
 		(*Op_CreateSchedule)(nil),
 		(*Op_UpdateSchedule)(nil),
 		(*Op_DeleteSchedule)(nil),

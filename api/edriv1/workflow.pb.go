@@ -290,7 +290,7 @@ func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartChildRun_OnClose.Descriptor instead.
 func (StartChildRun_OnClose) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23, 0}
 }
 
 // DefineWorkflow makes a workflow known, or a newer version of it. An older version
@@ -307,8 +307,12 @@ type DefineWorkflow struct {
 	RetentionAge int64 `protobuf:"varint,5,opt,name=retention_age,json=retentionAge,proto3" json:"retention_age,omitempty"`
 	// How many ended runs are known, 0: no limit.
 	RetentionCount uint64 `protobuf:"varint,6,opt,name=retention_count,json=retentionCount,proto3" json:"retention_count,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The queue in which its runs wait for a permit. Absent: as before. Without a name: none. From feature level 4 on.
+	Queue *DeclaredQueue `protobuf:"bytes,7,opt,name=queue,proto3" json:"queue,omitempty"`
+	// The attribute whose value is a run's key in the queue. It goes with queue.
+	KeyAttribute  string `protobuf:"bytes,8,opt,name=key_attribute,json=keyAttribute,proto3" json:"key_attribute,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DefineWorkflow) Reset() {
@@ -381,6 +385,20 @@ func (x *DefineWorkflow) GetRetentionCount() uint64 {
 		return x.RetentionCount
 	}
 	return 0
+}
+
+func (x *DefineWorkflow) GetQueue() *DeclaredQueue {
+	if x != nil {
+		return x.Queue
+	}
+	return nil
+}
+
+func (x *DefineWorkflow) GetKeyAttribute() string {
+	if x != nil {
+		return x.KeyAttribute
+	}
+	return ""
 }
 
 type WorkflowAttribute struct {
@@ -511,7 +529,9 @@ type StartRun struct {
 	// Is in each event of the run and of what it does; default: the id.
 	Correlation string `protobuf:"bytes,11,opt,name=correlation,proto3" json:"correlation,omitempty"`
 	// Received first, also by the run that is there already.
-	Signal        *RunSignal `protobuf:"bytes,12,opt,name=signal,proto3" json:"signal,omitempty"`
+	Signal *RunSignal `protobuf:"bytes,12,opt,name=signal,proto3" json:"signal,omitempty"`
+	// In queues, for the run, its steps and its children: 1, the highest, to 5; default 3. From feature level 4 on.
+	Priority      uint32 `protobuf:"varint,13,opt,name=priority,proto3" json:"priority,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -628,6 +648,13 @@ func (x *StartRun) GetSignal() *RunSignal {
 		return x.Signal
 	}
 	return nil
+}
+
+func (x *StartRun) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
 }
 
 type RunSignal struct {
@@ -1657,7 +1684,7 @@ type RunRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The entry of the inbox that is consumed, the next after the last.
 	Entry uint64 `protobuf:"varint,1,opt,name=entry,proto3" json:"entry,omitempty"`
-	// Refuses the update of the entry.
+	// Refuses the update of the entry, or a permit that is too old to be used.
 	Reject string `protobuf:"bytes,2,opt,name=reject,proto3" json:"reject,omitempty"`
 	// Of a record that is no entry.
 	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -1676,6 +1703,9 @@ type RunRecord struct {
 	//	*RunRecord_FinishUpdate
 	//	*RunRecord_SetAttributes
 	//	*RunRecord_End
+	//	*RunRecord_AskPermit
+	//	*RunRecord_DropPermit
+	//	*RunRecord_Send
 	Do            isRunRecord_Do `protobuf_oneof:"do"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1852,6 +1882,33 @@ func (x *RunRecord) GetEnd() *EndRun {
 	return nil
 }
 
+func (x *RunRecord) GetAskPermit() *AskPermit {
+	if x != nil {
+		if x, ok := x.Do.(*RunRecord_AskPermit); ok {
+			return x.AskPermit
+		}
+	}
+	return nil
+}
+
+func (x *RunRecord) GetDropPermit() uint64 {
+	if x != nil {
+		if x, ok := x.Do.(*RunRecord_DropPermit); ok {
+			return x.DropPermit
+		}
+	}
+	return 0
+}
+
+func (x *RunRecord) GetSend() *RunSend {
+	if x != nil {
+		if x, ok := x.Do.(*RunRecord_Send); ok {
+			return x.Send
+		}
+	}
+	return nil
+}
+
 type isRunRecord_Do interface {
 	isRunRecord_Do()
 }
@@ -1902,6 +1959,19 @@ type RunRecord_End struct {
 	End *EndRun `protobuf:"bytes,20,opt,name=end,proto3,oneof"`
 }
 
+type RunRecord_AskPermit struct {
+	// From feature level 4 on.
+	AskPermit *AskPermit `protobuf:"bytes,21,opt,name=ask_permit,json=askPermit,proto3,oneof"`
+}
+
+type RunRecord_DropPermit struct {
+	DropPermit uint64 `protobuf:"varint,22,opt,name=drop_permit,json=dropPermit,proto3,oneof"`
+}
+
+type RunRecord_Send struct {
+	Send *RunSend `protobuf:"bytes,23,opt,name=send,proto3,oneof"`
+}
+
 func (*RunRecord_SetTimer) isRunRecord_Do() {}
 
 func (*RunRecord_CancelTimer) isRunRecord_Do() {}
@@ -1924,6 +1994,189 @@ func (*RunRecord_SetAttributes) isRunRecord_Do() {}
 
 func (*RunRecord_End) isRunRecord_Do() {}
 
+func (*RunRecord_AskPermit) isRunRecord_Do() {}
+
+func (*RunRecord_DropPermit) isRunRecord_Do() {}
+
+func (*RunRecord_Send) isRunRecord_Do() {}
+
+// AskPermit has an attempt of a step wait in a queue.
+type AskPermit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Queue *DeclaredQueue         `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`
+	Key   string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	// 0: that of the run.
+	Priority      uint32 `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AskPermit) Reset() {
+	*x = AskPermit{}
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AskPermit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AskPermit) ProtoMessage() {}
+
+func (x *AskPermit) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AskPermit.ProtoReflect.Descriptor instead.
+func (*AskPermit) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *AskPermit) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *AskPermit) GetQueue() *DeclaredQueue {
+	if x != nil {
+		return x.Queue
+	}
+	return nil
+}
+
+func (x *AskPermit) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *AskPermit) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+// RunSend executes an operation for a run's code. If the operation is refused, the run is told and goes on.
+type RunSend struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	// Types that are valid to be assigned to Op:
+	//
+	//	*RunSend_AppendLater
+	//	*RunSend_StartRun
+	//	*RunSend_SignalRun
+	Op            isRunSend_Op `protobuf_oneof:"op"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunSend) Reset() {
+	*x = RunSend{}
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunSend) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunSend) ProtoMessage() {}
+
+func (x *RunSend) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunSend.ProtoReflect.Descriptor instead.
+func (*RunSend) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *RunSend) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *RunSend) GetOp() isRunSend_Op {
+	if x != nil {
+		return x.Op
+	}
+	return nil
+}
+
+func (x *RunSend) GetAppendLater() *RunSend_Later {
+	if x != nil {
+		if x, ok := x.Op.(*RunSend_AppendLater); ok {
+			return x.AppendLater
+		}
+	}
+	return nil
+}
+
+func (x *RunSend) GetStartRun() *StartRun {
+	if x != nil {
+		if x, ok := x.Op.(*RunSend_StartRun); ok {
+			return x.StartRun
+		}
+	}
+	return nil
+}
+
+func (x *RunSend) GetSignalRun() *SignalRun {
+	if x != nil {
+		if x, ok := x.Op.(*RunSend_SignalRun); ok {
+			return x.SignalRun
+		}
+	}
+	return nil
+}
+
+type isRunSend_Op interface {
+	isRunSend_Op()
+}
+
+type RunSend_AppendLater struct {
+	AppendLater *RunSend_Later `protobuf:"bytes,56,opt,name=append_later,json=appendLater,proto3,oneof"`
+}
+
+type RunSend_StartRun struct {
+	StartRun *StartRun `protobuf:"bytes,61,opt,name=start_run,json=startRun,proto3,oneof"`
+}
+
+type RunSend_SignalRun struct {
+	SignalRun *SignalRun `protobuf:"bytes,62,opt,name=signal_run,json=signalRun,proto3,oneof"`
+}
+
+func (*RunSend_AppendLater) isRunSend_Op() {}
+
+func (*RunSend_StartRun) isRunSend_Op() {}
+
+func (*RunSend_SignalRun) isRunSend_Op() {}
+
 type SetRunTimer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1934,7 +2187,7 @@ type SetRunTimer struct {
 
 func (x *SetRunTimer) Reset() {
 	*x = SetRunTimer{}
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1946,7 +2199,7 @@ func (x *SetRunTimer) String() string {
 func (*SetRunTimer) ProtoMessage() {}
 
 func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1959,7 +2212,7 @@ func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRunTimer.ProtoReflect.Descriptor instead.
 func (*SetRunTimer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetRunTimer) GetSeq() uint64 {
@@ -1988,7 +2241,7 @@ type SendRunRequest struct {
 
 func (x *SendRunRequest) Reset() {
 	*x = SendRunRequest{}
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2253,7 @@ func (x *SendRunRequest) String() string {
 func (*SendRunRequest) ProtoMessage() {}
 
 func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2266,7 @@ func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRunRequest.ProtoReflect.Descriptor instead.
 func (*SendRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SendRunRequest) GetSeq() uint64 {
@@ -2063,7 +2316,7 @@ type AwaitRunEvent struct {
 
 func (x *AwaitRunEvent) Reset() {
 	*x = AwaitRunEvent{}
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2328,7 @@ func (x *AwaitRunEvent) String() string {
 func (*AwaitRunEvent) ProtoMessage() {}
 
 func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2341,7 @@ func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRunEvent.ProtoReflect.Descriptor instead.
 func (*AwaitRunEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AwaitRunEvent) GetSeq() uint64 {
@@ -2144,7 +2397,7 @@ type StartChildRun struct {
 
 func (x *StartChildRun) Reset() {
 	*x = StartChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2409,7 @@ func (x *StartChildRun) String() string {
 func (*StartChildRun) ProtoMessage() {}
 
 func (x *StartChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2422,7 @@ func (x *StartChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartChildRun.ProtoReflect.Descriptor instead.
 func (*StartChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StartChildRun) GetSeq() uint64 {
@@ -2203,7 +2456,7 @@ type CancelChildRun struct {
 
 func (x *CancelChildRun) Reset() {
 	*x = CancelChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2215,7 +2468,7 @@ func (x *CancelChildRun) String() string {
 func (*CancelChildRun) ProtoMessage() {}
 
 func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2228,7 +2481,7 @@ func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChildRun.ProtoReflect.Descriptor instead.
 func (*CancelChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CancelChildRun) GetSeq() uint64 {
@@ -2256,7 +2509,7 @@ type FinishUpdate struct {
 
 func (x *FinishUpdate) Reset() {
 	*x = FinishUpdate{}
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2521,7 @@ func (x *FinishUpdate) String() string {
 func (*FinishUpdate) ProtoMessage() {}
 
 func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2534,7 @@ func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpdate.ProtoReflect.Descriptor instead.
 func (*FinishUpdate) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FinishUpdate) GetId() string {
@@ -2323,7 +2576,7 @@ type EndRun struct {
 
 func (x *EndRun) Reset() {
 	*x = EndRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2588,7 @@ func (x *EndRun) String() string {
 func (*EndRun) ProtoMessage() {}
 
 func (x *EndRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2601,7 @@ func (x *EndRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRun.ProtoReflect.Descriptor instead.
 func (*EndRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EndRun) GetStatus() RunStatus {
@@ -2401,15 +2654,17 @@ func (x *EndRun) GetCarried() uint64 {
 }
 
 type WorkflowDefined struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	// The queue that the workflow has kept, since the definition said nothing of one.
+	KeptQueue     string `protobuf:"bytes,2,opt,name=kept_queue,json=keptQueue,proto3" json:"kept_queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkflowDefined) Reset() {
 	*x = WorkflowDefined{}
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2421,7 +2676,7 @@ func (x *WorkflowDefined) String() string {
 func (*WorkflowDefined) ProtoMessage() {}
 
 func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2434,7 +2689,7 @@ func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDefined.ProtoReflect.Descriptor instead.
 func (*WorkflowDefined) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WorkflowDefined) GetVersion() uint32 {
@@ -2442,6 +2697,13 @@ func (x *WorkflowDefined) GetVersion() uint32 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *WorkflowDefined) GetKeptQueue() string {
+	if x != nil {
+		return x.KeptQueue
+	}
+	return ""
 }
 
 type RunStarted struct {
@@ -2455,7 +2717,7 @@ type RunStarted struct {
 
 func (x *RunStarted) Reset() {
 	*x = RunStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2729,7 @@ func (x *RunStarted) String() string {
 func (*RunStarted) ProtoMessage() {}
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2742,7 @@ func (x *RunStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunStarted.ProtoReflect.Descriptor instead.
 func (*RunStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RunStarted) GetNumber() uint64 {
@@ -2507,7 +2769,7 @@ type RunChanged struct {
 
 func (x *RunChanged) Reset() {
 	*x = RunChanged{}
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2781,7 @@ func (x *RunChanged) String() string {
 func (*RunChanged) ProtoMessage() {}
 
 func (x *RunChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2794,7 @@ func (x *RunChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunChanged.ProtoReflect.Descriptor instead.
 func (*RunChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RunChanged) GetNumber() uint64 {
@@ -2555,7 +2817,7 @@ type RunAdvanced struct {
 
 func (x *RunAdvanced) Reset() {
 	*x = RunAdvanced{}
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2567,7 +2829,7 @@ func (x *RunAdvanced) String() string {
 func (*RunAdvanced) ProtoMessage() {}
 
 func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2580,7 +2842,7 @@ func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunAdvanced.ProtoReflect.Descriptor instead.
 func (*RunAdvanced) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RunAdvanced) GetAdvance() uint64 {
@@ -2604,11 +2866,72 @@ func (x *RunAdvanced) GetRevision() uint64 {
 	return 0
 }
 
+// The same as AppendLater.
+type RunSend_Later struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Event         *CloudEvent            `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunSend_Later) Reset() {
+	*x = RunSend_Later{}
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunSend_Later) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunSend_Later) ProtoMessage() {}
+
+func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunSend_Later.ProtoReflect.Descriptor instead.
+func (*RunSend_Later) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19, 0}
+}
+
+func (x *RunSend_Later) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *RunSend_Later) GetEvent() *CloudEvent {
+	if x != nil {
+		return x.Event
+	}
+	return nil
+}
+
+func (x *RunSend_Later) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
 var File_edriv1_workflow_proto protoreflect.FileDescriptor
 
 const file_edriv1_workflow_proto_rawDesc = "" +
 	"\n" +
-	"\x15edriv1/workflow.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\"\xea\x01\n" +
+	"\x15edriv1/workflow.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\x1a\x12edriv1/queue.proto\"\xbd\x02\n" +
 	"\x0eDefineWorkflow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12 \n" +
@@ -2617,7 +2940,9 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"attributes\x18\x04 \x03(\v2\x1a.edri.v1.WorkflowAttributeR\n" +
 	"attributes\x12#\n" +
 	"\rretention_age\x18\x05 \x01(\x03R\fretentionAge\x12'\n" +
-	"\x0fretention_count\x18\x06 \x01(\x04R\x0eretentionCount\"\x90\x01\n" +
+	"\x0fretention_count\x18\x06 \x01(\x04R\x0eretentionCount\x12,\n" +
+	"\x05queue\x18\a \x01(\v2\x16.edri.v1.DeclaredQueueR\x05queue\x12#\n" +
+	"\rkey_attribute\x18\b \x01(\tR\fkeyAttribute\"\x90\x01\n" +
 	"\x11WorkflowAttribute\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1f.edri.v1.WorkflowAttribute.TypeR\x04type\"2\n" +
@@ -2630,7 +2955,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04TIME\x10\x03\"B\n" +
 	"\x12SetWorkflowVersion\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"\xd4\x03\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\"\xf0\x03\n" +
 	"\bStartRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -2646,7 +2971,8 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04memo\x18\n" +
 	" \x01(\tR\x04memo\x12 \n" +
 	"\vcorrelation\x18\v \x01(\tR\vcorrelation\x12*\n" +
-	"\x06signal\x18\f \x01(\v2\x12.edri.v1.RunSignalR\x06signal\"-\n" +
+	"\x06signal\x18\f \x01(\v2\x12.edri.v1.RunSignalR\x06signal\x12\x1a\n" +
+	"\bpriority\x18\r \x01(\rR\bpriority\"-\n" +
 	"\x05Reuse\x12\n" +
 	"\n" +
 	"\x06ALWAYS\x10\x00\x12\r\n" +
@@ -2736,7 +3062,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\aversion\x18\x1e \x01(\rR\aversion\"<\n" +
 	"\bRunBlock\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\tR\adetails\"\x99\x05\n" +
+	"\adetails\x18\x02 \x01(\tR\adetails\"\x99\x06\n" +
 	"\tRunRecord\x12\x14\n" +
 	"\x05entry\x18\x01 \x01(\x04R\x05entry\x12\x16\n" +
 	"\x06reject\x18\x02 \x01(\tR\x06reject\x12\x12\n" +
@@ -2757,8 +3083,29 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\fcancel_child\x18\x11 \x01(\v2\x17.edri.v1.CancelChildRunH\x00R\vcancelChild\x12<\n" +
 	"\rfinish_update\x18\x12 \x01(\v2\x15.edri.v1.FinishUpdateH\x00R\ffinishUpdate\x12'\n" +
 	"\x0eset_attributes\x18\x13 \x01(\tH\x00R\rsetAttributes\x12#\n" +
-	"\x03end\x18\x14 \x01(\v2\x0f.edri.v1.EndRunH\x00R\x03endB\x04\n" +
-	"\x02do\"5\n" +
+	"\x03end\x18\x14 \x01(\v2\x0f.edri.v1.EndRunH\x00R\x03end\x123\n" +
+	"\n" +
+	"ask_permit\x18\x15 \x01(\v2\x12.edri.v1.AskPermitH\x00R\taskPermit\x12!\n" +
+	"\vdrop_permit\x18\x16 \x01(\x04H\x00R\n" +
+	"dropPermit\x12&\n" +
+	"\x04send\x18\x17 \x01(\v2\x10.edri.v1.RunSendH\x00R\x04sendB\x04\n" +
+	"\x02do\"y\n" +
+	"\tAskPermit\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12,\n" +
+	"\x05queue\x18\x02 \x01(\v2\x16.edri.v1.DeclaredQueueR\x05queue\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\x12\x1a\n" +
+	"\bpriority\x18\x04 \x01(\rR\bpriority\"\xa1\x02\n" +
+	"\aRunSend\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12;\n" +
+	"\fappend_later\x188 \x01(\v2\x16.edri.v1.RunSend.LaterH\x00R\vappendLater\x120\n" +
+	"\tstart_run\x18= \x01(\v2\x11.edri.v1.StartRunH\x00R\bstartRun\x123\n" +
+	"\n" +
+	"signal_run\x18> \x01(\v2\x12.edri.v1.SignalRunH\x00R\tsignalRun\x1aZ\n" +
+	"\x05Later\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12)\n" +
+	"\x05event\x18\x02 \x01(\v2\x13.edri.v1.CloudEventR\x05event\x12\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02atB\x04\n" +
+	"\x02op\"5\n" +
 	"\vSetRunTimer\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x03R\x05after\"\x7f\n" +
@@ -2797,9 +3144,11 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04next\x18\x04 \x01(\v2\x11.edri.v1.StartRunR\x04next\x12,\n" +
 	"\asignals\x18\x05 \x03(\v2\x12.edri.v1.RunSignalR\asignals\x12\x16\n" +
 	"\x06insist\x18\x06 \x01(\bR\x06insist\x12\x18\n" +
-	"\acarried\x18\a \x01(\x04R\acarried\"+\n" +
+	"\acarried\x18\a \x01(\x04R\acarried\"J\n" +
 	"\x0fWorkflowDefined\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\">\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
+	"\n" +
+	"kept_queue\x18\x02 \x01(\tR\tkeptQueue\">\n" +
 	"\n" +
 	"RunStarted\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x18\n" +
@@ -2836,7 +3185,7 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_edriv1_workflow_proto_goTypes = []any{
 	(RunStatus)(0),              // 0: edri.v1.RunStatus
 	(WorkflowAttribute_Type)(0), // 1: edri.v1.WorkflowAttribute.Type
@@ -2861,48 +3210,60 @@ var file_edriv1_workflow_proto_goTypes = []any{
 	(*AdvanceRun)(nil),          // 20: edri.v1.AdvanceRun
 	(*RunBlock)(nil),            // 21: edri.v1.RunBlock
 	(*RunRecord)(nil),           // 22: edri.v1.RunRecord
-	(*SetRunTimer)(nil),         // 23: edri.v1.SetRunTimer
-	(*SendRunRequest)(nil),      // 24: edri.v1.SendRunRequest
-	(*AwaitRunEvent)(nil),       // 25: edri.v1.AwaitRunEvent
-	(*StartChildRun)(nil),       // 26: edri.v1.StartChildRun
-	(*CancelChildRun)(nil),      // 27: edri.v1.CancelChildRun
-	(*FinishUpdate)(nil),        // 28: edri.v1.FinishUpdate
-	(*EndRun)(nil),              // 29: edri.v1.EndRun
-	(*WorkflowDefined)(nil),     // 30: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),          // 31: edri.v1.RunStarted
-	(*RunChanged)(nil),          // 32: edri.v1.RunChanged
-	(*RunAdvanced)(nil),         // 33: edri.v1.RunAdvanced
-	(*CloudEvent)(nil),          // 34: edri.v1.CloudEvent
+	(*AskPermit)(nil),           // 23: edri.v1.AskPermit
+	(*RunSend)(nil),             // 24: edri.v1.RunSend
+	(*SetRunTimer)(nil),         // 25: edri.v1.SetRunTimer
+	(*SendRunRequest)(nil),      // 26: edri.v1.SendRunRequest
+	(*AwaitRunEvent)(nil),       // 27: edri.v1.AwaitRunEvent
+	(*StartChildRun)(nil),       // 28: edri.v1.StartChildRun
+	(*CancelChildRun)(nil),      // 29: edri.v1.CancelChildRun
+	(*FinishUpdate)(nil),        // 30: edri.v1.FinishUpdate
+	(*EndRun)(nil),              // 31: edri.v1.EndRun
+	(*WorkflowDefined)(nil),     // 32: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),          // 33: edri.v1.RunStarted
+	(*RunChanged)(nil),          // 34: edri.v1.RunChanged
+	(*RunAdvanced)(nil),         // 35: edri.v1.RunAdvanced
+	(*RunSend_Later)(nil),       // 36: edri.v1.RunSend.Later
+	(*DeclaredQueue)(nil),       // 37: edri.v1.DeclaredQueue
+	(*CloudEvent)(nil),          // 38: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
 	6,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
-	1,  // 1: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
-	2,  // 2: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
-	3,  // 3: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
-	9,  // 4: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
-	9,  // 5: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
-	9,  // 6: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	22, // 7: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	21, // 8: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
-	9,  // 9: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	23, // 10: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	24, // 11: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	25, // 12: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	26, // 13: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	27, // 14: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	28, // 15: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	29, // 16: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	34, // 17: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
-	8,  // 18: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
-	4,  // 19: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
-	0,  // 20: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
-	8,  // 21: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
-	9,  // 22: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	37, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
+	1,  // 2: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
+	2,  // 3: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
+	3,  // 4: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
+	9,  // 5: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
+	9,  // 6: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
+	9,  // 7: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
+	22, // 8: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	21, // 9: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	9,  // 10: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
+	25, // 11: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	26, // 12: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	27, // 13: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	28, // 14: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	29, // 15: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	30, // 16: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	31, // 17: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	23, // 18: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
+	24, // 19: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
+	37, // 20: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
+	36, // 21: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
+	8,  // 22: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
+	10, // 23: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
+	38, // 24: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	8,  // 25: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
+	4,  // 26: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
+	0,  // 27: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
+	8,  // 28: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
+	9,  // 29: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
+	38, // 30: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflow_proto_init() }
@@ -2911,6 +3272,7 @@ func file_edriv1_workflow_proto_init() {
 		return
 	}
 	file_edriv1_cloudevents_proto_init()
+	file_edriv1_queue_proto_init()
 	file_edriv1_workflow_proto_msgTypes[17].OneofWrappers = []any{
 		(*RunRecord_SetTimer)(nil),
 		(*RunRecord_CancelTimer)(nil),
@@ -2923,6 +3285,14 @@ func file_edriv1_workflow_proto_init() {
 		(*RunRecord_FinishUpdate)(nil),
 		(*RunRecord_SetAttributes)(nil),
 		(*RunRecord_End)(nil),
+		(*RunRecord_AskPermit)(nil),
+		(*RunRecord_DropPermit)(nil),
+		(*RunRecord_Send)(nil),
+	}
+	file_edriv1_workflow_proto_msgTypes[19].OneofWrappers = []any{
+		(*RunSend_AppendLater)(nil),
+		(*RunSend_StartRun)(nil),
+		(*RunSend_SignalRun)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2930,7 +3300,7 @@ func file_edriv1_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   29,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -862,6 +862,10 @@ type WorkflowRun struct {
 	AwaitedSignals []string `protobuf:"bytes,26,rep,name=awaited_signals,json=awaitedSignals,proto3" json:"awaited_signals,omitempty"`
 	// How many workers have its code; only the leader knows.
 	Workers *uint32 `protobuf:"varint,27,opt,name=workers,proto3,oneof" json:"workers,omitempty"`
+	// It waits for a permit of its workflow's queue.
+	Queued bool `protobuf:"varint,42,opt,name=queued,proto3" json:"queued,omitempty"`
+	// That it and its steps have or wait for; only of Get.
+	Permits []*RunPermit `protobuf:"bytes,41,rep,name=permits,proto3" json:"permits,omitempty"`
 	// The first step whose last attempt has failed, and that is retried or blocks the run.
 	Failing       *FailingStep `protobuf:"bytes,40,opt,name=failing,proto3" json:"failing,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1085,6 +1089,20 @@ func (x *WorkflowRun) GetWorkers() uint32 {
 		return *x.Workers
 	}
 	return 0
+}
+
+func (x *WorkflowRun) GetQueued() bool {
+	if x != nil {
+		return x.Queued
+	}
+	return false
+}
+
+func (x *WorkflowRun) GetPermits() []*RunPermit {
+	if x != nil {
+		return x.Permits
+	}
+	return nil
 }
 
 func (x *WorkflowRun) GetFailing() *FailingStep {
@@ -2877,7 +2895,7 @@ var File_edriv1_workflows_proto protoreflect.FileDescriptor
 
 const file_edriv1_workflows_proto_rawDesc = "" +
 	"\n" +
-	"\x16edriv1/workflows.proto\x12\aedri.v1\x1a\x15edriv1/workflow.proto\x1a\x11edriv1/edri.proto\"\x16\n" +
+	"\x16edriv1/workflows.proto\x12\aedri.v1\x1a\x15edriv1/workflow.proto\x1a\x11edriv1/edri.proto\x1a\x13edriv1/queues.proto\"\x16\n" +
 	"\x14ListWorkflowsRequest\"N\n" +
 	"\x15ListWorkflowsResponse\x125\n" +
 	"\tworkflows\x18\x01 \x03(\v2\x17.edri.v1.DefineWorkflowR\tworkflows\"T\n" +
@@ -2923,7 +2941,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xa9\x06\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xef\x06\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -2954,7 +2972,9 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x06worker\x18\x18 \x01(\tR\x06worker\x12#\n" +
 	"\rscheduled_for\x18\x19 \x01(\x03R\fscheduledFor\x12'\n" +
 	"\x0fawaited_signals\x18\x1a \x03(\tR\x0eawaitedSignals\x12\x1d\n" +
-	"\aworkers\x18\x1b \x01(\rH\x00R\aworkers\x88\x01\x01\x12.\n" +
+	"\aworkers\x18\x1b \x01(\rH\x00R\aworkers\x88\x01\x01\x12\x16\n" +
+	"\x06queued\x18* \x01(\bR\x06queued\x12,\n" +
+	"\apermits\x18) \x03(\v2\x12.edri.v1.RunPermitR\apermits\x12.\n" +
 	"\afailing\x18( \x01(\v2\x14.edri.v1.FailingStepR\afailingB\n" +
 	"\n" +
 	"\b_workers\"e\n" +
@@ -3173,24 +3193,25 @@ var file_edriv1_workflows_proto_goTypes = []any{
 	(*DefineWorkflow)(nil),        // 40: edri.v1.DefineWorkflow
 	(Consistency)(0),              // 41: edri.v1.Consistency
 	(RunStatus)(0),                // 42: edri.v1.RunStatus
-	(*AdvanceRun)(nil),            // 43: edri.v1.AdvanceRun
-	(*Op)(nil),                    // 44: edri.v1.Op
-	(*RecordedEvent)(nil),         // 45: edri.v1.RecordedEvent
-	(*Error)(nil),                 // 46: edri.v1.Error
-	(*SetWorkflowVersion)(nil),    // 47: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),              // 48: edri.v1.StartRun
-	(*SignalRun)(nil),             // 49: edri.v1.SignalRun
-	(*UpdateRun)(nil),             // 50: edri.v1.UpdateRun
-	(*CancelRun)(nil),             // 51: edri.v1.CancelRun
-	(*TerminateRun)(nil),          // 52: edri.v1.TerminateRun
-	(*PauseRun)(nil),              // 53: edri.v1.PauseRun
-	(*RetryRun)(nil),              // 54: edri.v1.RetryRun
-	(*CompleteStep)(nil),          // 55: edri.v1.CompleteStep
-	(*ResetRun)(nil),              // 56: edri.v1.ResetRun
-	(*DeleteRun)(nil),             // 57: edri.v1.DeleteRun
-	(*WorkflowDefined)(nil),       // 58: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),            // 59: edri.v1.RunStarted
-	(*RunChanged)(nil),            // 60: edri.v1.RunChanged
+	(*RunPermit)(nil),             // 43: edri.v1.RunPermit
+	(*AdvanceRun)(nil),            // 44: edri.v1.AdvanceRun
+	(*Op)(nil),                    // 45: edri.v1.Op
+	(*RecordedEvent)(nil),         // 46: edri.v1.RecordedEvent
+	(*Error)(nil),                 // 47: edri.v1.Error
+	(*SetWorkflowVersion)(nil),    // 48: edri.v1.SetWorkflowVersion
+	(*StartRun)(nil),              // 49: edri.v1.StartRun
+	(*SignalRun)(nil),             // 50: edri.v1.SignalRun
+	(*UpdateRun)(nil),             // 51: edri.v1.UpdateRun
+	(*CancelRun)(nil),             // 52: edri.v1.CancelRun
+	(*TerminateRun)(nil),          // 53: edri.v1.TerminateRun
+	(*PauseRun)(nil),              // 54: edri.v1.PauseRun
+	(*RetryRun)(nil),              // 55: edri.v1.RetryRun
+	(*CompleteStep)(nil),          // 56: edri.v1.CompleteStep
+	(*ResetRun)(nil),              // 57: edri.v1.ResetRun
+	(*DeleteRun)(nil),             // 58: edri.v1.DeleteRun
+	(*WorkflowDefined)(nil),       // 59: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),            // 60: edri.v1.RunStarted
+	(*RunChanged)(nil),            // 61: edri.v1.RunChanged
 }
 var file_edriv1_workflows_proto_depIdxs = []int32{
 	40, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
@@ -3200,83 +3221,84 @@ var file_edriv1_workflows_proto_depIdxs = []int32{
 	42, // 4: edri.v1.WorkflowRun.status:type_name -> edri.v1.RunStatus
 	16, // 5: edri.v1.WorkflowRun.history:type_name -> edri.v1.RevisionRange
 	17, // 6: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
-	15, // 7: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
-	0,  // 8: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
-	41, // 9: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
-	14, // 10: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
-	42, // 11: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
-	20, // 12: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
-	21, // 13: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
-	26, // 14: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
-	27, // 15: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
-	28, // 16: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
-	29, // 17: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
-	25, // 18: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
-	43, // 19: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
-	44, // 20: edri.v1.Advancing.effects:type_name -> edri.v1.Op
-	31, // 21: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
-	35, // 22: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
-	36, // 23: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
-	37, // 24: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
-	38, // 25: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
-	39, // 26: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
-	32, // 27: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
-	26, // 28: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
-	16, // 29: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
-	33, // 30: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
-	34, // 31: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
-	45, // 32: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
-	34, // 33: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
-	46, // 34: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
-	33, // 35: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
-	34, // 36: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
-	40, // 37: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
-	1,  // 38: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
-	3,  // 39: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
-	47, // 40: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
-	7,  // 41: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
-	48, // 42: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
-	49, // 43: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
-	50, // 44: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
-	11, // 45: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
-	51, // 46: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
-	52, // 47: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
-	53, // 48: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
-	54, // 49: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
-	55, // 50: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
-	56, // 51: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
-	57, // 52: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
-	13, // 53: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
-	18, // 54: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
-	20, // 55: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
-	22, // 56: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
-	24, // 57: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
-	58, // 58: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
-	2,  // 59: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
-	4,  // 60: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
-	58, // 61: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
-	8,  // 62: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
-	59, // 63: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
-	60, // 64: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
-	10, // 65: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
-	12, // 66: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
-	60, // 67: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
-	60, // 68: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
-	60, // 69: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
-	60, // 70: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
-	9,  // 71: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
-	59, // 72: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
-	60, // 73: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
-	14, // 74: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
-	19, // 75: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
-	21, // 76: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
-	23, // 77: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
-	30, // 78: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
-	58, // [58:79] is the sub-list for method output_type
-	37, // [37:58] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	43, // 7: edri.v1.WorkflowRun.permits:type_name -> edri.v1.RunPermit
+	15, // 8: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
+	0,  // 9: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
+	41, // 10: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
+	14, // 11: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
+	42, // 12: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
+	20, // 13: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
+	21, // 14: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
+	26, // 15: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
+	27, // 16: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
+	28, // 17: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
+	29, // 18: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
+	25, // 19: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
+	44, // 20: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
+	45, // 21: edri.v1.Advancing.effects:type_name -> edri.v1.Op
+	31, // 22: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
+	35, // 23: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
+	36, // 24: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
+	37, // 25: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
+	38, // 26: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
+	39, // 27: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
+	32, // 28: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
+	26, // 29: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
+	16, // 30: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
+	33, // 31: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
+	34, // 32: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
+	46, // 33: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
+	34, // 34: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
+	47, // 35: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
+	33, // 36: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
+	34, // 37: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
+	40, // 38: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
+	1,  // 39: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
+	3,  // 40: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
+	48, // 41: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
+	7,  // 42: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
+	49, // 43: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
+	50, // 44: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
+	51, // 45: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
+	11, // 46: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
+	52, // 47: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
+	53, // 48: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
+	54, // 49: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
+	55, // 50: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
+	56, // 51: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
+	57, // 52: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
+	58, // 53: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
+	13, // 54: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
+	18, // 55: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
+	20, // 56: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
+	22, // 57: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
+	24, // 58: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
+	59, // 59: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
+	2,  // 60: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
+	4,  // 61: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
+	59, // 62: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
+	8,  // 63: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
+	60, // 64: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
+	61, // 65: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
+	10, // 66: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
+	12, // 67: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
+	61, // 68: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
+	61, // 69: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
+	61, // 70: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
+	61, // 71: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
+	9,  // 72: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
+	60, // 73: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
+	61, // 74: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
+	14, // 75: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
+	19, // 76: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
+	21, // 77: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
+	23, // 78: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
+	30, // 79: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
+	59, // [59:80] is the sub-list for method output_type
+	38, // [38:59] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflows_proto_init() }
@@ -3286,6 +3308,7 @@ func file_edriv1_workflows_proto_init() {
 	}
 	file_edriv1_workflow_proto_init()
 	file_edriv1_edri_proto_init()
+	file_edriv1_queues_proto_init()
 	file_edriv1_workflows_proto_msgTypes[13].OneofWrappers = []any{}
 	file_edriv1_workflows_proto_msgTypes[30].OneofWrappers = []any{
 		(*WorkItem_Assigned)(nil),

@@ -28,6 +28,7 @@ type lister func(ctx context.Context, c *client.Client, prefix string) []string
 var argumentListers = map[string]lister{
 	"bucket NAME":        bucketNames,
 	"links NAME":         linkNames,
+	"queues NAME":        queueNames,
 	"schedule NAME":      scheduleNames,
 	"streams STREAM":     streamNames,
 	"subscriptions NAME": subscriptionNames,
@@ -110,6 +111,16 @@ func linkNames(ctx context.Context, c *client.Client, prefix string) []string {
 	for _, l := range links {
 		if strings.HasPrefix(l.Name, prefix) {
 			names = append(names, l.Name)
+		}
+	}
+	return names
+}
+
+func queueNames(ctx context.Context, c *client.Client, prefix string) (names []string) {
+	queues, _ := c.Queues(ctx) // none after an error
+	for _, q := range queues {
+		if strings.HasPrefix(q.Name, prefix) {
+			names = append(names, q.Name)
 		}
 	}
 	return names

@@ -66,6 +66,18 @@ type runJSON struct {
 	Workers     *int             `json:"workers,omitempty"` // that have its code
 	Signals     []string         `json:"awaited_signals,omitempty"`
 	Failing     *failingJSON     `json:"failing,omitempty"`
+	Queued      bool             `json:"queued,omitempty"`
+	Permits     []permitJSON     `json:"permits,omitempty"`
+}
+
+type permitJSON struct {
+	Queue    string    `json:"queue"`
+	Key      string    `json:"key,omitempty"`
+	Priority int       `json:"priority"`
+	Seq      uint64    `json:"seq,omitempty"`
+	Since    time.Time `json:"since"`
+	Held     bool      `json:"held"`
+	Why      string    `json:"why,omitempty"`
 }
 
 type failingJSON struct {
@@ -88,7 +100,10 @@ func newRunJSON(r client.Run) runJSON {
 		Started: r.Started, Ended: timeOrNil(r.Ended), Advance: r.Advance, Events: r.Events, Attributes: r.Attributes,
 		Memo: r.Memo, Correlation: r.Correlation, Result: r.Result, Error: r.Err, Parent: r.Parent, Scheduled: timeOrNil(r.ScheduledFor), First: r.First,
 		Next: r.Next, Unread: r.Unread, Busy: r.Busy, Worker: r.Worker, Workers: r.Workers, Signals: r.Signals,
-		Failing: (*failingJSON)(r.Failing),
+		Failing: (*failingJSON)(r.Failing), Queued: r.Queued,
+	}
+	for _, p := range r.Permits {
+		j.Permits = append(j.Permits, permitJSON(p))
 	}
 	for _, o := range r.Open {
 		j.Open = append(j.Open, openJSON{Kind: o.Kind, Seq: o.Seq, Due: timeOrNil(o.Due), What: o.What})
@@ -100,6 +115,9 @@ func newRunJSON(r client.Run) runJSON {
 func statusText(r client.Run) string {
 	if r.Paused {
 		return "paused"
+	}
+	if r.Queued {
+		return "queued"
 	}
 	return string(r.Status)
 }

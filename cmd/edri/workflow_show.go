@@ -95,7 +95,7 @@ func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 	if t.MayRetry(r) {
 		fmt.Fprintf(&out, "\nnext  run only the failed steps again: edri workflow retry %s\n", shellWord(r.ID))
 	}
-	if len(r.Open) > 0 || len(r.Signals) > 0 || explain.WaitsForInput(r) {
+	if len(t.Waits(r)) > 0 || explain.WaitsForInput(r) {
 		out.WriteString("\nwaits for\n")
 		writeWaits(&out, r, t)
 	}
@@ -130,6 +130,11 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 		}
 	}
 	row("status", status)
+	for _, p := range r.Permits {
+		if p.Held && p.Seq == 0 {
+			row("permit", explain.Permit(p))
+		}
+	}
 	row("note", r.Note)
 	row("started", formatTime(r.Started))
 	if !r.Ended.IsZero() {

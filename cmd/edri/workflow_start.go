@@ -48,6 +48,7 @@ complete successfully.`,
 	flags.StringVar(&f.memo, "memo", "", "note to store with the run: JSON, @FILE, or - for standard input")
 	flags.StringVar(&f.start.Correlation, "correlation", "", "correlation id for all events of the run; default the run's id")
 	flags.StringVar(&f.signal, "signal", "", "signal to send with the start, as NAME or NAME=JSON; with --conflict use, an existing run gets it too")
+	flags.IntVar(&f.start.Priority, "priority", 0, "priority in queues, from 1, the highest, to 5; default 3")
 	flags.BoolVar(&f.wait, "wait", false, "wait for the run to end and print its result")
 	_ = cmd.RegisterFlagCompletionFunc("id", a.completeNames(runNames)) // the flag is there
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
@@ -91,6 +92,9 @@ func (f *startFlags) parse(a *app) (workflows.Start, error) {
 	case workflows.ConflictFail, workflows.ConflictUse, workflows.ConflictTerminate:
 	default:
 		return s, usagef("--conflict %q: must be one of fail, use, terminate", f.conflict)
+	}
+	if s.Priority < 0 || s.Priority > 5 {
+		return s, usagef("--priority %d: must be 1 to 5", s.Priority)
 	}
 	if f.input == "-" && f.memo == "-" {
 		return s, usagef("--input and --memo cannot both be standard input")

@@ -16,7 +16,7 @@ func Build(ctx context.Context, dir string) error {
 	if err != nil {
 		return fmt.Errorf("find the module's root: %w", err)
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-ldflags=-w", "-o", dir+string(filepath.Separator), "./cmd/edri", "./cmd/edri-server", "./integration/trial", "./sdk/conformance/conformer", "./examples/bank", "./examples/hello", "./examples/invoices", "./examples/orders", "./examples/shop")
+	cmd := exec.CommandContext(ctx, "go", "build", "-ldflags=-w", "-o", dir+string(filepath.Separator), "./cmd/edri", "./cmd/edri-server", "./integration/trial", "./sdk/conformance/conformer", "./examples/bank", "./examples/hello", "./examples/queues", "./examples/invoices", "./examples/orders", "./examples/shop")
 	cmd.Dir = string(root[:len(root)-1])
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -50,6 +50,7 @@ var runBy = map[blocks]string{
 	{"python.md", "python"}:             "TestSDK",
 	{"python.md", "sh"}:                 "TestSDK",
 	{"python.md", "text"}:               "TestSDK",
+	{"queues.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
 	{"reference.md", "sh"}:              "TestCommandsOfTheOperationsGuideRun",
 	{"schedules.md", "sh"}:              "TestCommandsOfTheUsersPagesRun",
 	{"security.md", "sh"}:               "TestCommandsOfTheSecurityPageRun",

@@ -31,7 +31,7 @@ func ServedVersion(list []client.WorkflowVersions) uint32 {
 // WaitsForInput reports whether a run is at rest until someone sends it something: that its code
 // waits for a signal is no record, but all else that would wake it is open.
 func WaitsForInput(r client.Run) bool {
-	if r.Status != workflows.Running || r.Paused || r.Busy || r.Unread > 0 {
+	if r.Status != workflows.Running || r.Paused || r.Busy || r.Unread > 0 || slices.ContainsFunc(r.Permits, func(p workflows.Permit) bool { return !p.Held }) {
 		return false
 	}
 	return !slices.ContainsFunc(r.Open, func(o client.OpenItem) bool { return o.Kind != "timeout" })
@@ -63,6 +63,11 @@ func (t *Timeline) Waits(r client.Run) []Wait {
 			w.What = t.Items[i].wanted(o.What)
 		}
 		waits = append(waits, w)
+	}
+	for _, p := range r.Permits {
+		if !p.Held {
+			waits = append(waits, Wait{Kind: "permit", Seq: p.Seq, What: Permit(p)})
+		}
 	}
 	for _, name := range r.Signals {
 		waits = append(waits, Wait{Kind: "signal", What: name})

@@ -74,6 +74,26 @@ func (t *Timeline) add(e *event.Recorded) {
 		t.Items[t.bySeq[d.Seq]].revision = e.Revision
 	case workflows.KindStepResolved:
 		t.resolve(&d, at, e.Revision)
+	case workflows.KindPermitAsked:
+		item := t.ask("step", d.Name, &d, at)
+		item.Tries, item.State, item.once = d.Attempt, "waits in queue "+d.Queue, false
+	case workflows.KindPermitGranted, workflows.KindPermitDropped:
+		if i, ok := t.bySeq[d.Seq]; ok && t.Items[i].End.IsZero() {
+			t.Items[i].State = ""
+			if kind == workflows.KindPermitDropped {
+				t.finish(i, at, "left its queue")
+			}
+		}
+	case workflows.KindPermitRefused:
+		if i, ok := t.bySeq[d.Seq]; ok {
+			t.finish(i, at, failedState(d.Error, "failed"))
+		}
+	case workflows.KindRunStarted:
+		t.ask("start", d.Type+" "+d.ID, &d, at).Child = d.ID
+	case workflows.KindSignalSent:
+		t.ask("send", d.Name+" to "+d.ID, &d, at).Child = d.ID
+	case workflows.KindEventDelayed:
+		t.ask("emit", d.Type+" at "+d.At, &d, at)
 	case workflows.KindTimerSet:
 		t.ask("timer", recordedDuration(d.For), &d, at)
 	case workflows.KindRequestSent:
@@ -129,6 +149,8 @@ var asked = map[string]bool{
 	workflows.KindTimerSet: true, workflows.KindTimerCanceled: true, workflows.KindRequestSent: true,
 	workflows.KindRequestDropped: true, workflows.KindEventAwaited: true, workflows.KindEventDropped: true,
 	workflows.KindChildStarted: true, workflows.KindChildCanceled: true, workflows.KindUpdateCompleted: true,
+	workflows.KindPermitAsked: true, workflows.KindPermitDropped: true,
+	workflows.KindRunStarted: true, workflows.KindSignalSent: true, workflows.KindEventDelayed: true,
 }
 
 // endStates are the kinds that end an item that the code asked for, with its state
@@ -138,6 +160,7 @@ var endStates = map[string]string{
 	workflows.KindResponse: "answered", workflows.KindRequestExpired: "expired", workflows.KindRequestDropped: "dropped",
 	workflows.KindEvent: "received", workflows.KindEventDropped: "dropped",
 	workflows.KindChildCompleted: "completed", workflows.KindChildFailed: "failed", workflows.KindChildCanceled: "asked to end",
+	workflows.KindSendCompleted: "committed", workflows.KindSendFailed: "failed",
 }
 
 // moments are the kinds that have no duration.

@@ -65,6 +65,8 @@ type told struct {
 	Kind    string           `json:"kind"`
 	Error   *workflows.Error `json:"error"`
 	Version int              `json:"version"`
+	Queue   string           `json:"queue"`
+	At      string           `json:"at"`
 
 	Input    json.RawMessage `json:"input"`
 	Result   json.RawMessage `json:"result"`

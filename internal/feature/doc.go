@@ -149,4 +149,8 @@ const (
 	RetryNow = 4
 	// Tunnels adds the operations on tunnels.
 	Tunnels = 4
+	// Queues adds the operations on queues, the queues of workflows and steps, and priorities.
+	Queues = 4
+	// RunsSend lets the code of a run start and signal other runs, and have an event appended later.
+	RunsSend = 4
 )

@@ -43,6 +43,7 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Router.Tell(s.Workflows)
 	s.Schedules.Runs = s.Workflows
 	s.Workflows.Tell(s.Schedules)
+	s.Workflows.Delay(s.Schedules)
 	return s
 }
 

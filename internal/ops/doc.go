@@ -98,6 +98,11 @@ const (
 	CompleteStep       = 78
 	RetryStep          = 37
 
+	// Package workflows/engine, for queues.
+	SetQueue    = 47
+	PauseQueue  = 48
+	DeleteQueue = 49
+
 	// Package registry. The cluster's own.
 	ApplyTypes = 80
 

@@ -23,11 +23,15 @@ const (
 	// (workflows.ResetRecord.Failures) or a step's result that the person gave
 	// (workflows.StepResolved). The code is still called by the run's own rules.
 	Repaired = 3
+
+	// Permits replays a history with permits of steps, or with things that the code has sent to other runs
+	// or delayed. The code is still called by the run's own rules.
+	Permits = 4
 )
 
 const (
 	// Current are the rules that a worker chooses for a new run, and the newest that a run can have.
 	Current = AllInputs
 	// Newest are the newest rules that this version's workers know.
-	Newest = Repaired
+	Newest = Permits
 )

@@ -32,6 +32,8 @@ type Cluster struct {
 	generation    uint64
 	keys          map[[2]string]managers.Key // by bucket and key
 	keyChanges    event.Position
+	runs          []managers.RunChange
+	delayed       []managers.Append
 	// changed is closed, and replaced, whenever a member may find something new.
 	changed chan struct{}
 }

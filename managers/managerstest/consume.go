@@ -206,12 +206,19 @@ func (m *member) settle(s *subscription, p *pending, held *lease, settlement man
 // ackLocked commits the effects of a delivery. That a response came too late is no
 // failure.
 func (c *Cluster) ackLocked(p *pending, effects managers.Effects) error {
-	appends := effects.Appends
+	var appends, delayed []managers.Append
+	for _, a := range effects.Appends {
+		if a.At.IsZero() {
+			appends = append(appends, a)
+		} else {
+			delayed = append(delayed, a)
+		}
+	}
 	waiter, open := c.requests[p.position]
 	answers := open && effects.Response != nil
 	if answers {
 		response := managers.Append{Expected: event.ExpectAny, Event: *effects.Response}
-		appends = append(slices.Clone(appends), response)
+		appends = append(appends, response)
 	}
 	if err := c.checkKeysLocked(effects.Keys); err != nil {
 		return err
@@ -220,9 +227,24 @@ func (c *Cluster) ackLocked(p *pending, effects managers.Effects) error {
 		return err
 	}
 	c.changeKeysLocked(effects.Keys)
+	c.runs, c.delayed = append(c.runs, effects.Runs...), append(c.delayed, delayed...)
 	if answers {
 		delete(c.requests, p.position)
 		waiter <- *effects.Response // has room for the one
 	}
 	return nil
+}
+
+// Runs returns the starts and signals that handlers have committed. This cluster has no workflows, and only lists them.
+func (c *Cluster) Runs() []managers.RunChange {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.runs)
+}
+
+// Delayed returns the delayed events that handlers have committed. This cluster only lists them.
+func (c *Cluster) Delayed() []managers.Append {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.delayed)
 }

@@ -92,6 +92,11 @@ func (w *work) advanceBy(r *run, o *record) error {
 	if err := w.noteStep(r, o); err != nil {
 		return err
 	}
+	if kind := string(o.kind); r.marked(markNewKinds) && (kind == workflows.KindStepCompleted || kind == workflows.KindStepFailed) {
+		if err := w.dropPermit(r, numberOf(o.data, "seq")); err != nil {
+			return err
+		}
+	}
 	return w.do(r, o)
 }
 
@@ -109,6 +114,9 @@ func (w *work) consume(r *run, o *record) error {
 		return nil
 	}
 	w.remove(r, key, &e)
+	if len(o.reject) > 0 && string(e.kind) == workflows.KindPermitGranted {
+		return w.rejectGrant(r, &e)
+	}
 	if len(o.reject) > 0 {
 		id, ok := updateID(&e)
 		if !ok {
@@ -139,6 +147,12 @@ func (w *work) do(r *run, o *record) error {
 		return w.dropRequest(r, o.seq)
 	case doDropEvent:
 		return w.dropAwait(r, o.seq)
+	case doDropPermit:
+		return w.dropPermit(r, o.seq)
+	case doAskPermit:
+		return command(w, r, o, decodeAskPermit, (*work).askPermit)
+	case doSend:
+		return command(w, r, o, decodeSending, (*work).send)
 	case doSetAttributes:
 		return w.changeAttributes(r, o.command)
 	case doSetTimer:

@@ -165,7 +165,7 @@ func checkStart(o startOp) error {
 	err := first(
 		checkID(o.id), checkType(o.typ), checkJSON("input", o.input), checkJSON("memo", o.memo),
 		checkAttributes(o.attributes), checkDuration("delay", o.delay), checkDuration("timeout", o.timeout),
-		event.CheckText("correlation", o.correlation, event.MaxNameBytes),
+		event.CheckText("correlation", o.correlation, event.MaxNameBytes), checkPriority(o.priority),
 	)
 	if err == nil && o.signal != nil {
 		err = checkSignal(o.signal)
@@ -235,6 +235,14 @@ func checkDefinition(d definition) error {
 			return invalid("attributes: %s is declared twice", a.name)
 		}
 		names[string(a.name)] = true
+	}
+	switch {
+	case len(d.keyAttribute) > 0 && (len(d.queue.name) == 0 || !names[string(d.keyAttribute)]):
+		return invalid("key_attribute: %q needs a queue, and must be among the attributes", d.keyAttribute)
+	case len(d.queue.name) > 0:
+		if err := checkQueue(d.queue); err != nil {
+			return err
+		}
 	}
 	return first(checkType(d.name), checkNote("description", d.description))
 }

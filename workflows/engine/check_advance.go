@@ -16,6 +16,8 @@ var kinds = map[string]doing{
 	workflows.KindEventAwaited: doAwaitEvent, workflows.KindEventDropped: doDropEvent,
 	workflows.KindChildStarted: doStartChild, workflows.KindChildCanceled: doCancelChild,
 	workflows.KindUpdateCompleted: doFinishUpdate, workflows.KindVersionMarked: doNothing, workflows.KindCalled: doNothing,
+	workflows.KindPermitAsked: doAskPermit, workflows.KindPermitDropped: doDropPermit,
+	workflows.KindRunStarted: doSend, workflows.KindSignalSent: doSend, workflows.KindEventDelayed: doSend,
 	workflows.KindAttributesSet: doSetAttributes,
 	workflows.KindCompleted:     doEnd, workflows.KindFailed: doEnd, workflows.KindCanceled: doEnd, workflows.KindContinued: doEnd,
 }
@@ -81,7 +83,7 @@ func (m *Machine) checkRecord(r *record) error {
 
 func (m *Machine) checkCommand(r *record) error {
 	switch r.do {
-	case doCancelTimer, doDropRequest, doDropEvent:
+	case doCancelTimer, doDropRequest, doDropEvent, doDropPermit:
 		if r.seq == 0 {
 			return invalid("sequence numbers begin at 1")
 		}
@@ -104,6 +106,10 @@ func (m *Machine) checkCommand(r *record) error {
 		return check(r.command, decodeFinishUpdate, func(c finishUpdate) error {
 			return first(event.CheckName("id", c.id), checkJSON("result", c.result), checkJSON("error", c.failure))
 		})
+	case doAskPermit:
+		return check(r.command, decodeAskPermit, checkAskPermit)
+	case doSend:
+		return check(r.command, decodeSending, func(c sending) error { return m.checkSending(r.kind, c) })
 	case doSetAttributes:
 		return checkAttributes(r.command)
 	case doEnd:

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
@@ -35,6 +36,10 @@ func (w *work) startChild(r *run, c startChild) error {
 			typ = workflows.ErrorExists
 		case event.CodeNotFound:
 			typ = workflows.ErrorNotFound
+		case event.CodeQuotaExceeded:
+			if w.tx.Feature() >= feature.Queues {
+				typ = workflows.ErrorQuota
+			}
 		}
 		w.childEnded(r, c.seq, statusFailed, outcome{failure: failure(typ, refused.Message)})
 		return nil

@@ -91,6 +91,8 @@ func (w *work) complete(o completeOp) ([]byte, error) {
 	}
 	end := uint64(r.history[len(r.history)-1].To)
 	switch {
+	case w.idle(r) && r.queued():
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s waits for its permit, and has no step yet", r.name())
 	case w.idle(r):
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s waits for its delay, and has no step yet", r.name())
 	case o.through != 0 && o.through != end:

@@ -34,8 +34,11 @@ type definition struct {
 	attributes     []attribute
 	retentionAge   int64
 	retentionCount uint64
+	queue          queueOp // without a name: none
+	keyAttribute   []byte
 
-	wire []byte
+	queueField []byte // the message of queue; nil: it is absent
+	wire       []byte
 }
 
 type attribute struct {
@@ -64,6 +67,11 @@ func decodeDefinition(b []byte) (definition, error) {
 			f.SetInt64(&d.retentionAge)
 		case 6:
 			f.SetUint64(&d.retentionCount)
+		case 7:
+			d.queue.declare(&f)
+			d.queueField = append([]byte{}, f.Bytes...)
+		case 8:
+			f.SetBytes(&d.keyAttribute)
 		default:
 			f.Unknown()
 		}
@@ -111,6 +119,16 @@ func (w *work) define(d definition) ([]byte, error) {
 	if found && have.version > d.version {
 		return nil, event.Errorf(event.CodeExists, "workflow %s has version %d; %d is older", d.name, have.version, d.version)
 	}
+	var kept []byte
+	switch {
+	case len(d.queue.name) > 0:
+		if _, err := w.declared(&d.queue); err != nil {
+			return nil, err
+		}
+	case d.queueField == nil && len(have.queue.name) > 0: // the worker may be older than queues
+		kept = have.queue.name
+		d.wire = wire.AppendBytes(wire.AppendMessage(clone(d.wire), 7, have.queueField), 8, have.keyAttribute)
+	}
 	w.tx.Put(nameKey(kindDefinition, d.name), append([]byte{rowVersion}, d.wire...))
 	n, err := w.newRuns(d.name)
 	if err != nil {
@@ -121,7 +139,7 @@ func (w *work) define(d definition) ([]byte, error) {
 		w.putNewRuns(&d, n)
 	}
 	w.tx.Note(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
-	return defined(d.version), nil
+	return defined(d.version, kept), nil
 }
 
 // definition reads the definition of a workflow.

@@ -9,8 +9,11 @@ import (
 // A run that waits for its delay has done nothing yet. So nothing has to be cleaned up where it
 // is canceled: it ends without its code.
 
-// idle reports whether a run waits for its delay, and ends at once where it is canceled.
+// idle reports whether a run waits for its delay or its permit, and ends at once where it is canceled.
 func (w *work) idle(r *run) bool {
+	if r.queued() {
+		return r.unbegun() // else it was reset, and its code has something to clean up
+	}
 	return r.is(flagDelayed) && w.tx.Feature() >= feature.CancelDelayedRuns
 }
 
@@ -25,9 +28,9 @@ func (w *work) cancelIdle(r *run, reason []byte) error {
 	return w.end(r, endRun{status: statusCanceled, outcome: outcome{failure: why}})
 }
 
-// delayOf returns the time at which an idle run begins, 0 for another.
+// delayOf returns the time at which a run that waits for its delay begins, 0 for another.
 func (w *work) delayOf(r *run) (due int64, err error) {
-	if !w.idle(r) {
+	if !w.idle(r) || r.queued() {
 		return 0, nil
 	}
 	row, err := w.tx.Get(pairKey(kindTimer, r.number, 0))

@@ -34,7 +34,7 @@
 //     those of a run that is to come, or are removed by a timer.
 //   - A run has a row 'b' if and only if it needs a worker: its code is to be called, has
 //     steps under way, or something has come for it.
-//   - r.open is the number of its rows 't', 'q', 'v' and 'c' of a sequence number above 0,
+//   - r.open is the number of its rows 't', 'q', 'v', 'c' and 'P' of a sequence number above 0,
 //     r.updates that of its rows 'u', and r.answers the bytes of their answers.
 //
 // # Rows
@@ -68,6 +68,7 @@
 //	'x' field 0 value BE8 number       index, see attributes.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended
 //	'y' type                           BE8 number of these
+//	'Q', 'K', 'A', 'O', 'T', 'B', 'R', 'P'  queues and their permits, see queue_row.go
 //
 // # JSON
 //
@@ -83,6 +84,12 @@
 // the worker's own result is refused (strict.go). Only workers that know rules 3 replay either, and
 // get the run (markRepaired). One that has the run already and does not know them loses it
 // (lead_repaired.go).
+//
+// # Queues
+//
+// Apply decides which run or step gets a permit (queue_grant.go), in the commit that asks for it or frees it.
+// After every operation, no grant has exceeded a limit, each claim belongs to a run that is under way, and a
+// waiter that may have a free permit has it or a timer is due.
 //
 // # The leader
 //

@@ -71,6 +71,9 @@ func (w *work) end(r *run, c endRun) error {
 	}
 	if next == nil && !c.reset {
 		w.endChain(r)
+		if err := w.releaseChain(r); err != nil {
+			return err
+		}
 	}
 	w.tx.Note(noteEnd{number: r.number, next: r.next})
 	if err := w.keepEnded(r); err != nil || next == nil || !next.is(flagCanceling) || !w.idle(next) {
@@ -176,7 +179,7 @@ func (w *work) clear(r *run, continues bool) (moved []entry, err error) {
 	for _, of := range [...]struct {
 		kind byte
 		end  func(r *run, seq uint64) error
-	}{{kindTimer, w.cancelStepTimer}, {kindRequest, w.dropRequest}, {kindAwait, w.dropAwait}} {
+	}{{kindTimer, w.cancelStepTimer}, {kindRequest, w.dropRequest}, {kindAwait, w.dropAwait}, {kindStepClaim, w.dropPermit}} {
 		lo, hi := pairsOf(of.kind, r.number)
 		keys, err := w.keysIn(lo, hi, maxOpen+1)
 		if err != nil {

@@ -75,6 +75,7 @@ func openPlant(t failer, dir string, clock func() int64) *plant {
 	schedules := cron.NewMachine(table, requests, nil)
 	schedules.Runs = p.engine
 	p.engine.Tell(schedules)
+	p.engine.Delay(schedules)
 	mux, err := core.NewMux(table, requests, schedules, p.engine, coretest.Machine(rowWriter{}))
 	if err != nil {
 		t.Fatalf("mux: %v", err)

@@ -212,6 +212,9 @@ func (w *work) lose(list []lost) ([]byte, error) {
 		}
 		if r != nil && r.status == statusRunning && r.advance == l.advance && r.is(flagBusy) {
 			w.deliver(r, workflows.KindWorkerLost, noteData(nil, nil))
+			if err := w.losePermits(r); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return nil, nil
@@ -243,6 +246,11 @@ func (w *work) setPaused(r *run, kind string, paused bool, reason, details []byt
 	r.set(flagBlocked, false)
 	if err := w.setNote(r, reason); err != nil {
 		return err
+	}
+	if !paused {
+		if err := w.resumeClaims(r); err != nil {
+			return err
+		}
 	}
 	return w.record(r, kind, w.now(), noteData(reason, details))
 }

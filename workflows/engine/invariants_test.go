@@ -40,6 +40,7 @@ func invariants(t failer, v *core.View) {
 	c.pairs()
 	c.carries()
 	c.waits()
+	c.queues()
 	c.pins()
 	c.tableOfTimers()
 	for key := range c.rows {
@@ -62,7 +63,7 @@ func (c *census) read() {
 	}
 	it.Close()
 	for key := range c.rows {
-		if len(key) > 9 && strings.IndexByte("tqvcuF", key[0]) >= 0 {
+		if len(key) > 9 && strings.IndexByte("tqvcuFP", key[0]) >= 0 {
 			c.byRun[key[:9]] = append(c.byRun[key[:9]], key)
 		}
 	}
@@ -211,7 +212,7 @@ func (c *census) inbox(r *run) {
 func (c *census) opened(r *run, ended bool) {
 	c.Helper()
 	var open uint64
-	for _, kind := range []byte{kindTimer, kindRequest, kindAwait, kindChild} {
+	for _, kind := range []byte{kindTimer, kindRequest, kindAwait, kindChild, kindStepClaim} {
 		for _, key := range c.of(kind, r.number) {
 			if second([]byte(key)) == 0 {
 				continue
@@ -229,7 +230,7 @@ func (c *census) opened(r *run, ended bool) {
 	if own != nil {
 		c.need(pairKey(kindTimer, r.number, 0))
 	}
-	if (ended || r.is(flagDelayed)) && own == nil {
+	if (ended || r.is(flagDelayed) && !r.queued()) && own == nil {
 		c.Errorf("%s: has no timer of its own", r.name())
 	}
 }
@@ -462,7 +463,7 @@ func (c *census) tableOfTimers() {
 		}
 	}
 	for timer, payload := range c.timers {
-		if payload[0] != timerClose && payload[0] != timerMatch && payload[0] != timerVoid && !of[timer] {
+		if bytes.IndexByte([]byte{timerClose, timerMatch, timerVoid, timerQueue, timerKey, timerDropKeys}, payload[0]) < 0 && !of[timer] {
 			c.Errorf("a timer is left over: %q", payload)
 		}
 	}

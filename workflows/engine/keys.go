@@ -33,6 +33,14 @@ const (
 	kindIndex      = 'x'
 	kindEnded      = 'z'
 	kindEndedCount = 'y'
+	kindQueue      = 'Q'
+	kindQueueKey   = 'K'
+	kindLine       = 'A'
+	kindOldest     = 'O'
+	kindTurn       = 'T'
+	kindBusy       = 'B'
+	kindRunClaim   = 'R'
+	kindStepClaim  = 'P'
 )
 
 func nameKey(kind byte, name []byte) []byte { return append([]byte{kind}, name...) }

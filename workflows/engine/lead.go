@@ -245,7 +245,7 @@ func (d *dispatcher) changed(n noteRun) {
 		t.update(n)
 	}
 	switch {
-	case t.holder != nil && t.rules == replayrules.Repaired && t.holder.rules < replayrules.Repaired:
+	case t.holder != nil && t.rules >= replayrules.Repaired && t.holder.rules < t.rules:
 		d.takeAway(t)
 	case t.holder != nil && t.last > t.sent && !t.paused:
 		d.fed = append(d.fed, t)

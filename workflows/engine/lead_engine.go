@@ -108,6 +108,7 @@ func (l *Leader) End() {
 	l.engine.stepTimer.Store(nil)
 	l.close()
 	l.node.ClearAlarms(troubleAlarm, nil) // the next leader looks for itself
+	l.node.ClearAlarms(queueAlarm, nil)
 }
 
 // lead makes a dispatcher, which from now on is told of applied commands.

@@ -13,7 +13,7 @@ import (
 
 // replays reports whether a worker knows all that may be in the history of a run.
 func (s *Session) replays(r *run) bool {
-	return !r.marked(markRepaired) || s.rules >= replayrules.Repaired
+	return r.needs() < replayrules.Repaired || s.rules >= r.needs()
 }
 
 // takeAway takes a run from a worker that cannot go on with it.

@@ -135,6 +135,9 @@ func (d *dispatcher) judge(now int64) error {
 	if !d.troubles.judging.begin(now) {
 		return nil
 	}
+	if err := d.judgeQueues(now); err != nil {
+		return err
+	}
 	found := map[string]*trouble{}
 	add := func(subject string, number uint64, tell func(t *trouble, run string) string) {
 		t := found[subject]

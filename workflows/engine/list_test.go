@@ -29,14 +29,14 @@ type known struct {
 	customer2        string
 }
 
-// claim is a filter and its meaning.
-type claim struct {
+// assertion is a filter and its meaning.
+type assertion struct {
 	text  string
 	holds func(*known) bool
 }
 
-func compareClaim[T cmp.Ordered](field, op, shown string, want T, get func(*known) (T, bool)) claim {
-	return claim{field + " " + op + " " + shown, func(k *known) bool {
+func compareClaim[T cmp.Ordered](field, op, shown string, want T, get func(*known) (T, bool)) assertion {
+	return assertion{field + " " + op + " " + shown, func(k *known) bool {
 		have, ok := get(k)
 		switch {
 		case op == "!=":
@@ -63,7 +63,7 @@ func timeAt(minutes int) int64 { return start2026 + int64(minutes)*int64(time.Mi
 func shownTime(at int64) string { return `"` + time.Unix(0, at).UTC().Format(time.RFC3339) + `"` }
 
 // drawClaim draws a filter.
-func drawClaim(t *rapid.T, depth int) claim {
+func drawClaim(t *rapid.T, depth int) assertion {
 	kinds := 12
 	if depth > 3 {
 		kinds = 9
@@ -94,7 +94,7 @@ func drawClaim(t *rapid.T, depth int) claim {
 	case 7:
 		prefix := rapid.SampledFrom([]string{"", "a", "ab"}).Draw(t, "prefix")
 		field := rapid.SampledFrom([]string{"name", "customer", "id"}).Draw(t, "field")
-		return claim{field + ` prefix "` + prefix + `"`, func(k *known) bool {
+		return assertion{field + ` prefix "` + prefix + `"`, func(k *known) bool {
 			switch field {
 			case "id":
 				return strings.HasPrefix(k.id, prefix)
@@ -105,7 +105,7 @@ func drawClaim(t *rapid.T, depth int) claim {
 			return ok && strings.HasPrefix(s, prefix)
 		}}
 	case 8:
-		return []claim{
+		return []assertion{
 			{"paused = true", func(k *known) bool { return k.paused }},
 			{`status = "paused"`, func(k *known) bool { return k.paused }},
 			{`status in ("paused", "RUNNING")`, func(k *known) bool { return k.status == "running" }},
@@ -122,13 +122,13 @@ func drawClaim(t *rapid.T, depth int) claim {
 		}[rapid.IntRange(0, 12).Draw(t, "fixed")]
 	case 9:
 		a := drawClaim(t, depth+1)
-		return claim{"not (" + a.text + ")", func(k *known) bool { return !a.holds(k) }}
+		return assertion{"not (" + a.text + ")", func(k *known) bool { return !a.holds(k) }}
 	case 10:
 		a, b := drawClaim(t, depth+1), drawClaim(t, depth+1)
-		return claim{"(" + a.text + ") and (" + b.text + ")", func(k *known) bool { return a.holds(k) && b.holds(k) }}
+		return assertion{"(" + a.text + ") and (" + b.text + ")", func(k *known) bool { return a.holds(k) && b.holds(k) }}
 	}
 	a, b := drawClaim(t, depth+1), drawClaim(t, depth+1)
-	return claim{"(" + a.text + " or (" + b.text + "))", func(k *known) bool { return a.holds(k) || b.holds(k) }}
+	return assertion{"(" + a.text + " or (" + b.text + "))", func(k *known) bool { return a.holds(k) || b.holds(k) }}
 }
 
 // listedPlant makes runs of all kinds.

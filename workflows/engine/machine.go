@@ -27,8 +27,9 @@ type Machine struct {
 	work *work
 	// Limits are those that Check applies to events, by default event.DefaultLimits. They are
 	// set before the node is opened.
-	Limits event.Limits
-	enders []Ender
+	Limits  event.Limits
+	enders  []Ender
+	delayer core.StateMachine
 
 	// For people; nothing depends on them: advances that were executed, and attempts at steps
 	// that these say have failed.
@@ -64,6 +65,9 @@ func (m *Machine) within(tx *core.Tx, f func(*work) error) error {
 		return err
 	}
 	w := m.work
+	if err := w.dispense(); err != nil {
+		return err
+	}
 	w.put()
 	m.work = nil // who is told may begin another
 	for _, chain := range w.ended {
@@ -80,9 +84,10 @@ func (m *Machine) within(tx *core.Tx, f func(*work) error) error {
 // work is one operation, timer or reaction in execution. It has each run once, however
 // many of its parts change it, and writes their rows at its end.
 type work struct {
-	m    *Machine
-	tx   *core.Tx
-	runs []*run // in the order in which they were read
+	m      *Machine
+	tx     *core.Tx
+	runs   []*run // in the order in which they were read
+	queues []*permitQueue
 	// ended are chains of runs that have, by the numbers of their first.
 	ended []uint64
 }
@@ -193,18 +198,24 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 
 // The payload of a timer begins with its kind.
 const (
-	timerStep    = 't' // BE8 number, BE8 seq: a timer of the run's code
-	timerDelay   = 'd' // BE8 number, BE8 0: the run begins
-	timerTimeout = 'o' // BE8 number, BE8 0: the run's time is over
-	timerClose   = 'c' // BE8 number, BE8 0: children of a run that has ended
-	timerForget  = 'f' // BE8 number, BE8 0: a run that has ended is forgotten
-	timerMatch   = 'w' // see match.go
-	timerVoid    = 'v' // BE8 number, BE8 0: the inbox of a run that never came
+	timerStep     = 't' // BE8 number, BE8 seq: a timer of the run's code
+	timerDelay    = 'd' // BE8 number, BE8 0: the run begins
+	timerTimeout  = 'o' // BE8 number, BE8 0: the run's time is over
+	timerClose    = 'c' // BE8 number, BE8 0: children of a run that has ended
+	timerForget   = 'f' // BE8 number, BE8 0: a run that has ended is forgotten
+	timerMatch    = 'w' // see match.go
+	timerVoid     = 'v' // BE8 number, BE8 0: the inbox of a run that never came
+	timerQueue    = 'Q' // texts: queue, nothing: it may grant again
+	timerKey      = 'K' // texts: queue, key: the key's rate allows a permit
+	timerDropKeys = 'D' // BE8 id, BE8 0: the keys of a queue that was deleted
 )
 
 func (w *work) fire(kind byte, payload []byte) error {
-	if kind == timerMatch {
+	switch kind {
+	case timerMatch:
 		return w.matchOn(payload)
+	case timerQueue, timerKey:
+		return w.woken(kind, payload)
 	}
 	number, seq, err := parsePair(payload, "payload of a timer")
 	if err != nil {
@@ -227,6 +238,8 @@ func (w *work) fire(kind byte, payload []byte) error {
 		return w.expire(r)
 	case timerVoid:
 		return w.removeVoid(number)
+	case timerDropKeys:
+		return w.dropKeys(number)
 	}
 	return fmt.Errorf("%w: timer of a workflow of kind %q", core.ErrUndecodable, kind)
 }

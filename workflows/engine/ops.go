@@ -24,6 +24,7 @@ type startOp struct {
 	delay, timeout          int64
 	correlation             []byte
 	signal                  *signal
+	priority                uint32
 }
 
 // signal is an edri.v1.RunSignal.
@@ -106,6 +107,8 @@ func decodeStart(b []byte) (startOp, error) {
 				f.Fail(err)
 				o.signal = &decoded
 			}
+		case 13:
+			f.SetUint32(&o.priority)
 		default:
 			f.Unknown()
 		}

@@ -53,6 +53,9 @@ const (
 	doFinishUpdate  doing = 18
 	doSetAttributes doing = 19
 	doEnd           doing = 20
+	doAskPermit     doing = 21
+	doDropPermit    doing = 22
+	doSend          doing = 23
 )
 
 func decodeAdvance(b []byte) (advanceOp, error) {
@@ -147,9 +150,9 @@ func decodeDo(f *wire.Fields, r *record) {
 		return
 	}
 	switch r.do = doing(f.Number); r.do {
-	case doCancelTimer, doDropRequest, doDropEvent:
+	case doCancelTimer, doDropRequest, doDropEvent, doDropPermit:
 		f.SetUint64(&r.seq)
-	case doSetTimer, doSendRequest, doAwaitEvent, doStartChild, doCancelChild, doFinishUpdate, doSetAttributes, doEnd:
+	case doSetTimer, doSendRequest, doAwaitEvent, doStartChild, doCancelChild, doFinishUpdate, doSetAttributes, doEnd, doAskPermit, doSend:
 		f.SetBytes(&r.command)
 	default:
 		f.Unknown()

@@ -60,6 +60,13 @@ func (w *work) reset(o resetOp) ([]byte, error) {
 	if o.repairs() {
 		next.marks |= markRepaired
 	}
+	d, _, err := w.definition(r.typ)
+	if err != nil {
+		return nil, err
+	}
+	if len(d.queue.name) > 0 && r.status != statusRunning {
+		next.marks |= markQueued
+	}
 	next.first = next.number
 	if r.status == statusRunning {
 		next.first = r.first

@@ -4,8 +4,8 @@ import "github.com/edri-io/edri/internal/wire"
 
 // The results of operations, fields of edri.v1.OpResult.
 
-func defined(version uint32) []byte {
-	return wire.AppendMessage(nil, 40, wire.AppendUint(nil, 1, uint64(version)))
+func defined(version uint32, keptQueue []byte) []byte {
+	return wire.AppendMessage(nil, 40, wire.AppendBytes(wire.AppendUint(nil, 1, uint64(version)), 2, keptQueue))
 }
 
 func started(number uint64, byThis bool) []byte {

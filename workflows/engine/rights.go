@@ -109,9 +109,9 @@ func RightTo(verb core.Verb, workflow, id string, number uint64) core.Right {
 
 func controls(v *core.View, o noteOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }
 
-// advances returns the rights of a worker: to work on the run, and to do what its code asks for.
+// rightsToAdvance returns the rights of a worker: to work on the run, and to do what its code asks for.
 // It must be allowed to read all streams of which the code awaits events.
-func advances(v *core.View, o advanceOp) ([]core.Right, error) {
+func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, error) {
 	// The events are known, and checked, where the run is not.
 	rights, err := onRun(core.Work, v, o.target)
 	for i := range o.records {
@@ -124,6 +124,17 @@ func advances(v *core.View, o advanceOp) ([]core.Right, error) {
 			if c, err := decodeAwaitEvent(r.command); err == nil {
 				rights = append(rights, core.Selects("", string(c.prefix), strings.HasPrefix(string(c.typ), event.OwnTypePrefix)))
 			}
+		case doAskPermit:
+			if c, err := decodeAskPermit(r.command); err == nil {
+				rights = append(rights, onQueue(core.Use, c.queue.name)...)
+			}
+		case doSend:
+			if c, err := decodeSending(r.command); err == nil {
+				more, err := m.rightsToSend(v, &c)
+				if rights = append(rights, more...); err != nil {
+					return rights, err
+				}
+			}
 		case doStartChild:
 			if c, err := decodeStartChild(r.command); err == nil {
 				more, err := starts(v, &c.start, true)
@@ -134,4 +145,12 @@ func advances(v *core.View, o advanceOp) ([]core.Right, error) {
 		}
 	}
 	return rights, err
+}
+
+// defines returns the rights of a definition.
+func defines(d definition) []core.Right {
+	if len(d.queue.name) == 0 {
+		return on(core.Define, d.name)
+	}
+	return append(on(core.Define, d.name), onQueue(core.Use, d.queue.name)...)
 }

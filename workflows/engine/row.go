@@ -16,7 +16,8 @@ import (
 // that were not received were not. awaitingVersion is that of a run whose code waits for
 // signals, from feature level 2 on, and markedVersion that of a run with marks, from there on
 // too. rootedVersion is that of a child's details, and
-// scheduledVersion that of a run that a schedule started, from feature level 2 on.
+// scheduledVersion that of a run that a schedule started, from feature level 2 on. rankedVersion is that of
+// the details of a run with a priority.
 const (
 	rowVersion       = 1
 	runVersion       = 3
@@ -24,6 +25,7 @@ const (
 	markedVersion    = 5
 	rootedVersion    = 2
 	scheduledVersion = 3
+	rankedVersion    = 4
 )
 
 var errRow = fmt.Errorf("%w: row of a workflow", store.ErrCorrupt)
@@ -71,22 +73,24 @@ const (
 	markRules2               // the worker that began it calls the code by rules 2
 	markRepaired             // only workers that know rules 3 can replay its history
 	markFailing              // it has rows 'F'
+	markQueued               // its chain may have a claim of a permit
+	markNewKinds             // only workers that know rules 4 can replay its history
 )
 
 // markKept are those that hold for good.
-const markKept = markMoved | markRules1 | markRules2 | markRepaired | markFailing
+const markKept = markMoved | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds
 
 // run is the row of a run, all that an advance changes:
 //
 //	version | status | flags | uvarints: version, advance, nonce, last, read, mail, bytes,
 //	events, started, ended, parent, seq, first, next, pin, open, from version 2 on updates,
 //	answers, from version 3 on unreceived, its bytes | count of ranges, each from, length | texts: id, type, correlation |
-//	from version 4 on uvarint count, texts: names of signals | in version 5 marks
+//	from version 4 on uvarint count, texts: names of signals | in version 5 uvarint marks
 type run struct {
 	number  uint64
 	status  status
 	flags   byte
-	marks   byte
+	marks   uint16
 	version uint32
 
 	advance uint64 // the last one
@@ -102,7 +106,7 @@ type run struct {
 	parent, seq    uint64
 	first, next    uint64         // of its chain, see chain.go
 	pin            event.Position // of its first event
-	open           uint64         // timers, requests, events and children that it waits for
+	open           uint64         // timers, requests, events and children that it waits for, and claims of its steps
 
 	updates   uint64 // rows 'u'
 	answers   uint64 // bytes in them
@@ -123,7 +127,7 @@ type run struct {
 
 func (r *run) is(flag byte) bool { return r.flags&flag != 0 }
 
-func (r *run) marked(mark byte) bool { return r.marks&mark != 0 }
+func (r *run) marked(mark uint16) bool { return r.marks&mark != 0 }
 
 // rules are those by which the run's code is called; 0: its first advance says it.
 func (r *run) rules() uint32 {
@@ -139,6 +143,8 @@ func (r *run) rules() uint32 {
 // needs are the rules that a worker must know to have the run; 0: any worker does.
 func (r *run) needs() uint32 {
 	switch {
+	case r.marked(markNewKinds):
+		return replayrules.Permits
 	case r.marked(markRepaired):
 		return replayrules.Repaired
 	case r.rules() >= replayrules.AllInputs:
@@ -197,7 +203,7 @@ func (r *run) append(dst []byte) []byte {
 		}
 	}
 	if layout == markedVersion {
-		dst = append(dst, r.marks)
+		dst = binary.AppendUvarint(dst, uint64(r.marks))
 	}
 	return dst
 }
@@ -247,7 +253,7 @@ func parseRun(number uint64, row []byte) (*run, error) {
 		}
 	}
 	if layout == markedVersion {
-		r.marks = b.Byte()
+		r.marks = uint16(b.Uvarint())
 	}
 	return r, b.Done(errRow, "run")
 }
@@ -255,7 +261,7 @@ func parseRun(number uint64, row []byte) (*run, error) {
 // details are the fields of a run that seldom change:
 //
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
-//	in version 3 uvarint scheduled | attributes
+//	from version 3 on uvarint scheduled | in version 4 uvarint priority | attributes
 type details struct {
 	timeout    int64
 	memo       []byte         // JSON
@@ -263,12 +269,15 @@ type details struct {
 	parent     []byte         // ID/number
 	root       event.Position // of the first event of the parent's history; 0: not known
 	scheduled  int64          // the time for which a schedule started it; 0: none did
+	priority   uint64         // in queues; 0: the default
 	attributes map[string]value
 }
 
 func (d *details) append(dst []byte) []byte {
 	layout := byte(rowVersion)
 	switch {
+	case d.priority != 0:
+		layout = rankedVersion
 	case d.scheduled != 0:
 		layout = scheduledVersion
 	case d.root != 0:
@@ -281,8 +290,11 @@ func (d *details) append(dst []byte) []byte {
 	if layout != rowVersion {
 		dst = binary.AppendUvarint(dst, uint64(d.root))
 	}
-	if layout == scheduledVersion {
+	if layout >= scheduledVersion {
 		dst = binary.AppendUvarint(dst, uint64(d.scheduled))
+	}
+	if layout == rankedVersion {
+		dst = binary.AppendUvarint(dst, d.priority)
 	}
 	return appendValues(dst, d.attributes)
 }
@@ -300,6 +312,8 @@ func parseDetails(row []byte) (details, error) {
 		d.root = event.Position(b.Uvarint())
 	case scheduledVersion:
 		d.root, d.scheduled = event.Position(b.Uvarint()), int64(b.Uvarint())
+	case rankedVersion:
+		d.root, d.scheduled, d.priority = event.Position(b.Uvarint()), int64(b.Uvarint()), b.Uvarint()
 	default:
 		b.Fail()
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"encoding/binary"
 	"maps"
 	"strconv"
@@ -18,6 +19,7 @@ type origin struct {
 	parent *run // that starts it as a child
 	seq    uint64
 	before *run // that it continues
+	sender *run // that starts it, but not as a child
 	// scheduled is the time for which a schedule starts it; 0: none does.
 	scheduled int64
 	// signals were not read by the run that it continues, attributes are those that it had,
@@ -29,6 +31,9 @@ type origin struct {
 	anyVersion bool
 	// granted are the rights of whoever starts it, to the last run of its id.
 	granted core.Granted
+	// queued says that its workflow has a queue, and refused why that takes no more work.
+	queued  bool
+	refused error
 }
 
 // startOp executes start_run.
@@ -54,6 +59,9 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 			return nil, false, err
 		}
 	}
+	if from.queued = len(d.queue.name) > 0; from.queued && from.before == nil {
+		from.refused = w.refusal(d.queue.name, from.parent)
+	}
 	last, err := w.latest(o.id)
 	if err != nil {
 		return nil, false, err
@@ -69,6 +77,9 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 				return other, false, err
 			}
 		}
+	}
+	if from.refused != nil { // only now: a repeated start must learn that its run exists
+		return nil, false, from.refused
 	}
 	maps.DeleteFunc(values, func(_ string, v value) bool { return v == nil })
 	r, err = w.newRun(&o, values, from, last)
@@ -115,7 +126,7 @@ func (w *work) meet(o *startOp, from origin, other *run) (use bool, err error) {
 		switch made, err := w.madeBeforeReset(other, from.parent); {
 		case err != nil:
 			return false, err
-		case made && other.status == statusRunning:
+		case made && other.status == statusRunning && from.refused == nil:
 			return false, w.end(other, stopped(statusTerminated, "its parent was reset, and starts it again"))
 		case made:
 			return false, nil
@@ -137,6 +148,9 @@ func (w *work) meet(o *startOp, from origin, other *run) (use bool, err error) {
 		}
 		return true, err
 	case o.conflict == conflictTerminate && other != from.parent:
+		if from.refused != nil {
+			return false, nil
+		}
 		return false, w.end(other, stopped(statusTerminated, "another run of the id was started"))
 	}
 	return false, event.Errorf(event.CodeExists, "run %s is under way", other.name())
@@ -159,12 +173,22 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 			r.marks |= markFree
 		}
 	}
+	if from.queued || from.before != nil && from.before.marked(markQueued) {
+		r.marks |= markQueued
+	}
 	w.runs = append(w.runs, r)
 	if last != 0 {
 		w.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
 	}
 	w.tx.Put(nameKey(kindID, r.id), binary.BigEndian.AppendUint64(nil, r.number))
-	d := details{timeout: o.timeout, attributes: values, memo: o.memo, scheduled: from.scheduled}
+	d := details{timeout: o.timeout, attributes: values, memo: o.memo, scheduled: from.scheduled, priority: uint64(o.priority)}
+	if maker := cmp.Or(from.parent, from.before, from.sender); maker != nil && d.priority == 0 {
+		its, err := w.details(maker.number)
+		if err != nil {
+			return nil, err
+		}
+		d.priority = its.priority
+	}
 	var data jsonwrite.Object
 	data.Text("type", r.typ).Number("version", uint64(r.version)).JSON("input", o.input)
 	data.JSON("attributes", o.attributes).JSON("memo", o.memo)
@@ -188,13 +212,16 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 		}
 	}
 	data.Text("parent", d.parent)
+	if d.priority != 0 {
+		data.Number("priority", d.priority)
+	}
 	if d.scheduled != 0 {
 		data.Text("scheduled_for", time.Unix(0, d.scheduled).UTC().AppendFormat(nil, time.RFC3339Nano))
 	}
 	if err := w.record(r, workflows.KindStarted, w.now(), data.Done()); err != nil {
 		return nil, err
 	}
-	if d.timeout != 0 || len(d.attributes) > 0 || d.memo != nil || d.parent != nil || d.scheduled != 0 {
+	if d.timeout != 0 || len(d.attributes) > 0 || d.memo != nil || d.parent != nil || d.scheduled != 0 || d.priority != 0 {
 		w.tx.Put(numberKey(kindDetails, r.number), d.append(nil))
 	}
 	if o.delay > 0 {
@@ -205,7 +232,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	return r, w.begin(r)
 }
 
-// begin lets workers have a run.
+// begin lets workers have a run, once it has the permit that it needs.
 func (w *work) begin(r *run) error {
 	if r == nil {
 		return errRow
@@ -213,6 +240,14 @@ func (w *work) begin(r *run) error {
 	if r.is(flagDelayed) {
 		w.ownTimerFired(r)
 	}
+	if r.dirty = true; r.marked(markQueued) {
+		return w.beginQueued(r)
+	}
+	return w.proceed(r)
+}
+
+// proceed lets workers have a run.
+func (w *work) proceed(r *run) error {
 	r.dirty = true
 	r.set(flagDelayed, false)
 	r.set(flagBusy, true)

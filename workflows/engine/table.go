@@ -17,11 +17,10 @@ func (m *Machine) StateMachine() core.StateMachine {
 
 func (m *Machine) table() []core.Row {
 	return []core.Row{
-		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*work).define)).
-			Needs(func(d definition) []core.Right { return on(core.Define, d.name) }),
+		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*work).define)).SinceFor(levelOfDefinition).Needs(defines),
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, (*work).setVersion)).Since(feature.WorkflowVersions).
 			Needs(func(o versionOp) []core.Right { return on(core.Control, o.typ) }),
-		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).
+		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).SinceFor(levelOfStart).
 			NeedsIn(func(v *core.View, o startOp) ([]core.Right, error) { return starts(v, &o, false) }),
 		core.Op(ops.SignalRun, "signal_run", decodeSignalOp, checkSignalOp, execute(m, byID(core.Signal, (*work).signal))).
 			NeedsIn(func(v *core.View, o signalOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }),
@@ -40,7 +39,13 @@ func (m *Machine) table() []core.Row {
 			NeedsIn(func(v *core.View, o completeOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
 		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().NeedsIn(controls),
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
-			SinceFor(levelOfAdvance).NeedsIn(advances),
+			SinceFor(levelOfAdvance).NeedsIn(m.rightsToAdvance),
+		core.Op(ops.SetQueue, "set_queue", decodeQueue, checkQueue, execute(m, (*work).setQueue)).Since(feature.Queues).
+			Needs(func(o queueOp) []core.Right { return onQueue(core.Define, o.name) }),
+		core.Op(ops.PauseQueue, "pause_queue", decodePauseQueue, checkPauseQueue, execute(m, (*work).pauseQueue)).Since(feature.Queues).
+			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Control, o.name) }),
+		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, (*work).deleteQueue)).Since(feature.Queues).Spares().
+			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Define, o.name) }),
 
 		// The leader's own.
 		core.Op(ops.LoseRuns, "lose_runs", decodeLose, nil, execute(m, (*work).lose)),
@@ -72,23 +77,54 @@ func (m *Machine) countedAdvance() func(*core.Tx, advanceOp) ([]byte, error) {
 	}
 }
 
+func levelOfDefinition(d definition) uint32 {
+	if d.queueField != nil {
+		return feature.Queues
+	}
+	return feature.First
+}
+
+func levelOfStart(o startOp) uint32 {
+	if o.priority != 0 {
+		return feature.Queues
+	}
+	return feature.First
+}
+
 func levelOfAdvance(o advanceOp) uint32 {
 	level := uint32(feature.First)
 	if len(o.signals) > 0 || o.rules != 0 || o.strict {
 		level = max(feature.AwaitedSignals, feature.ReplayRules)
 	}
 	for i := range o.records {
-		if r := &o.records[i]; r.do == doAwaitEvent {
-			switch c, err := decodeAwaitEvent(r.command); {
-			case err != nil: // check refuses it
-			case len(c.prefix) > 0:
-				return feature.AwaitStreamPrefix
-			case c.after > 0:
-				level = max(level, feature.AwaitAfter)
-			}
-		}
+		level = max(level, levelOfRecord(&o.records[i]))
 	}
 	return level
+}
+
+// levelOfRecord ignores errors of decoding, since check refuses such a record.
+func levelOfRecord(r *record) uint32 {
+	switch r.do {
+	case doAskPermit, doDropPermit:
+		return feature.Queues
+	case doSend:
+		return feature.RunsSend
+	case doStartChild:
+		c, _ := decodeStartChild(r.command)
+		return levelOfStart(c.start)
+	case doEnd:
+		if c, _ := decodeEnd(r.command); c.next != nil {
+			return levelOfStart(*c.next)
+		}
+	case doAwaitEvent:
+		switch c, _ := decodeAwaitEvent(r.command); {
+		case len(c.prefix) > 0:
+			return feature.AwaitStreamPrefix
+		case c.after > 0:
+			return feature.AwaitAfter
+		}
+	}
+	return feature.First
 }
 
 func levelOfReset(o resetOp) uint32 {

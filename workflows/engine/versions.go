@@ -97,7 +97,7 @@ func (w *work) setVersion(o versionOp) ([]byte, error) {
 		n.set = o.version
 		w.putNewRuns(&d, n)
 	}
-	return defined(n.version(d.version)), nil
+	return defined(n.version(d.version), nil), nil
 }
 
 // serveVersion takes over which version the leader says that workers serve.

@@ -17,6 +17,7 @@ type Run struct {
 	workflows.Run
 	Status         workflows.Status
 	Paused, Busy   bool
+	Queued         bool  // it waits for its permit
 	Started, Ended int64 // nanoseconds since 1970; 0: not yet
 	Events         uint64
 	Unread         uint64
@@ -138,7 +139,7 @@ func shown(r *run) Run {
 		signals = append(signals, string(name))
 	}
 	return Run{
-		Run: stateOf(r), Status: statuses[r.status], Paused: r.is(flagPaused), Busy: r.is(flagBusy),
+		Run: stateOf(r), Status: statuses[r.status], Paused: r.is(flagPaused), Busy: r.is(flagBusy), Queued: r.queued(),
 		Started: r.started, Ended: r.ended, Events: r.events, Unread: r.last - r.read, Open: r.open,
 		First: r.first, Next: r.next, Signals: signals,
 	}

@@ -72,6 +72,12 @@ func setCommand(m *edriv1.RunRecord, command workflows.Command) (err error) {
 		var b []byte
 		b, err = json.Marshal(c.Attributes)
 		m.Do = &edriv1.RunRecord_SetAttributes{SetAttributes: string(b)}
+	case workflows.AskPermit:
+		m.Do = &edriv1.RunRecord_AskPermit{AskPermit: &edriv1.AskPermit{Seq: c.Seq, Queue: declaredQueue(c.Queue), Key: c.Key, Priority: uint32(c.Priority)}}
+	case workflows.DropPermit:
+		m.Do = &edriv1.RunRecord_DropPermit{DropPermit: c.Seq}
+	case workflows.Send:
+		m.Do, err = sendMessage(&c)
 	case workflows.End:
 		m.Do, err = endMessage(&c)
 	default:
@@ -137,4 +143,25 @@ func endMessage(c *workflows.End) (*edriv1.RunRecord_End, error) {
 		m.Signals = append(m.Signals, SignalMessage(&c.Signals[i]))
 	}
 	return &edriv1.RunRecord_End{End: m}, nil
+}
+
+func sendMessage(c *workflows.Send) (*edriv1.RunRecord_Send, error) {
+	m := &edriv1.RunSend{Seq: c.Seq}
+	switch {
+	case c.Start != nil:
+		start, err := StartMessage(*c.Start)
+		if err != nil {
+			return nil, err
+		}
+		m.Op = &edriv1.RunSend_StartRun{StartRun: start}
+	case c.Later != nil:
+		later, err := laterMessage(c.Later)
+		if err != nil {
+			return nil, err
+		}
+		m.Op = &edriv1.RunSend_AppendLater{AppendLater: &edriv1.RunSend_Later{Stream: later.Stream, Event: later.Event, At: later.At}}
+	default:
+		m.Op = &edriv1.RunSend_SignalRun{SignalRun: &edriv1.SignalRun{Id: c.Run, Signal: SignalMessage(c.Signal)}}
+	}
+	return &edriv1.RunRecord_Send{Send: m}, nil
 }

@@ -11,6 +11,7 @@ func DefinitionMessage(d workflows.Definition) (*edriv1.DefineWorkflow, error) {
 	m := &edriv1.DefineWorkflow{
 		Name: d.Name, Version: d.Version, Description: d.Description,
 		RetentionAge: int64(d.RetentionAge), RetentionCount: d.RetentionCount,
+		Queue: declaredQueue(d.Queue), KeyAttribute: d.KeyAttribute,
 	}
 	for name, typ := range d.Attributes {
 		t, ok := attributeTypes[typ]
@@ -35,4 +36,19 @@ func AttributeTypeOf(m edriv1.WorkflowAttribute_Type) workflows.AttributeType {
 var attributeTypes = map[workflows.AttributeType]edriv1.WorkflowAttribute_Type{
 	workflows.TypeString: edriv1.WorkflowAttribute_STRING, workflows.TypeNumber: edriv1.WorkflowAttribute_NUMBER,
 	workflows.TypeBool: edriv1.WorkflowAttribute_BOOL, workflows.TypeTime: edriv1.WorkflowAttribute_TIME,
+}
+
+// Define sends a definition. A cluster keeps a workflow's queue unless it is told otherwise, and a cluster from
+// before queues cannot be told. So if the code has no queue and the cluster has kept one, Define sends it again.
+func Define(d workflows.Definition, send func(*edriv1.DefineWorkflow) (keptQueue bool, err error)) error {
+	m, err := DefinitionMessage(d)
+	if err != nil {
+		return err
+	}
+	kept, err := send(m)
+	if err == nil && kept {
+		m.Queue = new(edriv1.DeclaredQueue)
+		_, err = send(m)
+	}
+	return err
 }

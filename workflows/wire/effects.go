@@ -13,12 +13,13 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows"
 )
 
-// EncodeEffects returns the operations of effects, their appends and changes of keys, each as
+// EncodeEffects returns the operations of effects, their appends, changes of keys, starts and signals, each as
 // Commit.ops.
 func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
-	count := len(effects.Appends) + len(effects.Keys)
+	count := len(effects.Appends) + len(effects.Keys) + len(effects.Runs)
 	encoded := make([][]byte, 0, count)
 	for len(encoded) < count {
 		op, err := encodeEffect(effects, len(encoded))
@@ -34,6 +35,9 @@ func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
 }
 
 func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
+	if n := len(effects.Appends) + len(effects.Keys); i >= n {
+		return encodeRunChange(&effects.Runs[i-n])
+	}
 	if n := len(effects.Appends); i >= n {
 		k := effects.Keys[i-n]
 		k.Bucket = cmp.Or(k.Bucket, managers.DefaultBucket)
@@ -47,7 +51,46 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return EncodeAppend(a.Stream, a.Expected, &e)
+	if a.At.IsZero() {
+		return EncodeAppend(a.Stream, a.Expected, &e)
+	}
+	later, err := laterMessage(&managers.Append{Stream: a.Stream, Expected: a.Expected, Event: e, At: a.At})
+	if err != nil {
+		return nil, err
+	}
+	return EncodeOp(ops.AppendLater, later)
+}
+
+func laterMessage(a *managers.Append) (*edriv1.AppendLater, error) {
+	if a.Expected != event.ExpectAny {
+		return nil, event.Errorf(event.CodeInvalid, "expected: a delayed event takes no condition on its stream")
+	}
+	if year := a.At.UTC().Year(); year < 1970 || year > 2199 {
+		return nil, event.Errorf(event.CodeInvalid, "at: is not within 1970 and 2199")
+	}
+	e, err := eventMessage(&a.Event)
+	return &edriv1.AppendLater{Stream: a.Stream, Event: e, At: a.At.UnixNano()}, err
+}
+
+func encodeRunChange(c *managers.RunChange) ([]byte, error) {
+	var signal *workflows.Signal
+	if c.Signal != "" {
+		signal = &workflows.Signal{Name: c.Signal, Input: c.SignalInput}
+	}
+	if c.Workflow == "" {
+		return EncodeOp(ops.SignalRun, &edriv1.SignalRun{Id: c.ID, Signal: SignalMessage(signal)})
+	}
+	start := workflows.Start{
+		ID: c.ID, Type: c.Workflow, Input: c.Input, Attributes: c.Attributes, Priority: c.Priority, Correlation: c.Correlation, Signal: signal,
+	}
+	if signal != nil {
+		start.Conflict = workflows.ConflictUse
+	}
+	m, err := StartMessage(start)
+	if err != nil {
+		return nil, err
+	}
+	return EncodeOp(ops.StartRun, m)
 }
 
 // WithID gives the event an id if it has none, so that it may be sent again.

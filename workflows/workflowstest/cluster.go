@@ -1,12 +1,14 @@
 package workflowstest
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/machines"
@@ -82,6 +84,7 @@ func (c *Cluster) Define(ctx context.Context, d workflows.Definition) error {
 	if err != nil {
 		return err
 	}
+	m.Queue = cmp.Or(m.Queue, new(edriv1.DeclaredQueue)) // or the workflow would keep the queue that it had
 	_, err = c.execute(ctx, ops.DefineWorkflow, m)
 	return err
 }

@@ -72,6 +72,10 @@ func (c *Cluster) commitAdvanceLocked(a *workflows.Advance) workflows.Advanced {
 			c.keepValuesLocked(do.Attributes)
 		case workflows.StartChild:
 			c.keepValuesLocked(do.Start.Attributes)
+		case workflows.Send:
+			if do.Start != nil {
+				c.keepValuesLocked(do.Start.Attributes)
+			}
 		}
 	}
 	result, refused := c.commitLocked(commit)

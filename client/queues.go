@@ -1,0 +1,72 @@
+package client
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/workflows"
+	runwire "github.com/edri-io/edri/workflows/wire"
+)
+
+const (
+	queuesGet  unary[edriv1.GetQueueRequest, edriv1.Queue]                = edriv1connect.QueuesGetProcedure
+	queuesList unary[edriv1.ListQueuesRequest, edriv1.ListQueuesResponse] = edriv1connect.QueuesListProcedure
+)
+
+// SetQueue creates a queue, or changes its limits. A limit of 0 stays as it is, and workflows.NoLimit removes it.
+// Permits that are held beyond a lowered limit stay valid.
+func (c *Client) SetQueue(ctx context.Context, name string, limits workflows.Limits) error {
+	_, err := c.commitOne(ctx, keyOp(ops.SetQueue, &edriv1.SetQueue{Name: name, Limits: runwire.LimitsMessage(limits)}))
+	return err
+}
+
+// SetQueueKey is SetQueue for the settings of one key.
+func (c *Client) SetQueueKey(ctx context.Context, name, key string, limits workflows.KeyLimits) error {
+	_, err := c.commitOne(ctx, keyOp(ops.SetQueue, &edriv1.SetQueue{Name: name, Key: key, KeyLimits: runwire.KeyLimitsMessage(limits)}))
+	return err
+}
+
+// PauseQueue stops a queue's grants. Work that has a permit goes on, and new work waits.
+func (c *Client) PauseQueue(ctx context.Context, name string) error {
+	_, err := c.commitOne(ctx, keyOp(ops.PauseQueue, &edriv1.PauseQueue{Name: name, Paused: true}))
+	return err
+}
+
+// ResumeQueue lets a paused queue grant permits again.
+func (c *Client) ResumeQueue(ctx context.Context, name string) error {
+	_, err := c.commitOne(ctx, keyOp(ops.PauseQueue, &edriv1.PauseQueue{Name: name}))
+	return err
+}
+
+// DeleteQueue deletes a queue. The error is check_failed while work waits there or has a permit. Code that names
+// the queue creates it again, with the code's limits.
+func (c *Client) DeleteQueue(ctx context.Context, name string) error {
+	_, err := c.commitOne(ctx, keyOp(ops.DeleteQueue, &edriv1.DeleteQueue{Name: name}))
+	return err
+}
+
+// Queue returns a queue with one of its keys. If key is empty, it has up to 20 keys with the most waiting work.
+func (c *Client) Queue(ctx context.Context, name, key string) (q workflows.QueueStatus, err error) {
+	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+		m, err := queuesGet.call(ctx, n, &edriv1.GetQueueRequest{Name: name, Key: key})
+		if err == nil {
+			q = runwire.QueueOf(m)
+		}
+		return err
+	})
+	return q, err
+}
+
+// Queues returns all queues in the order of their names, without their keys.
+func (c *Client) Queues(ctx context.Context) (list []workflows.QueueStatus, err error) {
+	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+		response, err := queuesList.call(ctx, n, new(edriv1.ListQueuesRequest))
+		for _, m := range response.GetQueues() {
+			list = append(list, runwire.QueueOf(m))
+		}
+		return err
+	})
+	return list, err
+}

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/workflows"
+)
+
+func (a *app) queuesCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "queues",
+		Short: "Limit the runs and steps of workflows, in all and for each key",
+		Long: `A queue grants permits to runs and steps: so many at once, and so many a second. The
+code of a workflow names its queue, and its first use creates the queue.`,
+		Example: `  edri queues ls
+  edri queues set imports --at-once 20
+  edri queues show imports`,
+	}
+	a.group(cmd)
+	cmd.AddCommand(
+		a.queuesListCommand(), a.queuesShowCommand(), a.queuesSetCommand(),
+		a.queueChangeCommand("pause", "Stop a queue's grants; work that has a permit goes on", "is paused", (*client.Client).PauseQueue),
+		a.queueChangeCommand("resume", "Let a paused queue grant permits again", "goes on", (*client.Client).ResumeQueue),
+		a.queueChangeCommand("rm", "Delete a queue without work; code that names it creates it again", "is deleted", (*client.Client).DeleteQueue),
+	)
+	return cmd
+}
+
+func (a *app) queueChangeCommand(verb, short, done string, change func(*client.Client, context.Context, string) error) *cobra.Command {
+	return &cobra.Command{
+		Use:     verb + " NAME",
+		Short:   short,
+		Example: "  edri queues " + verb + " imports",
+		Args:    cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+				if err := change(c, ctx, args[0]); err != nil {
+					return err
+				}
+				return a.writeDone(map[string]string{"name": args[0]}, "queue %s %s", printable(args[0]), done)
+			})
+		}),
+	}
+}
+
+func (a *app) queuesSetCommand() *cobra.Command {
+	var l workflows.Limits
+	var key string
+	var weight int
+	cmd := a.queueChangeCommand("set", "Create a queue, or change its limits", "is set", func(c *client.Client, ctx context.Context, name string) error {
+		if key != "" {
+			return c.SetQueueKey(ctx, name, key, workflows.KeyLimits{AtOnce: l.AtOnce, Rate: l.Rate, Weight: weight})
+		}
+		return c.SetQueue(ctx, name, l)
+	})
+	cmd.Long = `Create a queue, or change its limits. Limits that you do not name stay as they are, and
+0 removes one. Permits that are held beyond a lowered limit stay valid.
+
+With --key, the flags --at-once, --rate and --weight apply to that key alone.`
+	cmd.Example = `  edri queues set imports --at-once 50 --at-once-per-key 1
+  edri queues set bank --rate 6000 --per 1m
+  edri queues set imports --key c-17 --at-once 20 --weight 3`
+	flags := cmd.Flags()
+	flags.IntVar(&l.AtOnce, "at-once", 0, "permits that may be held at a time")
+	flags.IntVar(&l.AtOncePerKey, "at-once-per-key", 0, "permits that each key may hold at a time")
+	flags.IntVar(&l.Rate, "rate", 0, "permits in any span of --per")
+	flags.IntVar(&l.RatePerKey, "rate-per-key", 0, "permits for each key in any span of --per")
+	durationVar(flags, &l.Per, "per", 0, "span of the rates; default 1s")
+	flags.IntVar(&l.MaxWaiting, "max-waiting", 0, "runs and steps that may wait; default 1000000")
+	durationVar(flags, &l.AlarmAfter, "alarm-after", 0, "wait that is an alarm; default 1h")
+	selectVar(flags, &key, "key", "change only this key")
+	flags.IntVar(&weight, "weight", 0, "permits that the key gets in each turn; default 1")
+	set := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		counts := map[string]*int{
+			"at-once": &l.AtOnce, "at-once-per-key": &l.AtOncePerKey, "rate": &l.Rate, "rate-per-key": &l.RatePerKey,
+			"max-waiting": &l.MaxWaiting, "weight": &weight,
+		}
+		if err := zeroRemoves(cmd, counts); err != nil {
+			return err
+		}
+		if err := zeroRemoves(cmd, map[string]*time.Duration{"per": &l.Per, "alarm-after": &l.AlarmAfter}); err != nil {
+			return err
+		}
+		switch ofKey := (workflows.Limits{AtOnce: l.AtOnce, Rate: l.Rate}); {
+		case key == "" && weight != 0:
+			return usagef("--weight needs --key")
+		case key != "" && (l != ofKey || l == workflows.Limits{} && weight == 0):
+			return usagef("--key takes one or more of --at-once, --rate and --weight, and no other limit")
+		}
+		return set(cmd, args)
+	}
+	return cmd
+}
+
+// zeroRemoves turns the flags that were given as 0 into workflows.NoLimit.
+func zeroRemoves[T int | time.Duration](cmd *cobra.Command, values map[string]*T) error {
+	for _, name := range sortedKeys(values) {
+		if v := values[name]; *v < 0 {
+			return usagef("--%s %v: must not be negative", name, *v)
+		} else if *v == 0 && cmd.Flags().Changed(name) {
+			*v = workflows.NoLimit
+		}
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package managers
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// RunChange starts a run of a workflow, or signals one. If it does both, a run with the ID that is under way gets
+// the signal, and none is started. If the cluster refuses it, no effect is committed.
+type RunChange struct {
+	// ID names the run. A start without one gets an ID that is the same for every attempt.
+	ID string
+	// Workflow is the workflow to start; empty: none. The fields up to Signal are as in workflows.Start.
+	Workflow    string
+	Input       []byte // JSON
+	Attributes  map[string]any
+	Priority    int
+	Correlation string // default: the correlation of the handled event, or of the step's run
+	// Signal is the name of the signal to send; empty: none.
+	Signal      string
+	SignalInput []byte // JSON
+}
+
+// Start starts a run of a workflow with an input, which is encoded as JSON. The id may be empty. For more
+// control, add to Runs directly.
+func (e *Effects) Start(workflow, id string, input any) {
+	e.Runs = append(e.Runs, RunChange{ID: id, Workflow: workflow, Input: e.runInput(input)})
+}
+
+// Signal sends a signal to the last run of an id. Its input is encoded as JSON.
+func (e *Effects) Signal(id, name string, input any) {
+	e.Runs = append(e.Runs, RunChange{ID: id, Signal: name, SignalInput: e.runInput(input)})
+}
+
+func (e *Effects) runInput(input any) []byte {
+	if input == nil {
+		return nil
+	}
+	encoded, err := json.Marshal(input)
+	if err != nil && e.err == nil {
+		e.err = fmt.Errorf("encode input for a run: %w", err)
+	}
+	return encoded
+}
+
+// completeRuns gives starts their defaults.
+func (o origin) completeRuns(list []RunChange) []RunChange {
+	list = slices.Clone(list)
+	for i := range list {
+		if c := &list[i]; c.Workflow != "" {
+			c.ID = cmp.Or(c.ID, "effect/"+o.id(strconv.Itoa(i)))
+			c.Correlation = cmp.Or(c.Correlation, o.correlation().String())
+		}
+	}
+	return list
+}
+
+// workerStart and workerSignal are effects of an ack.
+type workerStart struct {
+	ID         name            `json:"id"`
+	Workflow   name            `json:"workflow"`
+	Input      json.RawMessage `json:"input"`
+	Attributes map[string]any  `json:"attributes"`
+	Priority   int             `json:"priority"`
+	Signal     *workerSignal   `json:"signal"`
+}
+
+type workerSignal struct {
+	ID    name            `json:"id"`
+	Name  name            `json:"name"`
+	Input json.RawMessage `json:"input"`
+}
+
+// runEffects appends the starts and signals of an ack.
+func (a *workerAck) runEffects(e *Effects) error {
+	for i, w := range a.Start {
+		c := RunChange{ID: string(w.ID), Workflow: string(w.Workflow), Input: w.Input, Attributes: w.Attributes, Priority: w.Priority}
+		if w.Signal != nil {
+			c.Signal, c.SignalInput = string(w.Signal.Name), w.Signal.Input
+		}
+		if err := checkNames(w.ID, w.Workflow); err != nil || w.Workflow == "" {
+			return fmt.Errorf("start %d: %w", i, cmp.Or(err, errors.New("workflow: is missing")))
+		}
+		e.Runs = append(e.Runs, c)
+	}
+	for i, w := range a.Signal {
+		if err := checkNames(w.ID, w.Name); err != nil {
+			return fmt.Errorf("signal %d: %w", i, err)
+		}
+		e.Runs = append(e.Runs, RunChange{ID: string(w.ID), Signal: string(w.Name), SignalInput: w.Input})
+	}
+	return nil
+}

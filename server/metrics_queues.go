@@ -1,0 +1,58 @@
+package server
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+// queuesCollector reads how the queues stand when it is asked. Only the leader reports them, so that a sum over
+// all nodes is right.
+type queuesCollector struct {
+	node   *consensus.Node
+	engine *engine.Engine
+	hidden func(name string) bool // nil: the caller may read all
+}
+
+var (
+	descQueueWaiting = gaugeDesc("queue_waiting", "Runs and steps that wait for a permit, on the leader.", "queue")
+	descQueueHeld    = gaugeDesc("queue_held", "Permits that are held, on the leader.", "queue")
+	descQueueOldest  = gaugeDesc("queue_oldest_wait_seconds", "How long the oldest work has waited, on the leader.", "queue")
+	descQueueGranted = gaugeDesc("queue_granted_total", "Permits since the queue was created, on the leader.", "queue")
+)
+
+// Describe implements prometheus.Collector.
+func (queuesCollector) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{descQueueWaiting, descQueueHeld, descQueueOldest, descQueueGranted} {
+		ch <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c queuesCollector) Collect(ch chan<- prometheus.Metric) {
+	if !c.engine.Leads() {
+		return
+	}
+	v := c.node.View()
+	defer v.Close()
+	list, err := engine.Queues(v)
+	if err != nil {
+		ch <- prometheus.NewInvalidMetric(descQueueWaiting, err)
+	}
+	for _, q := range list {
+		if c.hidden != nil && c.hidden(q.Name) {
+			continue
+		}
+		var waited time.Duration
+		if q.Waiting > 0 {
+			waited = max(time.Unix(0, c.node.Now()).Sub(q.Oldest), 0)
+		}
+		ch <- prometheus.MustNewConstMetric(descQueueWaiting, prometheus.GaugeValue, float64(q.Waiting), q.Name)
+		ch <- prometheus.MustNewConstMetric(descQueueHeld, prometheus.GaugeValue, float64(q.Held), q.Name)
+		ch <- prometheus.MustNewConstMetric(descQueueOldest, prometheus.GaugeValue, waited.Seconds(), q.Name)
+		ch <- prometheus.MustNewConstMetric(descQueueGranted, prometheus.CounterValue, float64(q.Granted), q.Name)
+	}
+}

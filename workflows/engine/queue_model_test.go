@@ -1,0 +1,295 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/workflows"
+)
+
+// queueModel does random things to runs and steps in one queue. After each it judges the claims by what
+// docs/queues.md promises, with its own copy of the limits.
+type queueModel struct {
+	*plant
+	t   *rapid.T
+	now *int64
+	seq uint64
+
+	atOnce, perKey, rate, keyRate int
+	paused                        bool
+	own                           map[string]int // at once, by key
+	claims                        map[[2]uint64]claim
+	grants                        map[string][]int64 // times since the rates were set, by key; "*": of all
+	passed                        map[[2]uint64]int  // grants to others since a claim could have had one
+}
+
+var (
+	modelIDs  = []string{"a-1", "a-2", "a-3", "a-4", "b-1", "b-2", "c-1", "o1", "o2"}
+	modelKeys = []string{"a", "b", "c"}
+)
+
+const modelWeight = 2
+
+func TestQueuesKeepTheirPromises(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	rapid.Check(t, func(t *rapid.T) {
+		dir, err := os.MkdirTemp(root, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer os.RemoveAll(dir)
+		now := start2026
+		m := &queueModel{
+			plant: openPlant(t, dir, func() int64 { return now }), t: t, now: &now, atOnce: 1,
+			own: map[string]int{}, grants: map[string][]int64{}, passed: map[[2]uint64]int{},
+		}
+		defer func() { _ = m.core.Close() }()
+		m.define("order", 1)
+		m.withImports(&limits{AtOnce: n32(1)})
+		actions := []func(){m.start, m.start, m.start, m.work, m.work, m.work, m.work, m.disturb, m.disturb, m.change, m.wait}
+		for range 80 {
+			actions[m.upTo(len(actions)-1)]()
+			m.judge()
+		}
+		m.drain()
+	})
+}
+
+func (m *queueModel) upTo(n int) int { return rapid.IntRange(0, n).Draw(m.t, "n") }
+
+// some returns a run that exists; false: the one that was drawn does not.
+func (m *queueModel) some() (Run, bool) {
+	v := m.core.View()
+	defer v.Close()
+	r, err := RunOf(v, modelIDs[m.upTo(len(modelIDs)-1)], 0)
+	return r, err == nil
+}
+
+func (m *queueModel) start() {
+	s := importOf(modelIDs[m.upTo(len(modelIDs)-1)], m.upTo(3))
+	if s.Id[0] == 'o' {
+		s.Type = "order"
+	}
+	s.Delay, s.Timeout = int64(m.upTo(4)/4)*int64(time.Second), int64(m.upTo(4)/4)*int64(2*time.Second)
+	s.Conflict = edriv1.StartRun_Conflict(m.upTo(2))
+	m.do(startRunOp(s))
+}
+
+// work advances a run as a worker may.
+func (m *queueModel) work() {
+	r, ok := m.some()
+	if !ok || r.Status != workflows.Running || r.Paused || r.Queued || slices.ContainsFunc(m.detailsOf(r.Number).Open, func(o Open) bool { return o.Kind == OpenDelay }) {
+		return
+	}
+	a := &edriv1.AdvanceRun{Id: r.ID, Number: r.Number, Advance: r.Advance + 1, Nonce: r.Advance + 1, Busy: true}
+	v := m.core.View()
+	entries, _ := entriesOf(v, r.Number, r.Entry+1)
+	v.Close()
+	for _, e := range entries {
+		if a.Records = append(a.Records, entryRecord(e.Number)); e.Kind == workflows.KindPermitGranted && m.upTo(5) == 5 {
+			a.Records[len(a.Records)-1].Reject = `{"type":"edri.timeout"}`
+		}
+	}
+	recent := m.seq - min(uint64(m.upTo(4)), m.seq)
+	switch choice := m.upTo(9); {
+	case r.Type == "import" && choice < 7, choice == 9:
+		end := completeRecord("1")
+		end.GetEnd().Insist = true
+		a.Records = append(a.Records, end)
+	case r.Type == "import":
+		a.Records = append(a.Records, continuesRecord())
+	case choice < 5:
+		m.seq++
+		a.Records = append(a.Records, askRecord(m.seq, &edriv1.DeclaredQueue{Name: "imports"}, modelKeys[m.upTo(2)], m.upTo(3)))
+	default:
+		a.Records = append(a.Records, ownRecord(workflows.KindStepCompleted, fmt.Sprintf(`{"seq":%d}`, recent)))
+	}
+	m.must(advanceRunOp(a))
+}
+
+func (m *queueModel) disturb() {
+	r, ok := m.some()
+	if !ok {
+		return
+	}
+	switch m.upTo(6) {
+	case 0:
+		m.do(cancelRunOp(r.ID, ""))
+	case 1:
+		m.do(terminateRun(r.ID, ""))
+	case 2:
+		m.do(resetRunOp(&edriv1.ResetRun{Id: r.ID, Revision: uint64(r.History[0].From), DropSignals: true}))
+	case 3:
+		m.lose(r.ID)
+		for _, c := range m.allClaims() {
+			if c.seq != 0 && c.number == r.Number && c.state == claimHolds && c.entry <= r.Entry && r.Busy {
+				m.Fatalf("a lost worker keeps the permit of step %d", c.seq)
+			}
+		}
+	case 4:
+		m.reopen() // a new leader has only the rows
+	default:
+		m.do(pauseRun(r.ID, !r.Paused, ""))
+	}
+}
+
+func (m *queueModel) change() {
+	switch key := modelKeys[m.upTo(2)]; m.upTo(3) {
+	case 0:
+		m.atOnce, m.perKey = m.upTo(3), m.upTo(2)
+		m.must(setImports(&limits{AtOnce: n32(m.atOnce), AtOncePerKey: n32(m.perKey)}))
+	case 1:
+		m.rate, m.keyRate = m.upTo(3), m.upTo(2)
+		clear(m.grants)
+		m.must(setImports(&limits{Rate: n32(m.rate), RatePerKey: n32(m.keyRate)}))
+	case 2:
+		m.own[key] = m.upTo(2)
+		m.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: key, KeyLimits: &edriv1.KeyLimits{AtOnce: n32(m.own[key]), Weight: n32(m.upTo(modelWeight))}}))
+	default:
+		m.paused = !m.paused && m.upTo(1) == 0
+		m.must(pauseQueueOf("imports", m.paused))
+	}
+}
+
+func (m *queueModel) wait() {
+	*m.now += int64(m.upTo(12)) * int64(100*time.Millisecond)
+	m.ring()
+}
+
+func (m *queueModel) allClaims() map[[2]uint64]claim {
+	v := m.core.View()
+	defer v.Close()
+	all := map[[2]uint64]claim{}
+	for _, kind := range []byte{kindRunClaim, kindStepClaim} {
+		it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
+		for it.Next() {
+			c, err := parseClaim(second(it.Key()[:9]), second(it.Key()), it.Value())
+			if err != nil {
+				m.Fatalf("claim: %v", err)
+			}
+			all[[2]uint64{c.number, c.seq}] = *c
+		}
+		it.Close()
+	}
+	return all
+}
+
+// rested reports whether a rate surely allows another permit.
+func (m *queueModel) rested(key string, rate int) bool {
+	times := m.grants[key]
+	return rate == 0 || len(times) > 0 && *m.now-times[len(times)-1] > int64(1040*time.Millisecond)/int64(rate)
+}
+
+func (m *queueModel) judge() {
+	before, claims := m.claims, m.allClaims()
+	m.claims = claims
+	held := map[string]int{}
+	var granted []claim
+	for id, c := range claims {
+		if was := before[id]; c.state == claimHolds {
+			held["*"]++
+			held[string(c.key)]++
+			if was.state != claimHolds || was.arrival != c.arrival || was.entry != c.entry {
+				granted = append(granted, c)
+			}
+		}
+	}
+	limitOf := func(key string) int { return cmp.Or(m.own[key], m.perKey, 99) }
+	for _, c := range granted {
+		key := string(c.key)
+		if m.paused || held["*"] > cmp.Or(m.atOnce, 99) || held[key] > limitOf(key) {
+			m.Fatalf("%+v is granted beyond a limit: %v are held", c, held)
+		}
+		for of, rate := range map[string]int{"*": m.rate, key: m.keyRate} {
+			m.grants[of] = append(m.grants[of], *m.now)
+			if times := m.grants[of]; rate > 0 && len(times) > rate && *m.now-times[len(times)-1-rate] < int64(time.Second) {
+				m.Fatalf("%s got more than %d in a second: %v", of, rate, times)
+			}
+		}
+	}
+	for id, c := range claims {
+		key := string(c.key)
+		if c.state != claimWaits || held[key] >= limitOf(key) || !m.rested(key, m.keyRate) {
+			delete(m.passed, id)
+			continue
+		}
+		if !m.paused && held["*"] < cmp.Or(m.atOnce, 99) && m.rested("*", m.rate) {
+			m.Fatalf("a permit is idle beside %+v", c)
+		}
+		m.judgeOrder(id, c, granted)
+	}
+	m.judgeOwners()
+	m.check1(m.t)
+	if m.t.Failed() {
+		m.t.FailNow()
+	}
+}
+
+// judgeOrder looks at the grants that went past a claim whose key has room.
+func (m *queueModel) judgeOrder(id [2]uint64, c claim, granted []claim) {
+	for _, g := range granted {
+		switch same := string(g.key) == string(c.key); {
+		case g.priority > c.priority, same && g.priority == c.priority && g.arrival > c.arrival:
+			m.Fatalf("%+v went before %+v", g, c)
+		case same && g.priority == c.priority:
+			delete(m.passed, id)
+		case g.priority == c.priority:
+			if m.passed[id]++; m.passed[id] > 2*modelWeight*len(modelKeys) {
+				m.Fatalf("%+v starves", c)
+			}
+		}
+	}
+}
+
+// judgeOwners checks that each claim has a run, and that no run of the queue goes without a permit.
+func (m *queueModel) judgeOwners() {
+	v := m.core.View()
+	defer v.Close()
+	owned := 0
+	for _, id := range modelIDs {
+		r, err := findRun(v, target{id: []byte(id)})
+		if err != nil || r.status != statusRunning {
+			continue
+		}
+		steps := 0
+		for _, c := range m.claims {
+			if c.seq == 0 && c.number == r.first || c.seq != 0 && c.number == r.number {
+				owned++
+				steps += int(min(c.seq, 1))
+				if c.state == claimSuspended && !r.is(flagPaused) {
+					m.Fatalf("%+v is suspended, and its run is not paused", c)
+				}
+			}
+		}
+		equal(m, "open of "+id, int(r.open), steps)
+		c, claims := m.claims[[2]uint64{r.first, 0}]
+		if holds := claims && c.state == claimHolds; string(r.typ) == "import" && (holds == r.is(flagDelayed) || claims && !holds != r.queued()) {
+			m.Fatalf("run %s has the flags %b and the claim %+v", id, r.flags, c)
+		}
+	}
+	equal(m, "claims with a run", owned, len(m.claims))
+}
+
+// drain ends all runs. Nothing of the queue's work may be left.
+func (m *queueModel) drain() {
+	for _, id := range modelIDs {
+		m.do(terminateRun(id, ""))
+		m.judge()
+	}
+	for _, key := range modelKeys {
+		m.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: key, KeyLimits: &edriv1.KeyLimits{AtOnce: n32(0), Weight: n32(0)}}))
+	}
+	*m.now += int64(time.Minute)
+	m.ring()
+	for _, kind := range []byte{kindQueueKey, kindLine, kindOldest, kindTurn, kindBusy, kindRunClaim, kindStepClaim} {
+		equal(m, fmt.Sprintf("rows %c", kind), m.count(kind), 0)
+	}
+}

@@ -1,0 +1,91 @@
+package workflows
+
+import (
+	"cmp"
+	"encoding/json"
+	"math"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// A step with a queue asks for a permit before each attempt. A replay follows the history and not the step's
+// options, so a step may gain or lose its queue while runs are under way.
+
+// answered is the data of the cluster's answer to an ask for a permit, or to a Send.
+type answered struct {
+	Seq     uint64 `json:"seq"`
+	Error   *Error `json:"error"`
+	ValidMs int64  `json:"valid_ms"`
+	Run     uint64 `json:"run"`
+}
+
+// permitRecord is the data of KindPermitAsked.
+type permitRecord struct {
+	Seq     uint64 `json:"seq"`
+	Name    string `json:"name"`
+	Attempt int    `json:"attempt"`
+	Queue   string `json:"queue"`
+	Key     string `json:"key,omitempty"`
+}
+
+func (m *machine) needsPermit(o *op) bool {
+	if m.replay.expects() {
+		return m.replay.recorded(KindPermitAsked, o.seq)
+	}
+	return o.step.options.Queue != nil
+}
+
+// askPermit has a step wait that is not under way.
+func (m *machine) askPermit(o *op) {
+	options := &o.step.options
+	queue := cmp.Or(options.Queue, new(Queue)) // a replay sends nothing
+	o.state, o.claims = opPermit, true
+	data := mustMarshal(permitRecord{o.seq, o.name, o.attempt, queue.name, options.Key})
+	m.emitOpen(o, KindPermitAsked, data, AskPermit{o.seq, queue, options.Key, options.Priority})
+}
+
+// checkQueue returns why a cluster would refuse the permits of a step.
+func (o *StepOptions) checkQueue() error {
+	if o.Queue == nil {
+		return nil
+	}
+	l := o.Queue.limits
+	switch {
+	case o.Priority < 0 || o.Priority > lowestPriority:
+		return invalid("priority: %d is not within 1 and %d", o.Priority, lowestPriority)
+	case max(l.AtOnce, l.AtOncePerKey, l.Rate, l.RatePerKey, l.MaxWaiting) > math.MaxInt32:
+		return invalid("queue %s: a count is above %d", o.Queue.name, math.MaxInt32)
+	}
+	if err := cmp.Or(event.CheckName("queue", o.Queue.name), event.CheckText("key", o.Key, event.MaxNameBytes)); err != nil {
+		return refusal(err)
+	}
+	return nil
+}
+
+// dropPermit gives up a step's permit, or its wait, if no result of an attempt does that.
+func (m *machine) dropPermit(o *op) {
+	if o.claims {
+		o.claims = false
+		m.emitSeq(KindPermitDropped, o.seq, DropPermit{o.seq})
+	}
+}
+
+func (m *machine) applyPermit(in input, a answered) {
+	switch o := m.find(in, a.Seq, opStep); {
+	case o == nil || o.state != opPermit:
+	case in.at != 0 && in.at < m.replay.reset: // it was granted to the run before the reset
+	case a.Error != nil:
+		o.claims, a.Error.Final = false, true
+		o.resolve(nil, a.Error)
+	default:
+		m.proceed(o)
+	}
+}
+
+// isStale reports whether a grant that is not recorded yet has waited too long to be used.
+func (m *machine) isStale(in input) bool {
+	var a answered
+	_ = json.Unmarshal(in.data, &a) // apply reports an error
+	return a.ValidMs != 0 && m.call.at.Sub(in.time) > time.Duration(a.ValidMs)*time.Millisecond
+}

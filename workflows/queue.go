@@ -1,0 +1,81 @@
+package workflows
+
+import (
+	"time"
+)
+
+// Queue limits runs or steps in the whole cluster. Work needs a permit from its queue: see Options.Queue and
+// StepOptions.Queue. docs/queues.md is the guide.
+type Queue struct {
+	name   string
+	limits Limits
+}
+
+// NewQueue declares a queue. Its first use creates it with these limits. They never change a queue that
+// exists: use `edri queues set` for that.
+func NewQueue(name string, limits Limits) *Queue { return &Queue{name, limits} }
+
+// Name returns the queue's name.
+func (q *Queue) Name() string { return q.name }
+
+// Limits returns the limits that the queue was declared with.
+func (q *Queue) Limits() Limits { return q.limits }
+
+// Limits say how many permits a queue grants. 0 means no limit, or the default.
+type Limits struct {
+	// AtOnce and AtOncePerKey limit the permits that are held at a time, in all and by each key.
+	AtOnce, AtOncePerKey int
+	// Rate and RatePerKey limit the permits that are granted in any span of the length Per; default 1 s. Permits
+	// are spread evenly over the span.
+	Rate, RatePerKey int
+	Per              time.Duration
+	// MaxWaiting is how many runs and steps may wait; default 1,000,000. One more fails with quota_exceeded.
+	MaxWaiting int
+	// AlarmAfter is how long work may wait before that is an alarm; default 1 hour.
+	AlarmAfter time.Duration
+}
+
+// KeyLimits are the settings of one key in a queue. 0 means the same as for other keys.
+type KeyLimits struct {
+	AtOnce, Rate int
+	// Weight is how many permits the key gets in each turn, at most 1,000; default 1.
+	Weight int
+}
+
+// NoLimit removes a setting in a change of Limits or KeyLimits, where 0 leaves it as it is.
+const NoLimit = -1
+
+const lowestPriority = 5
+
+// QueueStatus is a queue as it stands.
+type QueueStatus struct {
+	Name   string
+	Limits Limits
+	Paused bool
+	// Held counts the permits that are held, and Waiting the runs and steps that wait for one. Suspended counts
+	// others that wait until their run is resumed.
+	Held, Waiting, Suspended uint64
+	// Granted counts the permits since the queue was created.
+	Granted uint64
+	// Oldest is since when the oldest work waits; zero: none does.
+	Oldest time.Time
+	Keys   []KeyStatus
+}
+
+// KeyStatus is a key of a queue as it stands.
+type KeyStatus struct {
+	Key           string // empty: work without a key
+	Limits        KeyLimits
+	Held, Waiting uint64
+}
+
+// Permit is a permit that a run or a step has, or waits for.
+type Permit struct {
+	Queue, Key string
+	Priority   int
+	Seq        uint64    // of the step; 0: the run itself
+	Since      time.Time // when it was asked for
+	Held       bool
+	// Why says to people why it is not granted yet. It is empty for a caller who may not read the queue.
+	Why string
+}

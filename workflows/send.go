@@ -1,0 +1,127 @@
+package workflows
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+)
+
+// sendRecord is the data of KindRunStarted, KindSignalSent and KindEventDelayed.
+type sendRecord struct {
+	Seq  uint64    `json:"seq"`
+	Name string    `json:"name,omitempty"`
+	Type string    `json:"type,omitempty"`
+	ID   string    `json:"id,omitempty"`
+	At   time.Time `json:"at,omitzero"`
+}
+
+// SendTo sends the signal from a workflow's code to the last run of an ID, as SignalRun does.
+func (s SignalOf[In]) SendTo(ctx Context, run string, in In) error {
+	return SignalRun(ctx, run, s.name, in)
+}
+
+// SignalRun sends a signal to the last run of an ID, exactly once, and waits until it is committed. An error is an
+// *Error, of type ErrorNotFound if there is no such run, and "edri.run_ended" if it has ended.
+func SignalRun(ctx Context, run, name string, in any) error {
+	_, err := send(ctx, KindSignalSent, func(c *Send, r *sendRecord) error {
+		input, err := encode("input of signal "+name, in)
+		c.Run, c.Signal, r.ID, r.Name = run, &Signal{name, input}, run, name
+		return cmp.Or(err, checkRunID(run), checkName("signal", name))
+	})
+	return err
+}
+
+// Spawn starts a run from a workflow's code, as SpawnNamed does.
+func (f *Function[In, Out]) Spawn(ctx Context, in In, options ...StartOptions) (RunID, error) {
+	return SpawnNamed(ctx, f.def.name, in, append(options, StartOptions{})[0])
+}
+
+// SpawnNamed starts a run, exactly once, and waits until its start is committed. Unlike a child, the run is
+// independent: nothing that happens to either run reaches the other. It inherits only the correlation and the
+// priority. With ConflictUse and a Signal, a run that is under way gets the signal. An error is an *Error.
+func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (RunID, error) {
+	m := ctx.s.m
+	number, err := send(ctx, KindRunStarted, func(c *Send, r *sendRecord) error {
+		options.ID = cmp.Or(options.ID, m.idOf(c.Seq))
+		start, err := (&definition{name: workflow}).start(in, options)
+		c.Start, r.ID, r.Type = &start, start.ID, workflow
+		if err != nil {
+			return refusal(err)
+		}
+		if s := start.Signal; s != nil {
+			err = checkName("signal", s.Name)
+		}
+		return cmp.Or(err, start.check())
+	})
+	return RunID{ID: options.ID, Number: number}, err
+}
+
+// EmitAt has an event appended at a time, exactly once, even if the run has ended by then. It waits until the
+// cluster has taken the event. data is as in managers.Effects.Emit. An error is an *Error.
+func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
+	m := ctx.s.m
+	_, err := send(ctx, KindEventDelayed, func(c *Send, r *sendRecord) error {
+		var effects managers.Effects
+		effects.EmitAt(at, stream, typ, data)
+		c.Later, r.Type = &effects.Appends[0], typ
+		e := &c.Later.Event
+		e.ID, e.Source = fmt.Sprintf("%d/%d/later", m.run.Number, c.Seq), sourceOf(m.def.name)
+		if m.run.Correlation != "" {
+			e.Extensions = map[string]event.Value{event.AttrCorrelation: event.String(m.run.Correlation)}
+		}
+		if year := at.UTC().Year(); year < 1970 || year > 2199 {
+			return invalid("time of event %s: %v is not within 1970 and 2199", typ, at)
+		}
+		if r.At = at.UTC(); len(e.Data) > maxPayload {
+			return tooLarge("data of event "+typ, len(e.Data), maxPayload)
+		}
+		stream = cmp.Or(stream, e.Source)
+		if err := cmp.Or(effects.Err(), e.Validate(), event.CheckStream("stream", stream), event.CheckUnreserved(stream, typ)); err != nil {
+			return refusal(err)
+		}
+		return nil
+	})
+	return err
+}
+
+func checkName(what, name string) error {
+	if err := event.CheckName(what, name); err != nil {
+		return refusal(err)
+	}
+	return nil
+}
+
+// send has the cluster do the operation that describe makes, and returns the number of the other run.
+func send(ctx Context, kind string, describe func(*Send, *sendRecord) error) (uint64, error) {
+	m := ctx.s.m
+	co := m.enterChanging()
+	o := m.open(ctx.s, opSend, "")
+	if !o.done {
+		c, r := Send{Seq: o.seq}, sendRecord{Seq: o.seq}
+		if err := describe(&c, &r); err != nil && !m.replay.recorded(kind, o.seq) {
+			o.resolve(nil, err)
+		} else {
+			m.emitOpen(o, kind, mustMarshal(r), c)
+		}
+	}
+	// A cancel does not end the wait: the answer is in the same commit, and says what has happened.
+	if !o.done {
+		co.park(func() bool { return o.done })
+	}
+	number, _ := o.value.(uint64)
+	return number, o.err
+}
+
+func (m *machine) applySent(in input, a answered) {
+	switch o := m.find(in, a.Seq, opSend); {
+	case o == nil:
+	case a.Error != nil:
+		o.resolve(nil, a.Error)
+	default:
+		o.value = a.Run
+		o.resolve(nil, nil)
+	}
+}

@@ -1,0 +1,87 @@
+package wire
+
+import (
+	"math"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/workflows"
+)
+
+func declaredQueue(q *workflows.Queue) *edriv1.DeclaredQueue {
+	if q == nil {
+		return nil
+	}
+	return &edriv1.DeclaredQueue{Name: q.Name(), Limits: LimitsMessage(q.Limits())}
+}
+
+// setting is absent for 0, and 0 for workflows.NoLimit.
+func setting[M uint32 | int64](v, most int64) *M {
+	if v == 0 {
+		return nil
+	}
+	return new(M(min(max(v, 0), most)))
+}
+
+func count(v int) *uint32 { return setting[uint32](int64(v), math.MaxUint32) }
+
+func span(d time.Duration) *int64 { return setting[int64](int64(d), math.MaxInt64) }
+
+// LimitsMessage returns limits as the API takes them.
+func LimitsMessage(l workflows.Limits) *edriv1.QueueLimits {
+	return &edriv1.QueueLimits{
+		AtOnce: count(l.AtOnce), AtOncePerKey: count(l.AtOncePerKey), Rate: count(l.Rate), RatePerKey: count(l.RatePerKey),
+		Per: span(l.Per), MaxWaiting: count(l.MaxWaiting), AlarmAfter: span(l.AlarmAfter),
+	}
+}
+
+// LimitsOf is the inverse of LimitsMessage.
+func LimitsOf(m *edriv1.QueueLimits) workflows.Limits {
+	return workflows.Limits{
+		AtOnce: int(m.GetAtOnce()), AtOncePerKey: int(m.GetAtOncePerKey()), Rate: int(m.GetRate()), RatePerKey: int(m.GetRatePerKey()),
+		Per: time.Duration(m.GetPer()), MaxWaiting: int(m.GetMaxWaiting()), AlarmAfter: time.Duration(m.GetAlarmAfter()),
+	}
+}
+
+// KeyLimitsMessage returns the settings of a key as the API takes them.
+func KeyLimitsMessage(l workflows.KeyLimits) *edriv1.KeyLimits {
+	return &edriv1.KeyLimits{AtOnce: count(l.AtOnce), Rate: count(l.Rate), Weight: count(l.Weight)}
+}
+
+// QueueMessage returns a queue as the API tells it.
+func QueueMessage(q workflows.QueueStatus) *edriv1.Queue {
+	m := &edriv1.Queue{
+		Name: q.Name, Limits: LimitsMessage(q.Limits), Paused: q.Paused,
+		Held: q.Held, Waiting: q.Waiting, Suspended: q.Suspended, Granted: q.Granted,
+	}
+	if !q.Oldest.IsZero() {
+		m.Oldest = q.Oldest.UnixNano()
+	}
+	for _, k := range q.Keys {
+		m.Keys = append(m.Keys, &edriv1.QueueKey{Key: k.Key, Limits: KeyLimitsMessage(k.Limits), Held: k.Held, Waiting: k.Waiting})
+	}
+	return m
+}
+
+// QueueOf is the inverse of QueueMessage.
+func QueueOf(m *edriv1.Queue) workflows.QueueStatus {
+	q := workflows.QueueStatus{
+		Name: m.Name, Limits: LimitsOf(m.Limits), Paused: m.Paused,
+		Held: m.Held, Waiting: m.Waiting, Suspended: m.Suspended, Granted: m.Granted, Oldest: timeOf(m.Oldest),
+	}
+	for _, k := range m.Keys {
+		limits := workflows.KeyLimits{AtOnce: int(k.Limits.GetAtOnce()), Rate: int(k.Limits.GetRate()), Weight: int(k.Limits.GetWeight())}
+		q.Keys = append(q.Keys, workflows.KeyStatus{Key: k.Key, Limits: limits, Held: k.Held, Waiting: k.Waiting})
+	}
+	return q
+}
+
+// PermitMessage returns a permit as the API tells it.
+func PermitMessage(p workflows.Permit) *edriv1.RunPermit {
+	return &edriv1.RunPermit{Queue: p.Queue, Key: p.Key, Priority: uint32(p.Priority), Seq: p.Seq, Since: p.Since.UnixNano(), Held: p.Held, Why: p.Why}
+}
+
+// PermitOf is the inverse of PermitMessage.
+func PermitOf(m *edriv1.RunPermit) workflows.Permit {
+	return workflows.Permit{Queue: m.Queue, Key: m.Key, Priority: int(m.Priority), Seq: m.Seq, Since: timeOf(m.Since), Held: m.Held, Why: m.Why}
+}

@@ -1,0 +1,26 @@
+package workflowstest
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine"
+	"github.com/edri-io/edri/workflows/wire"
+)
+
+// SetQueue creates a queue or changes its limits, like the method of package client.
+func (c *Cluster) SetQueue(ctx context.Context, name string, limits workflows.Limits) error {
+	_, err := c.execute(ctx, ops.SetQueue, &edriv1.SetQueue{Name: name, Limits: wire.LimitsMessage(limits)})
+	return err
+}
+
+// Queue returns a queue with one of its keys, or with its busiest keys if key is empty.
+func (c *Cluster) Queue(_ context.Context, name, key string) (workflows.QueueStatus, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v := c.state.View()
+	defer v.Close()
+	return engine.QueueOf(v, name, key)
+}
