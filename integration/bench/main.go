@@ -152,6 +152,7 @@ var all = []struct {
 	{"push", (*bench).push, "pushes divided by the deliveries of a Go handler that posts to the same receiver"},
 	{"schedules", (*bench).schedules, "lateness of 10,000 schedules"},
 	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
+	{"queues", (*bench).queues, "runs in queues, grants with -full runs waiting, and a rate"},
 	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs; the replay of 10,000 steps"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},

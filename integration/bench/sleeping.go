@@ -55,12 +55,12 @@ type worker struct {
 	ended  chan error
 }
 
-func (b *bench) work(ctx context.Context, flow workflows.Defined) (*worker, error) {
+func (b *bench) work(ctx context.Context, flows ...workflows.Defined) (*worker, error) {
 	c, err := client.New(client.Config{Servers: b.cluster.URLs()})
 	if err != nil {
 		return nil, err
 	}
-	r, err := workflows.NewRunner(workflows.Config{}, flow)
+	r, err := workflows.NewRunner(workflows.Config{}, flows...)
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
