@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -108,5 +109,36 @@ func TestTheSuiteFindsWrongPrograms(t *testing.T) {
 				t.Errorf("got %v, %q; want a failure with %q", err, stderr, c.want)
 			}
 		})
+	}
+}
+
+// checkFindsDivergence gives `edri workflow check` three runs of the suite: one that waits for a step, one
+// whose history has another step than the code asks for, and one of an unknown workflow. line begins the
+// place in the program's source that the reason must name.
+func checkFindsDivergence(t *testing.T, line string, env []string, program ...string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "sdk", "conformance", "histories", "go", "1", "steps.jsonl"))
+	must(t, err)
+	open := strings.Join(slices.Collect(strings.Lines(string(text)))[:3], "")
+	dir, trace := t.TempDir(), filepath.Join(t.TempDir(), "trace")
+	for name, history := range map[string]string{
+		"open":    open,
+		"changed": strings.Replace(open, `"name":"add"`, `"name":"subtract"`, 1),
+		"unknown": strings.Replace(open, `{"type":"steps"`, `{"type":"other"`, 1),
+	} {
+		must(t, os.WriteFile(filepath.Join(dir, name+".jsonl"), []byte(history), 0o600))
+	}
+	out, err := checkHistories(t, dir, append(env, "EDRI_CONFORM_TRACE="+trace), program...)
+	for _, want := range []string{
+		`(?m)^changed.jsonl: .*diverges.*subtract.*` + regexp.QuoteMeta(line) + `\d+`,
+		`(?m)^unknown.jsonl: the program has no code for it$`,
+		`2 runs cannot continue with this code, 1 can`,
+	} {
+		if err == nil || !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("got %v, and no match of %s in:\n%s", err, want, out)
+		}
+	}
+	if _, err := os.Stat(trace); err == nil {
+		t.Error("a step ran during the check")
 	}
 }

@@ -223,3 +223,40 @@ func TestVirtualTimeSaysWhyARunCannotEnd(t *testing.T) {
 		}
 	}
 }
+
+// Time passes for every run, whoever started it, and a step holds time up only while its run lives.
+func TestVirtualTimePassesBesideAbandonedRunsAndSteps(t *testing.T) {
+	t.Parallel()
+	began := make(chan struct{})
+	hang := workflows.NewStep("hang", func(ctx context.Context, _ any) (any, error) {
+		close(began)
+		<-ctx.Done()
+		return nil, ctx.Err()
+	})
+	flow := workflows.Define("flow", 1, func(ctx workflows.Context, how string) (string, error) {
+		switch how {
+		case "hangs":
+			_, err := hang.Do(ctx, nil)
+			return "", err
+		case "abandons":
+			workflows.StartChildNamed[any](ctx, "flow", "sleeps", workflows.ChildOptions{ID: "child", OnClose: workflows.CloseAbandon})
+			return "", workflows.ContinueAsNew("sleeps")
+		}
+		return "awake", workflows.Sleep(ctx, 3*virtualDay)
+	})
+	n := newVirtualNode(t, flow)
+	for _, how := range []string{"hangs", "abandons"} {
+		_, err := flow.Start(n.ctx, n.Client, how, workflows.StartOptions{ID: how})
+		must(t, err)
+	}
+	_, _, err := n.StartRun(n.ctx, workflows.Start{ID: "delayed", Type: "flow", Input: []byte(`"sleeps"`), Delay: virtualDay})
+	must(t, err)
+	<-began
+	must(t, n.TerminateRun(n.ctx, client.RunID{ID: "hangs"}, "enough"))
+	n.pass(5 * virtualDay)
+	for _, id := range []string{"abandons", "child", "delayed"} {
+		if r, err := n.Run(n.ctx, client.RunID{ID: id}, client.Linearizable); err != nil || string(r.Result) != `"awake"` {
+			t.Errorf("run %s is %s with %s: %v", id, r.Status, r.Result, err)
+		}
+	}
+}

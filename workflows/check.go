@@ -49,10 +49,10 @@ func init() {
 // checkInstead replays the histories in a folder, and has the program end. CheckResults have the
 // result of each. The error says only how many cannot go on: the checking program tells the
 // rest.
-func (r *Runner) checkInstead(dir string) error {
-	checking.Begin()
-	next := nextWithin
-	defer func() { checking.Done(next) }()
+func (r *Runner) checkInstead(check *checking.Check) error {
+	check.Begin()
+	dir, next := check.Folder, nextWithin
+	defer func() { check.Done(next) }()
 	files, results, err := r.replayFolder(dir)
 	if err != nil {
 		return fmt.Errorf("read histories: %w", err)
@@ -70,7 +70,7 @@ func (r *Runner) checkInstead(dir string) error {
 			bad++
 		}
 	}
-	if bad > 0 {
+	if bad > 0 && !check.Hosted { // an SDK would show the error as its own crash
 		return fmt.Errorf("%d of %d histories cannot go on with this code", bad, len(results))
 	}
 	return nil

@@ -132,8 +132,8 @@ const longSilence = 5 * time.Second
 //
 // If CheckEnv is set, Run replays the histories in that folder instead, and returns.
 func (r *Runner) Run(ctx context.Context, c Cluster) error {
-	if dir := checking.Folder(); dir != "" {
-		return r.checkInstead(dir)
+	if check := checking.Of(ctx); check != nil {
+		return r.checkInstead(check)
 	}
 	for {
 		epoch, err := r.define(ctx, c)

@@ -23,8 +23,9 @@ func (a *app) workflowCheckCommand() *cobra.Command {
 		Use:   "check [--dir DIR] [-- PROGRAM [ARGUMENT...]]",
 		Short: "Replay the histories of open runs with new code before it is deployed",
 		Long: `Replay the histories of runs with new code, by default those of all open runs. PROGRAM
-is your worker, built with the new code. When it calls Runner.Run, it replays the
-histories and exits. Its calls through edri's packages do not reach the cluster.
+is your worker with the new code, in Go, Python or TypeScript. When it begins to work, it
+replays the histories instead, and is then stopped. No step runs. Its calls through edri's
+packages do not reach the cluster.
 
 The exit code is 1 if a run could not continue: the code diverges from the history,
 panics, or lacks the run's workflow.
@@ -44,6 +45,7 @@ output lists each run with its file and any error.
 
 ` + explain.FilterHelp,
 		Example: `  edri workflow check -- ./orders --server http://127.0.0.1:7420
+  edri workflow check -- python3 app.py
   edri workflow check --dir testdata/histories
   edri workflow check --dir testdata/histories --filter 'type = "fulfil"' --limit 100`,
 		Args: cobra.ArbitraryArgs,

@@ -10,11 +10,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
+	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/internal/testnode"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/checking"
 	"github.com/edri-io/edri/workflows"
 )
+
+// killCheckedAfter is how long a program may take to end after SIGTERM.
+const killCheckedAfter = 5 * time.Second
 
 // replayWith has a program replay the histories in a folder, and tells the result of each.
 // runs names the runs of some files. Only the results file counts, not the program's own
@@ -28,20 +35,17 @@ func (a *app) replayWith(ctx context.Context, dir string, program []string, runs
 	if err := os.Remove(results); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, program[0], program[1:]...)
-	cmd.Env = append(os.Environ(), workflows.CheckEnv+"="+dir)
-	cmd.Stdout, cmd.Stderr = a.stderr, a.stderr
-	ended := cmd.Run()
-	if exit := (*exec.ExitError)(nil); ended != nil && !errors.As(ended, &exit) {
-		return fmt.Errorf("run %s: %w", program[0], ended) // it never began
+	ended, err := a.runChecked(ctx, dir, program)
+	if err != nil {
+		return err
 	}
 	b, err := os.ReadFile(results)
 	if errors.Is(err, fs.ErrNotExist) {
 		how := "without an error"
-		if ended != nil {
-			how = "with " + ended.Error()
+		if !ended.Success() {
+			how = "with " + ended.String()
 		}
-		return fmt.Errorf("%s replayed nothing, and ended %s: a worker has to call Runner.Run", program[0], how)
+		return fmt.Errorf("%s replayed nothing, and ended %s: a worker has to call Runner.Run, App.run or work", program[0], how)
 	}
 	if err != nil {
 		return err
@@ -55,6 +59,27 @@ func (a *app) replayWith(ctx context.Context, dir string, program []string, runs
 		replayed[r.File] = r.Error
 	}
 	return a.tellReplayed(dir, replayed, runs)
+}
+
+// runChecked runs a program until it has replayed the histories in a folder. A program in Go does
+// that by itself, and then ends. A program in another language connects to a temporary node, whose
+// host does it.
+func (a *app) runChecked(ctx context.Context, dir string, program []string) (_ *os.ProcessState, err error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	node, err := testnode.Start(ctx, testnode.Config{Values: checking.NewHosted(dir, stop).Into, Logger: a.logger()})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, node.Close()) }()
+	cmd := exec.CommandContext(ctx, program[0], program[1:]...)
+	cmd.Env = append(os.Environ(), workflows.CheckEnv+"="+dir, checking.URLEnv+"="+node.URL)
+	cmd.Stdout, cmd.Stderr = a.stderr, a.stderr
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, killCheckedAfter
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		return nil, fmt.Errorf("run %s: %w", program[0], err) // it never began
+	}
+	return cmd.ProcessState, nil
 }
 
 // checkedJSON is a history that was replayed or kept, as JSON.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/internal/testnode"
+	"github.com/edri-io/edri/internal/checking"
 )
 
 func (a *app) workflowTestServerCommand() *cobra.Command {
@@ -28,7 +29,7 @@ that run has ended.`,
 		Example: `  edri workflow test-server`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
-			node, err := testnode.Start(ctx, testnode.Config{Replay: true, Logger: a.logger()})
+			node, err := testnode.Start(ctx, testnode.Config{Values: checking.ReplayEachTurn, Logger: a.logger()})
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package checking
 
 import (
+	"context"
 	"os"
 	"sync"
 	"syscall"
@@ -9,6 +10,10 @@ import (
 
 // Env names the environment variable that has a program replay the histories in a folder.
 const Env = "EDRI_WORKFLOW_CHECK"
+
+// URLEnv names the environment variable that has the SDKs of other languages use one node alone:
+// the temporary node that replays the histories.
+const URLEnv = "EDRI_WORKFLOW_CHECK_URL"
 
 // Folder returns the folder of the histories to replay; empty: the program is to work.
 func Folder() string { return os.Getenv(Env) }
@@ -33,12 +38,41 @@ var this = program{stop: stop}
 // Expect ends the program unless a replay is under way, or begins within the time.
 func Expect(within time.Duration) { this.expect(within) }
 
+// Check tells a runner to replay the histories in a folder instead of working.
+type Check struct {
+	Folder string
+	// Hosted says that the code is in another process, whose host this process is.
+	Hosted  bool
+	program *program
+}
+
+type checkKey struct{}
+
+// Into returns a context with which runners make this check.
+func (c *Check) Into(ctx context.Context) context.Context {
+	return context.WithValue(ctx, checkKey{}, c)
+}
+
+// NewHosted returns the check of a program in another language. stop ends that program.
+func NewHosted(folder string, stop func()) *Check { return &Check{folder, true, &program{stop: stop}} }
+
+// Of returns the check that ctx or the environment asks for; nil: the runner is to work.
+func Of(ctx context.Context) *Check {
+	if c, ok := ctx.Value(checkKey{}).(*Check); ok {
+		return c
+	}
+	if On() {
+		return &Check{Folder: Folder(), program: &this}
+	}
+	return nil
+}
+
 // Begin notes that a replay begins.
-func Begin() { this.begin() }
+func (c *Check) Begin() { c.program.begin() }
 
 // Done notes that a replay is over, and ends the program unless another is under way, or
 // begins within the time.
-func Done(within time.Duration) { this.done(within) }
+func (c *Check) Done(within time.Duration) { c.program.done(within) }
 
 func (p *program) expect(within time.Duration) {
 	p.mu.Lock()

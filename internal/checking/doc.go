@@ -7,4 +7,7 @@
 //
 //	program starts ──▶ Expect ──────── no replay within the time ───────┐
 //	Runner.Run ──▶ Begin, replay, Done ── no other within the time ──▶ SIGTERM ──▶ exit
+//
+// A program in another language connects to a temporary node instead, whose host has the Runner.
+// The context of that connection carries the [Check].
 package checking

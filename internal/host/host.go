@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/checking"
 	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
@@ -186,6 +187,9 @@ func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) 
 		run(func() error { return runner.Run(ctx, hostedCluster{cluster, c}) })
 	}
 	for i, s := range c.hello.Subscriptions {
+		if checking.Of(ctx) != nil {
+			break // a program that is checked handles no events
+		}
 		run(func() error {
 			if err := c.members.Run(ctx, i, cluster); err != nil {
 				return subscriptionError{s.Name, err}

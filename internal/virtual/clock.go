@@ -2,22 +2,26 @@ package virtual
 
 import (
 	"context"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/machines"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 )
 
+// fireOne is the body of an operation that fires one timer, if one is due.
+var fireOne = wire.AppendUint(nil, 1, 1)
+
 // Clock is the clock of one node. The zero Clock shows the real time until it jumps.
 type Clock struct {
-	// Replay makes the node's host replay each run at every turn. Set it before the node starts.
-	Replay bool
+	// Values adds values to the context of each request, for the runners of the node's host; nil: none.
+	// Set it before the node starts.
+	Values func(context.Context) context.Context
 
 	ahead   atomic.Int64 // of the real time, in nanoseconds
 	jumping sync.Mutex   // held from a look at the node to the jump that follows from it
@@ -71,18 +75,27 @@ func (c *Clock) Workers() (int, error) {
 
 // KeepRuns makes the leader keep the runs of lost workers for them, until giveUp is called.
 // Then the runs that are still without their worker go to others at once.
-func (c *Clock) KeepRuns() (giveUp func()) {
+func (c *Clock) KeepRuns() (giveUp func(context.Context)) {
 	const adoption = 2500 * time.Millisecond // more than the leader waits, less than the silence that it bears
 	l := c.leading.Load()
 	now := l.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.stopped = now
-	return func() {
-		l.mu.Lock()
-		l.ahead, l.stopped = now+int64(adoption)-time.Now().UnixNano(), 0
-		l.mu.Unlock()
-		wake(l.machines.Workflows.StateMachine())
+	return func(ctx context.Context) {
+		skipped := make(chan struct{})
+		skip := func() {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.ahead, l.stopped = now+int64(adoption)-time.Now().UnixNano(), 0
+			close(skipped)
+		}
+		// A worker that is back gets its runs after a commit, by a note to the loop. The skip follows both.
+		l.Enqueue(ops.Fire, fireOne, func(*event.Error) { l.machines.Workflows.StateMachine().Observe(math.MaxUint64, []any{skip}) })
+		select {
+		case <-skipped:
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -90,13 +103,10 @@ func (c *Clock) KeepRuns() (giveUp func()) {
 func (c *Clock) jump(ctx context.Context, to int64) error {
 	c.ahead.Add(max(0, to-c.Now().UnixNano()))
 	l := c.leading.Load()
-	wake(l.machines.Schedules.StateMachine())
-	// This fires one timer. The loop of the timers wakes up by it, and fires the others.
-	if err := l.Propose(ctx, ops.Fire, wire.AppendUint(nil, 1, 1)); err != nil {
+	l.machines.Schedules.StateMachine().Observe(0, nil) // an empty batch of notes wakes their loop
+	// The loop of the timers wakes up by this commit, and fires the other timers.
+	if err := l.Propose(ctx, ops.Fire, fireOne); err != nil {
 		return event.AsError(err)
 	}
 	return nil
 }
-
-// wake makes the leader's loop of a state machine look at the time, by an empty batch of notes.
-func wake(m core.StateMachine) { m.Observe(0, nil) }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/checking"
 )
 
 const (
@@ -24,8 +23,8 @@ func (c *Clock) Handler(api http.Handler) http.Handler {
 		switch {
 		case r.Method == http.MethodPost && r.URL.Path == "/v1/test/time":
 			c.serveTime(w, r)
-		case c.Replay:
-			api.ServeHTTP(w, r.WithContext(checking.ReplayEachTurn(r.Context())))
+		case c.Values != nil:
+			api.ServeHTTP(w, r.WithContext(c.Values(r.Context())))
 		default:
 			api.ServeHTTP(w, r)
 		}

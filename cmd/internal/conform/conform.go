@@ -107,20 +107,27 @@ func (r *rig) playAll(ctx context.Context, t template, shift int) (plays int, er
 	if messages == 0 {
 		return 1, errors.New("no message passed the proxy; the program must connect to EDRI_URL")
 	}
-	for _, at := range choose(messages, r.cfg.Faults, shift) {
+	plays = 1
+	// The number of messages varies. So all of them are done when a play ends before its fault.
+	for at := 1; r.cfg.Faults == 0 && err == nil && at <= messages+1; at++ {
 		plays++
-		if _, err := r.play(ctx, t, at); err != nil {
-			return 1 + plays, err
+		var passed int
+		if passed, err = r.play(ctx, t, at); passed >= at {
+			messages = max(messages, at)
 		}
 	}
-	return 1 + plays, nil
+	for _, at := range choose(messages, r.cfg.Faults, shift) {
+		if err == nil {
+			plays++
+			_, err = r.play(ctx, t, at)
+		}
+	}
+	return plays, err
 }
 
-// choose returns at most limit numbers from 1 to n, evenly spread; all if limit is 0.
+// choose returns at most limit numbers from 1 to n, evenly spread.
 func choose(n, limit, shift int) (chosen []int) {
-	if limit == 0 || limit > n {
-		limit = n
-	}
+	limit = min(limit, n)
 	for i := range limit {
 		chosen = append(chosen, 1+(shift+i*n/limit)%n)
 	}

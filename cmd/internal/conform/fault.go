@@ -39,7 +39,7 @@ func (r *rig) inject(ctx context.Context, at int, fail func(error)) *fault {
 		}
 		r.proxy.Cut()
 		f.recovery.Go(func() {
-			defer giveUp()
+			defer giveUp(ctx)
 			if err := r.bringBack(ctx); err != nil {
 				fail(err)
 			}

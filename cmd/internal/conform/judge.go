@@ -30,10 +30,13 @@ func (p *play) judge(ctx context.Context, faulty bool) error {
 	if err != nil {
 		return err
 	}
-	if err := p.compareRun(got, kindsOf(history), faulty); err != nil {
+	if err = p.compareRun(got, kindsOf(history), faulty); err == nil {
+		err = p.checkAttempts(ctx)
+	}
+	if err != nil {
 		return fmt.Errorf("%w\nthe history: %s", err, strings.Join(kindsOf(history), ", "))
 	}
-	return p.checkAttempts(ctx)
+	return nil
 }
 
 func (p *play) compareRun(got outcome, kinds []string, faulty bool) error {

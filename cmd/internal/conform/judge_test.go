@@ -65,7 +65,7 @@ func TestFaultsAreSpreadOverTheMessages(t *testing.T) {
 	for _, c := range []struct {
 		n, limit, shift int
 		want            []int
-	}{{4, 0, 7, []int{1, 2, 3, 4}}, {2, 5, 0, []int{1, 2}}, {10, 2, 0, []int{1, 6}}, {10, 2, 7, []int{3, 8}}} {
+	}{{4, 4, 7, []int{1, 2, 3, 4}}, {2, 5, 0, []int{1, 2}}, {10, 2, 0, []int{1, 6}}, {10, 2, 7, []int{3, 8}}} {
 		if got := choose(c.n, c.limit, c.shift); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: got %v", c, got)
 		}

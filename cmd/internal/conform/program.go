@@ -22,8 +22,7 @@ type program struct {
 
 func startProgram(command, env []string, out io.Writer) (*program, error) {
 	cmd := exec.Command(command[0], command[1:]...)
-	// The credentials of the user's own cluster would make the program refuse the temporary node.
-	cmd.Env = append(slices.DeleteFunc(os.Environ(), isCredential), env...)
+	cmd.Env = append(slices.DeleteFunc(os.Environ(), isOfOwnCluster), env...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr, cmd.WaitDelay = out, out, procgroup.Attributes(), time.Second
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("run %s: %w", command[0], err)
@@ -36,8 +35,10 @@ func startProgram(command, env []string, out io.Writer) (*program, error) {
 	return p, nil
 }
 
-func isCredential(variable string) bool {
-	return strings.HasPrefix(variable, "EDRI_TLS") || strings.HasPrefix(variable, "EDRI_TOKEN")
+// isOfOwnCluster reports whether a variable would lead the program to the user's own cluster, or make it
+// refuse the temporary node.
+func isOfOwnCluster(variable string) bool {
+	return strings.HasPrefix(variable, "EDRI_HOST_URL=") || strings.HasPrefix(variable, "EDRI_TLS") || strings.HasPrefix(variable, "EDRI_TOKEN")
 }
 
 // check returns an error if the program has ended.

@@ -56,8 +56,11 @@ func (r *rig) open(ctx context.Context) (err error) {
 		return err
 	}
 	// Clients in Go call the address that the node tells them.
-	r.node, err = testnode.Start(ctx, testnode.Config{Replay: r.mode == replay, Advertise: r.proxy.Address(), Logger: r.cfg.Logger})
-	if err != nil {
+	node := testnode.Config{Advertise: r.proxy.Address(), Logger: r.cfg.Logger}
+	if r.mode == replay {
+		node.Values = checking.ReplayEachTurn
+	}
+	if r.node, err = testnode.Start(ctx, node); err != nil {
 		return err
 	}
 	r.proxy.Open(r.nodeAddress())

@@ -16,8 +16,8 @@ import (
 
 // Config says how a node starts.
 type Config struct {
-	// Replay makes the node's host replay each run at every turn.
-	Replay bool
+	// Values adds values to the context of the host's runners: see package internal/checking.
+	Values func(context.Context) context.Context
 	// Advertise is the address that the node tells its clients, such as a proxy's; default: its own.
 	Advertise string
 	// Logger gets the node's log; default: none.
@@ -41,7 +41,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{Clock: &virtual.Clock{Replay: cfg.Replay}, dir: dir, ended: make(chan struct{})}
+	n := &Node{Clock: &virtual.Clock{Values: cfg.Values}, dir: dir, ended: make(chan struct{})}
 	s, err := n.open(cfg)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start a temporary node: %w", err), os.RemoveAll(dir))

@@ -1,0 +1,59 @@
+package integration
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// pythonProgram returns the environment and the file of the suite's program.
+func pythonProgram(t *testing.T) (env []string, file string) {
+	t.Helper()
+	skipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
+	_, sdk := checkOutSDK(t, "python")
+	// The copy keeps its compiled modules, so that a start after a kill is cheap.
+	return []string{"PYTHONPATH=" + sdk, "PYTHONDONTWRITEBYTECODE="}, filepath.Join(sdk, "tests", "conformance.py")
+}
+
+// runtimes returns the installed versions of a program: the one on the PATH, those that a variable
+// lists as PATH does, and those that match patterns in the home folder.
+func runtimes(t *testing.T, program, variable string, patterns ...string) []string {
+	t.Helper()
+	found := append([]string{program}, filepath.SplitList(os.Getenv(variable))...)
+	home, _ := os.UserHomeDir() // without one, no pattern matches
+	for _, pattern := range patterns {
+		matches, err := filepath.Glob(filepath.Join(home, pattern))
+		must(t, err)
+		found = append(found, matches...)
+	}
+	return found
+}
+
+func TestPythonConforms(t *testing.T) {
+	t.Parallel()
+	env, file := pythonProgram(t)
+	conform(t, env, "python3", file)
+	checkFindsDivergence(t, "conformance.py:", env, "python3", file)
+	if soak() {
+		conform(t, env, "python3", file, "--plain")
+	}
+}
+
+func TestRecordedHistoriesReplayOnEachPython(t *testing.T) {
+	t.Parallel()
+	env, file := pythonProgram(t)
+	for _, python := range runtimes(t, "python3", "EDRI_TEST_PYTHONS", ".pyenv/versions/3.*/bin/python3") {
+		if exec.Command(python, "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))").Run() != nil {
+			t.Logf("%s is not supported", python)
+			continue
+		}
+		replayRecorded(t, "python", env, python, file)
+	}
+}
+
+func TestAPythonWorkerSurvivesKillsAndFreezes(t *testing.T) {
+	t.Parallel()
+	env, file := pythonProgram(t)
+	surviveFaults(t, 0, env, "python3", file)
+}
