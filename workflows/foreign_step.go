@@ -39,6 +39,9 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		return nil, err
 	case r.Error != nil && r.Error.Type == ErrorCanceled && ctx.Err() != nil:
 		return nil, ctx.Err()
+	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && t.step.options.anyTimeout() != "":
+		// The last host interrupted it for a timeout, and was lost before that was committed.
+		return nil, timeoutError(t.step.options.anyTimeout())
 	case r.Error != nil:
 		return nil, errorOf(r.Error)
 	case len(r.Append)+len(r.Put)+len(r.Delete) > 0:
@@ -49,6 +52,20 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		t.effects = effects.(managers.Effects)
 	}
 	return encode("result of step "+t.step.name, valueOf(r.Value))
+}
+
+// anyTimeout names a timeout that can interrupt an attempt; empty: there is none. The heartbeat's comes
+// first, because the others would have ended an attached attempt by its age.
+func (o *StepOptions) anyTimeout() string {
+	switch {
+	case o.Heartbeat > 0:
+		return timeoutHeartbeat
+	case o.StartToClose > 0:
+		return timeoutStartToClose
+	case o.ScheduleToClose > 0:
+		return timeoutScheduleToClose
+	}
+	return ""
 }
 
 func whyCanceled(cause error) string {

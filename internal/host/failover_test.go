@@ -115,6 +115,22 @@ func TestAnAttachedAttemptKeepsItsAge(t *testing.T) {
 	})
 }
 
+func TestAnAttemptThatTheLastHostTimedOutIsATimeout(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		old := h.connect(script{code: onceThenAgain})
+		h.start("r", "")
+		once, _ := twoSteps(old)
+		old.cut()
+		h.connect(script{hello: holding(workflowW, 59_990, once), code: onceThenAgain, step: func(b body) string {
+			if b.Attach {
+				return `"error":{"type":"edri.canceled","final":true}`
+			}
+			return `"value":1`
+		}})
+		h.returns("r", `["edri.timeout",1]`)
+	})
+}
+
 func TestHeldAttemptsThatNobodyNeedsAreForgotten(t *testing.T) {
 	for _, why := range []string{"late", "ended", "committed", "other epoch", "other workflow", "no key"} {
 		t.Run(why, func(t *testing.T) {
