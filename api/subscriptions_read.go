@@ -62,6 +62,9 @@ func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetS
 			return nil, err
 		}
 		m.Backlog = backlogMessage(&backlog)
+		if len(backlog.Pending) > 0 && backlog.Pending[0].Attempts > 0 { // it blocks its own key
+			m.BlockingKey = info.BlockingKey
+		}
 	}
 	return m, nil
 }

@@ -48,7 +48,8 @@ type SubscriptionInfo struct {
 	Members, InFlight int
 	Matched           event.Position
 	// Blocked is true if no new events are delivered because MaxPending events are pending.
-	// BlockingKey is the ordering key of the oldest pending event.
+	// BlockingKey is the ordering key of the oldest pending event. It is set if Blocked is true, and by
+	// SubscriptionBacklog if that event has failed.
 	Blocked     bool
 	BlockingKey string
 
