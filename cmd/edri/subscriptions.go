@@ -28,16 +28,3 @@ func (a *app) subscriptionsCommand() *cobra.Command {
 func (a *app) writeChanged(s client.SubscriptionInfo, text string) error {
 	return a.writeDone(subscriptionJSON(s), "%s", text)
 }
-
-// state is how a subscription is in one word.
-func state(s client.SubscriptionInfo) string {
-	switch {
-	case s.Paused:
-		return "paused"
-	case s.TargetError != "":
-		return "down"
-	case s.Blocked:
-		return "blocked"
-	}
-	return "active"
-}

@@ -65,7 +65,7 @@ func (a *app) listSubscriptions(ctx context.Context, chosen subscriptionChoice, 
 		fmt.Sprintf("%-7s  %10s  %10s  %8s  %9s  %8s  %7s  %s", "STATE", "CURSOR", "BEHIND", "PENDING", "IN FLIGHT", "DEAD", "MEMBERS", "NAME"),
 		func(b []byte, s client.SubscriptionInfo) []byte {
 			b = fmt.Appendf(b, "%-7s  %10d  %10d  %8d  %9d  %8d  %7d  %s",
-				state(s), s.Cursor, s.Behind, s.Pending, s.InFlight, s.Dead, s.Members, printable(s.Name))
+				explain.SubscriptionState(s), s.Cursor, s.Behind, s.Pending, s.InFlight, s.Dead, s.Members, printable(s.Name))
 			if s.Target != nil {
 				b = fmt.Appendf(b, "  (%s)", printable(explain.TargetText(s.Target)))
 			}

@@ -69,7 +69,7 @@ func (a *app) writeSubscription(s client.SubscriptionInfo) error {
 	}
 	row("name", s.Name)
 	row("description", s.Description)
-	row("state", state(s))
+	row("state", explain.SubscriptionState(s))
 	row("note", s.Note)
 	row("actor", s.Actor)
 	for _, f := range explain.SubscriptionSettings(s) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"html/template"
 	"io"
@@ -82,6 +83,11 @@ func (v *visit) ButtonAs(label, name string, pairs ...any) template.HTML {
 	return v.button(label, name, "", pairs)
 }
 
+// ButtonWith is ButtonAs for a list of arguments. An empty label is the action's own.
+func (v *visit) ButtonWith(label, name string, pairs []any) template.HTML {
+	return v.button(cmp.Or(label, actions[name].Label), name, "", pairs)
+}
+
 // SelectionButton is Button for the ticked rows of the page. The script adds them to the arguments.
 func (v *visit) SelectionButton(name string, pairs ...any) template.HTML {
 	return v.button(actions[name].Label, name, " data-selection disabled", pairs)
@@ -89,7 +95,12 @@ func (v *visit) SelectionButton(name string, pairs ...any) template.HTML {
 
 func (v *visit) button(label, name, attributes string, pairs []any) template.HTML {
 	act, found := actions[name]
-	a := setPairs(url.Values{}, pairs)
+	a := url.Values{}
+	for pair := range slices.Chunk(pairs, 2) { // a name may repeat
+		if value := textOf(pair[1]); value != "" {
+			a.Add(textOf(pair[0]), value)
+		}
+	}
 	if !found || slices.ContainsFunc(act.Needs(a), v.lacks) {
 		return ""
 	}

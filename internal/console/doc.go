@@ -11,8 +11,9 @@
 //	problem.go    an error's picture
 //	memo.go       results that are too costly for every request
 //	format.go, data.go, chart.go    what templates call
+//	forms.go, difference.go         what several pages share
 //
-// Each other file has one page and its actions, which it adds in init. The page's template is in templates/.
+// Each other file has pages or their actions, which it adds in init. A page's template is in templates/.
 //
 // # Invariants
 //

@@ -162,11 +162,17 @@ func (v *visit) alarmCard(a explain.Alarm) alarmCard {
 	case a.Kind == "node":
 	case a.Kind == "workflow":
 		filter := `status = "running"`
+		if strings.Contains(a.Command, "failing") {
+			filter += " and failing = true"
+		}
 		if a.Name != "" {
 			filter += " and type = " + explain.FilterText(a.Name)
 		}
 		if v.MaySome(core.Read, core.Workflows) {
 			c.Link, c.Label = link("runs", "filter", filter), "Show the runs"
+		}
+		if a.Retry {
+			c.Button = v.ButtonAs("Retry all", "run.retry", "type", a.Name, "filter", filter+" and paused = true")
 		}
 	case a.Name == "":
 		c.Link, c.Label = link(a.Kind+"s"), "Show the "+a.Kind+"s"
@@ -178,13 +184,8 @@ func (v *visit) alarmCard(a explain.Alarm) alarmCard {
 
 func newSubscriptionRow(s client.SubscriptionInfo) subscriptionRow {
 	row := subscriptionRow{Name: s.Name, Members: s.Members, Dead: s.Dead, Behind: s.Behind + uint64(s.Pending), Oldest: "–"}
-	switch {
-	case s.Paused:
-		row.State = "paused"
-	case s.Blocked:
-		row.State = "blocked"
-	case s.TargetError != "":
-		row.State = "down"
+	if state := newSubscriptionState(s).Status; state.Tone == "warn" || state.Tone == "bad" {
+		row.State = state.Text
 	}
 	if !s.OldestStamp.IsZero() {
 		row.Oldest = duration(max(0, time.Since(s.OldestStamp)))

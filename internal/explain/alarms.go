@@ -22,7 +22,11 @@ type Alarm struct {
 	Advice, Command string
 	// Warning is true if no node has raised it, as for dead letters.
 	Warning bool
+	// Retry is true if a retry of the workflow's paused runs ends the alarm, once its cause is fixed.
+	Retry bool
 }
+
+const adviceToRetry = "Fix the cause, then retry the runs."
 
 // alarmKinds sorts alarms by their texts, which nodes of every release send. The first match counts.
 // The group of a pattern is the name, and follows the command.
@@ -37,7 +41,7 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`^\S+ more subscriptions? `), "subscription", "", "edri subscriptions ls"},
 	{regexp.MustCompile(`^workflow (.+?), version \d+: `), "workflow", "", "edri workflow versions"},
 	{regexp.MustCompile(`^workflow (.+?): step `), "workflow", "Fix the cause. The step is retried by itself.", ""},
-	{regexp.MustCompile(`^workflow (.+?): `), "workflow", "Fix the cause, then retry the runs.", ""},
+	{regexp.MustCompile(`^workflow (.+?): `), "workflow", adviceToRetry, ""},
 	{regexp.MustCompile(`^\S+ more workflows? `), "workflow", "", "edri workflow ls --failing"},
 	{regexp.MustCompile(`^link (.+?) is `), "link", "", "edri links show"},
 	{regexp.MustCompile(`^schedule (.+?) does not fire `), "schedule", "", "edri schedule show"},
@@ -66,7 +70,7 @@ func alarmOf(text string) Alarm {
 		if found == nil {
 			continue
 		}
-		a := Alarm{Text: text, Kind: k.kind, Advice: k.advice, Command: k.command}
+		a := Alarm{Text: text, Kind: k.kind, Advice: k.advice, Command: k.command, Retry: k.advice == adviceToRetry}
 		if len(found) == 1 {
 			return a
 		}

@@ -12,15 +12,15 @@ import (
 	"github.com/edri-io/edri/client"
 )
 
-const maxRetryable = 1000
+const maxCurrent = 1000
 
 // FailureGroup has the runs of a workflow that ended with errors alike.
 type FailureGroup struct {
 	Count   int
 	Last    time.Time  // the latest end
 	Example client.Run // the first in the order of the list
-	// Retryable has the first 1,000 runs of the group that a retry would change.
-	Retryable []client.RunID
+	// Current has the first 1,000 runs of the group that no later run has replaced.
+	Current []client.RunID
 }
 
 // valued are the words of a message that have a digit: numbers, times and most ids.
@@ -49,8 +49,8 @@ func GroupFailures(runs iter.Seq2[client.Run, error]) ([]*FailureGroup, error) {
 			groups = append(groups, g)
 		}
 		g.Count++
-		if len(g.Retryable) < maxRetryable && NeedsNoRetry(r) == "" {
-			g.Retryable = append(g.Retryable, r.RunID)
+		if len(g.Current) < maxCurrent && r.Next == 0 {
+			g.Current = append(g.Current, r.RunID)
 		}
 		if r.Ended.After(g.Last) {
 			g.Last = r.Ended

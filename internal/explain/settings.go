@@ -142,3 +142,16 @@ func EachThousand(positions []event.Position, call func() (int, error)) (count i
 		}
 	}
 }
+
+// SubscriptionState is how a subscription is in one word.
+func SubscriptionState(s client.SubscriptionInfo) string {
+	switch {
+	case s.Paused:
+		return "paused"
+	case s.TargetError != "":
+		return "down"
+	case s.Blocked:
+		return "blocked"
+	}
+	return "active"
+}

@@ -66,18 +66,19 @@ var layers = map[string][]string{
 	machineList:        {"event", "core", "access", "registry", "timers", "router", "router/links", "router/tunnels", "managers/kv", "cron", "workflows/engine"},
 	"internal/virtual": {"event", "log", "internal/...", machineList, "core", "consensus", "timers", "router", "cron", "workflows", "workflows/engine"},
 	// For tests of packages that implement or use the cluster of managers.
-	"core/coretest":           {"event", "core"},
-	"managers/managerstest":   {"event", "managers"},
-	"client/clienttest":       {"event", "managers/managerstest", "workflows", "workflows/workflowstest", "client"},
-	"workflows/workflowstest": {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"api/edriv1/...":          {"api/edriv1/..."},
-	"api":                     {"event", "internal/host", "internal/...", "internal/story", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"client":                  {"event", "internal/abort", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
-	"gateway/internal/...":    {"event"},
-	"gateway/live":            {"event", "internal/...", "client"},
-	"gateway":                 {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
-	"bench":                   {"event", "managers", "workflows", "client", "gateway"},
-	"server/login":            {"event", "store"},
+	"core/coretest":                {"event", "core"},
+	"managers/managerstest":        {"event", "managers"},
+	"internal/console/consoletest": {"event", "managers", "workflows", "client"},
+	"client/clienttest":            {"event", "managers/managerstest", "workflows", "workflows/workflowstest", "client"},
+	"workflows/workflowstest":      {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
+	"api/edriv1/...":               {"api/edriv1/..."},
+	"api":                          {"event", "internal/host", "internal/...", "internal/story", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
+	"client":                       {"event", "internal/abort", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
+	"gateway/internal/...":         {"event"},
+	"gateway/live":                 {"event", "internal/...", "client"},
+	"gateway":                      {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
+	"bench":                        {"event", "managers", "workflows", "client", "gateway"},
+	"server/login":                 {"event", "store"},
 	"server": {"event", "internal/console", "internal/host", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":         {"internal/freeport", "server"},
@@ -123,15 +124,15 @@ var testLayers = map[string][]string{
 	"client":              {"api", "core", "server", "server/servertest", "managers/managerstest", "workflows/workflowstest", "client/clienttest"},
 	"gateway/live":        {"server/servertest"},
 	"gateway":             {"server/servertest"},
-	"internal/console":    {"server/servertest"},
-	"integration/...":     {"internal/linkfields", "managers", "managers/managerstest"},
+	"internal/console":    {"server/servertest", "internal/console/consoletest"},
+	"integration/...":     {"internal/console/consoletest", "internal/linkfields", "managers", "managers/managerstest"},
 	"server":              {"internal/explain", "schema", "integration/line", "managers/managerstest", "client/clienttest"},
 	"examples/...":        {"workflows/workflowstest", "server/servertest", "gateway"},
 	"cmd/...":             {"api/edriv1/...", "server/servertest"},
 }
 
 // testSupport are the folders that only tests may import: their code is a test's.
-var testSupport = []string{"core/coretest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/nginx"}
+var testSupport = []string{"internal/console/consoletest", "core/coretest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/nginx"}
 
 // external says which folders may import a third-party module, the standard
 // library aside. Other modules are open to every folder.
@@ -418,7 +419,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/host" || dir == "internal/virtual" || dir == "internal/hosted" || dir == "internal/console" || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/host" || dir == "internal/virtual" || dir == "internal/hosted" || strings.HasPrefix(dir, "internal/console") || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {

@@ -200,13 +200,20 @@ function show(page, another) {
   if (another) arrive();
 }
 
+/** Scrolls the navigation and a run's timeline to their marked entries.
+ * @type {() => void} */
+function revealCurrent() {
+  const section = one("#menu [aria-current]"), step = one(".timeline [aria-current]");
+  if (section) one("#menu ul").scrollLeft = section.offsetLeft - 60;
+  if (step) one(".timeline").scrollTop = step.offsetTop - 200;
+}
+
 /** Puts the reader at the right place of a page that has just been opened.
  * @type {() => void} */
 function arrive() {
   if (!dialog.open) (one("[data-token] input") ?? one("main")).focus({ preventScroll: true });
   if (one("#find")) one("#find").value = "";
-  const menu = one("#menu ul"), current = one("#menu [aria-current]");
-  if (current) menu.scrollLeft = current.offsetLeft - 60;
+  revealCurrent();
   scrollTo(0, history.state?.scroll ?? 0);
   document.getElementById(location.hash.slice(1))?.scrollIntoView();
 }
@@ -484,6 +491,7 @@ function start() {
   else if (app.hasAttribute("data-shell")) void load(location.href, "replace");
   else {
     localize(app);
+    revealCurrent();
     showControls();
     schedule(0);
   }
