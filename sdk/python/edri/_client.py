@@ -14,7 +14,7 @@ from ._io import Blocking, finish, iterate
 from ._runners import Code, is_async, runner_for
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport
-from ._values import AnyEvent
+from ._values import AnyEvent, Result, Run
 
 T = TypeVar("T")
 if TYPE_CHECKING:
@@ -101,13 +101,16 @@ class Client:
 
     start = _call(Calls.start)
     signal = _call(Calls.signal)
-    wait = _call(Calls.wait)
     query = _call(Calls.query)
     update = _call(Calls.update)
     cancel = _call(Calls.cancel)
     terminate = _call(Calls.terminate)
     describe = _call(Calls.describe)
     runs = _iterator(Calls.runs)
+
+    def wait(self, run: Run[Result] | str, *, timeout: float | None = None) -> Result:
+        """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on."""
+        return finish(self._calls.wait(run, timeout=timeout))  # _call would lose the type of the result
 
     def consume(
         self,

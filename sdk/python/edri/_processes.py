@@ -115,6 +115,7 @@ class _Child:
             self._closed = True
             if hasattr(self, "_process"):
                 self._process.kill()
+                self._process.join(1)  # the program may end by a signal, and leave a zombie
 
     def _replace_if_dead(self) -> None:
         if not self._process.is_alive():

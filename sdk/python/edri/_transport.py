@@ -161,10 +161,18 @@ class Transport:
             if await self._status(server, _GLANCE_SECONDS) is None:
                 for other in self.servers:
                     status = None if other is server else await self._status(other, 2 * _GLANCE_SECONDS)
-                    if status and status.get("role") == "leader" and _misses(status, server):
+                    if status and status.get("role") == "leader" and await self._is_lost(server, status):
                         self.current, self._frozen[server] = other, time.monotonic()
                         break
         return self._frozen.get(server, -math.inf) > since
+
+    async def _is_lost(self, server: Server, leader: Message) -> bool:
+        """Reports that the leader does not hear a node. If the nodes have other addresses there, any member counts."""
+        if "term" not in leader:  # the caller may not see whom the leader hears, so the node gets another chance
+            return await self._status(server, 3 * _GLANCE_SECONDS) is None
+        members = [member for member in leader.get("members", []) if member.get("serverId") != leader.get("leaderId")]
+        same = [member for member in members if member.get("apiUrl", "").endswith(":".join(map(str, server.address)))]
+        return any(not 0 <= int(m.get("silentMilliseconds", 0)) < _SILENT_MEMBER_MILLISECONDS for m in same or members)
 
     async def _status(self, server: Server, patience: float) -> Message | None:
         """Returns None if the node does not answer."""
@@ -259,13 +267,6 @@ class Attempt:
         if (result := await step(0.001)) is not None:  # it may have come during the check
             return result
         raise TimeoutError(f"no answer for {time.monotonic() - began:.1f} s")
-
-
-def _misses(leader: Message, server: Server) -> bool:
-    """Reports that a leader does not hear a node. If the nodes have other addresses there, any member counts."""
-    members = [member for member in leader.get("members", []) if member.get("serverId") != leader.get("leaderId")]
-    same = [member for member in members if member.get("apiUrl", "").endswith(":".join(map(str, server.address)))]
-    return any(not 0 <= int(m.get("silentMilliseconds", 0)) < _SILENT_MEMBER_MILLISECONDS for m in same or members)
 
 
 def _refusal(response: Response, body: bytes, tries: Tries) -> Error:

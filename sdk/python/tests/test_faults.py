@@ -1,6 +1,8 @@
 """integration/sdk_proxy_test.go explains the faults."""
 
 import asyncio
+import base64
+import hashlib
 import inspect
 import os
 from concurrent.futures import ThreadPoolExecutor
@@ -11,6 +13,7 @@ from unittest.mock import patch
 from harness import PROXY, Case, control
 
 import edri
+from edri._io import finish
 
 
 class Faults(Case):
@@ -56,6 +59,20 @@ class Faults(Case):
         self.assertEqual([e.revision for e in events], list(range(1, 20)))
         self.assertEqual(next(self.faulty("events", "empty,cut-cursor").follow(self.name)).revision, 1)
 
+    def narrow_token(self):
+        """Returns a token that may only write keys, and so sees little of the cluster's status."""
+        with patch.dict(os.environ, EDRI_TOKEN_FILE=""):
+            call = self.connect(tls=os.environ["EDRI_TEST_ADMIN"])._transport.call
+        secret = "edri_" + os.urandom(32).hex()
+        grant = {"may": ["write"], "names": [{"object": "keys", "names": ["*"]}]}
+        digest = base64.b64encode(hashlib.sha256(secret.encode()).digest()).decode()
+        finish(call("Access/AddToken", {"name": self.name, "hash": digest}))
+        finish(call("Access/SetRole", {"name": self.name, "grants": [grant]}))
+        finish(call("Access/BindRole", {"principal": "token/" + self.name, "role": self.name}))
+        for server in control("/servers").split(","):
+            self.connect(server).get(self.name)  # a linearizable read: the node then knows the token
+        return secret
+
     def test_a_frozen_leader_is_left_without_waiting_for_it(self):
         def put(client):
             outcome = client.put(self.name + str(id(client)), 1, expected=0)  # a double would conflict
@@ -67,6 +84,7 @@ class Faults(Case):
 
         servers = control("/servers").split(",")
         clients = [self.connect(*servers), edri.AsyncClient(servers), self.connect(*reversed(servers))]
+        clients.append(self.connect(*servers, token=self.narrow_token()))
         clients[0].put(self.name, "leaves a session and a connection")
         self.addCleanup(control, "/thaw")
         control("/freeze-leader")

@@ -5,6 +5,7 @@ from unittest.mock import patch
 
 import edri
 from edri import _caller
+from edri._servers import _context
 from harness import PROXY
 from test_app import AppCase, Opened
 
@@ -142,6 +143,17 @@ class Tunnels(AppCase):
 
         await self.handle(double)
         self.assertEqual(await asyncio.to_thread(call), [4])
+
+    async def test_a_programs_own_tls_context_serves_both_versions_of_http(self):
+        async def greet(_, tunnel):
+            await tunnel.send("hello")
+
+        await self.handle(greet)
+        client = self.connect_async(tls=_context(os.environ["EDRI_TLS"]))
+        async with await client.open_tunnel(self.event()) as tunnel:
+            self.assertEqual([message async for message in tunnel], ["hello"])
+        client._transport.close()
+        self.assertIsNone(await client.get(self.name))
 
     async def test_a_proxy_without_http2_is_named(self):
         await self.aio.subscribe(self.name, types=self.name)
