@@ -51,6 +51,9 @@ var runBy = map[blocks]string{
 	{"python.md", "sh"}:                 "TestSDK",
 	{"python.md", "text"}:               "TestSDK",
 	{"queues.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
+	{"python-workflows.md", "python"}:   "TestPythonWorkflowsPageRuns",
+	{"python-workflows.md", "sh"}:       "TestPythonWorkflowsPageRuns",
+	{"python-workflows.md", "text"}:     "TestPythonWorkflowsPageRuns",
 	{"reference.md", "sh"}:              "TestCommandsOfTheOperationsGuideRun",
 	{"schedules.md", "sh"}:              "TestCommandsOfTheUsersPagesRun",
 	{"security.md", "sh"}:               "TestCommandsOfTheSecurityPageRun",
@@ -73,6 +76,8 @@ var runBy = map[blocks]string{
 	{"workflows-reference.md", "curl"}:  "TestHTTPIsAsTheGuidesSay",
 	{"workflows-operating.md", "sh"}:    "TestCommandsOfTheUsersPagesRun",
 	{"workflows-operating.md", "edri"}:  "TestCommandsThatRepairARunWork",
+	{"workflows.md", "python"}:          "TestWorkflowsPageQuotesThePagesOfTheSDKs",
+	{"workflows.md", "ts"}:              "TestWorkflowsPageQuotesThePagesOfTheSDKs",
 	{"workflows.md", "sh"}:              "TestCommandsOfTheUsersPagesRun",
 }
 

@@ -1,0 +1,225 @@
+package integration
+
+import (
+	"bytes"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/integration/nginx"
+)
+
+// pythonSDK returns the path of a file of the Python SDK. Without Python, it skips the test.
+func pythonSDK(t *testing.T, path ...string) string {
+	t.Helper()
+	if len(path) == 0 {
+		skipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
+	}
+	abs, err := filepath.Abs(filepath.Join(append([]string{"..", "sdk", "python"}, path...)...))
+	must(t, err)
+	return abs
+}
+
+func pythonEnv(t *testing.T) []string {
+	t.Helper()
+	return []string{"PYTHONPATH=" + pythonSDK(t), "EDRI_BINARY=" + filepath.Join(binaries, "edri")}
+}
+
+// installedPythons returns the supported versions: all in a soak, else the oldest and the newest.
+func installedPythons(t *testing.T) []string {
+	t.Helper()
+	byMinor := map[int]string{}
+	for _, python := range runtimes(t, "python3", "EDRI_TEST_PYTHONS", ".pyenv/versions/3.*/bin/python3") {
+		out, _ := exec.Command(python, "-c", "import ssl, sys; print(sys.version_info.minor, end='')").Output()
+		if minor, err := strconv.Atoi(string(out)); err == nil && minor >= 9 {
+			byMinor[minor] = python
+		}
+	}
+	var pythons []string
+	for _, minor := range slices.Sorted(maps.Keys(byMinor)) {
+		pythons = append(pythons, byMinor[minor])
+	}
+	if len(pythons) > 2 && !soak() {
+		return []string{pythons[0], pythons[len(pythons)-1]}
+	}
+	return pythons
+}
+
+// runFlowTests runs modules of sdk/python/tests/flow.
+func runFlowTests(t *testing.T, python string, env []string, modules ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(within(t, 10*time.Minute), python, append([]string{"-m", "unittest", "-v"}, modules...)...)
+	cmd.Dir, cmd.Env = pythonSDK(t, "tests", "flow"), append(os.Environ(), env...)
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s: %s", python, out)
+	must(t, err)
+}
+
+func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
+	t.Parallel()
+	env := pythonEnv(t)
+	for _, python := range installedPythons(t) {
+		runFlowTests(t, python, env, "test_code", "test_order")
+	}
+}
+
+func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
+	t.Parallel()
+	runFlowTests(t, "python3", pythonEnv(t), "test_testing")
+}
+
+func TestPythonWorkersInTheirSurroundings(t *testing.T) {
+	t.Parallel()
+	env := pythonEnv(t)
+	runFlowTests(t, "python3", append(env, "EDRI_URL="+start(t, 1).URLs()[0]), "test_worker")
+}
+
+func TestPythonWorkflowsWithoutAsyncConform(t *testing.T) {
+	t.Parallel()
+	env := pythonEnv(t)
+	verdicts, stderr, err := playSuite(t, env, []string{"--mode", "replay"}, "python3", pythonSDK(t, "tests", "conformance.py"), "--plain")
+	if err != nil || len(verdicts) < 30 {
+		t.Errorf("%v: %+v\n%s", err, verdicts, stderr)
+	}
+}
+
+func TestPythonWorkflowsPageRuns(t *testing.T) {
+	t.Parallel()
+	pythonSDK(t)
+	s, _ := checkOutSDK(t, "python")
+	typeSDKPage(t, s, "python-workflows", "documents.py")
+}
+
+// The blocks in other languages are parts of programs that the tests of these pages run.
+func TestWorkflowsPageQuotesThePagesOfTheSDKs(t *testing.T) {
+	t.Parallel()
+	chapters, err := guide.Read("../docs/workflows.md")
+	must(t, err)
+	pages := map[string]string{"python": "python-workflows.md", "ts": "typescript-workflows.md"}
+	for _, chapter := range chapters {
+		for _, b := range chapter.Blocks {
+			if page := pages[b.Language]; page != "" {
+				text, err := os.ReadFile(filepath.Join("..", "docs", page))
+				must(t, err)
+				if !strings.Contains(string(text), strings.Join(b.Lines, "\n")) {
+					t.Errorf("the block at line %d is not a part of %s", b.Line, page)
+				}
+			}
+		}
+	}
+}
+
+// startPythonWorker runs tests/flow/worker.py, with further variables.
+func startPythonWorker(t *testing.T, env ...string) *cluster.Process {
+	t.Helper()
+	env = slices.Concat(os.Environ(), pythonEnv(t), env)
+	p := cluster.NewProcess("worker", filepath.Join(t.TempDir(), "log"), "python3", env, pythonSDK(t, "tests", "flow", "worker.py"), "run")
+	must(t, p.Start())
+	t.Cleanup(func() {
+		if p.Running() {
+			must(t, p.Kill())
+		}
+		if t.Failed() {
+			t.Logf("the worker's log:\n%s", tail(p.LogPath))
+		}
+	})
+	return p
+}
+
+// awaitText waits until a file has a text a number of times.
+func awaitText(t *testing.T, path, text string, times int) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		if content, _ := os.ReadFile(path); bytes.Count(content, []byte(text)) >= times {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("%s does not have %q %d times", path, text, times)
+		}
+	}
+}
+
+func wantPythonRefusal(t *testing.T, worker *cluster.Process, reason string) {
+	t.Helper()
+	code, err := worker.WaitExit(within(t, time.Minute))
+	if log := tail(worker.LogPath); err != nil || code != 1 || !bytes.Contains(log, []byte(reason)) {
+		t.Errorf("got exit code %d, %v; want 1 and %q", code, err, reason)
+	}
+}
+
+// A worker with TLS and the role worker chooses a follower. When that node is killed, a step that runs at most once goes on.
+func TestAPythonStepOutlivesItsHost(t *testing.T) {
+	t.Parallel()
+	pythonSDK(t)
+	certs, own := filepath.Join(t.TempDir(), "certs"), t.TempDir()
+	admin := filepath.Join(certs, "admin")
+	c := startWithTLS(t, within(t, 5*time.Minute), certs)
+	servers := strings.Join(c.URLs(), ",")
+	call := func(args ...string) output {
+		return edri(t, servers, nil, append([]string{"--tls", admin, "--timeout", "50s"}, args...)...)
+	}
+	copySDKFile(t, filepath.Join(admin, "ca.crt"), filepath.Join(own, "ca.crt"))
+	env := []string{"EDRI_TLS=" + own, "EDRI_TOKEN=" + call("tokens", "create", "py").stdout}
+	wantPythonRefusal(t, startPythonWorker(t, append(env, "EDRI_URL="+servers)...), "edri._errors.Error")
+	command(t, c.Nodes()[0], admin, "roles", "bind", "token/py", "worker")
+	for _, n := range c.Nodes() {
+		command(t, n, admin, "kv", "ls") // the node has applied the role
+	}
+
+	// A busy machine may hold an election, or miss the 2 s in which the worker must be back. So there are several trials.
+	for trial := range 5 {
+		first := leader(t, c)
+		followers := c.Followers(first)
+		worker := startPythonWorker(t, append(env, "EDRI_URL="+first.URL()+","+followers[0].URL()+","+followers[1].URL())...)
+		awaitText(t, worker.LogPath, "worker: connected", 1)
+		name := filepath.Join(t.TempDir(), "p")
+		id := "p" + strconv.Itoa(trial)
+		call("workflow", "start", "payment", "--id", id, "--input", strconv.Quote(name))
+		awaitText(t, name+".began", "\n", 1)
+		choseFollower := bytes.Contains(tail(worker.LogPath), []byte("connected to "+followers[0].URL()))
+		if choseFollower {
+			must(t, followers[0].Kill())
+			awaitText(t, worker.LogPath, "worker: connected", 2)
+		}
+		must(t, os.WriteFile(name+".go", nil, 0o600))
+		result := call("workflow", "wait", id)
+		if began := strings.Fields(string(tail(name + ".began"))); len(began) != 1 {
+			t.Fatalf("the step began in the processes %v", began)
+		}
+		if choseFollower && result.code == 0 {
+			return
+		}
+		t.Logf("chose a follower: %v; %+v\n%s", choseFollower, result, tail(worker.LogPath))
+		must(t, worker.Kill())
+		if choseFollower {
+			must(t, followers[0].Start())
+		}
+		must(t, c.WaitReady(within(t, time.Minute)))
+	}
+	t.Error("no trial kept the step")
+}
+
+func TestAPythonWorkerBehindNginx(t *testing.T) {
+	t.Parallel()
+	nginx.Find(t)
+	pythonSDK(t)
+	node := start(t, 1).URLs()[0]
+	wantPythonRefusal(t, startPythonWorker(t, "EDRI_URL="+nginx.Proxy(t, node)), "a proxy must pass WebSockets")
+
+	// All limits and buffers keep their defaults.
+	proxy := nginx.Start(t, `location / { proxy_pass `+node+`; proxy_http_version 1.1;
+		proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection upgrade; }`)
+	awaitText(t, startPythonWorker(t, "EDRI_URL="+proxy).LogPath, "worker: connected", 1)
+	input := strconv.Quote(strings.Repeat("x", 100_000))
+	if got := edri(t, node, nil, "workflow", "start", "echoes", "--input", input, "--wait"); !strings.Contains(got.stdout, input[1:100_001]) {
+		t.Errorf("got %.200q, %q; want the input", got.stdout, got.stderr)
+	}
+}

@@ -1,0 +1,120 @@
+"""A document pipeline: parallel steps, a streamed summary, an approval with a timeout, and compensation.
+
+documents.py work             runs a worker
+documents.py submit ID FILE   starts a run, and prints its summary while the worker writes it
+"""
+
+import asyncio
+import re
+import sys
+from collections import Counter
+from dataclasses import dataclass
+from pathlib import Path
+
+import edri
+from edri import flow
+
+app = edri.App()
+
+
+@dataclass
+class Document:
+    id: str
+    text: str
+
+
+@dataclass
+class Decision:
+    by: str
+    approved: bool = True
+
+
+@dataclass
+class Report:
+    words: int
+    keywords: list[str]
+    summary: str
+    approved_by: str
+
+
+@app.step()
+def save_draft(document: Document) -> None:
+    edri.attempt().commit(edri.Put("drafts/" + document.id, document.text))
+
+
+@app.step()
+def discard_draft(id: str) -> None:
+    edri.attempt().commit(edri.Delete("drafts/" + id))
+
+
+@app.step(timeout=30)
+def count_words(text: str) -> int:
+    return len(text.split())
+
+
+@app.step(timeout=30)
+def find_keywords(text: str) -> list[str]:
+    return [word for word, _ in Counter(re.findall(r"\w{5,}", text.lower())).most_common(3)]
+
+
+@app.step(heartbeat=30, retry=edri.RetryPolicy(attempts=5))
+async def summarize(document: Document) -> str:
+    """Takes the first sentence of each paragraph. A language model's answer would be streamed in the same way."""
+    attempt, stream = edri.attempt(), "summaries/" + document.id
+    paragraphs = [" ".join(lines.split()) for lines in document.text.split("\n\n") if lines.strip()]
+    sentences = [re.split(r"(?<=[.!?]) ", paragraph)[0] for paragraph in paragraphs]
+    for i in range(attempt.details or 0, len(sentences)):  # a retry goes on from the last heartbeat
+        # Readers get this event at once. With its id, a retry cannot append it again.
+        await app.client.append(stream, edri.Event("summary.part", sentences[i], id=f"{attempt.effect_id}/{i}"))
+        attempt.heartbeat(i + 1)
+    attempt.commit(edri.Append(stream, edri.Event("summary.ended")))
+    return " ".join(sentences)
+
+
+@app.step()
+def publish(id: str, report: Report) -> None:
+    edri.attempt().commit(
+        edri.Append("documents/" + id, edri.Event("document.published", report)),
+        edri.Delete("drafts/" + id),
+    )
+
+
+@app.workflow(version=1)
+async def review(document: Document) -> Report:
+    stage = "analyzing"
+    flow.on_query("stage", lambda: stage)
+
+    await save_draft(document)
+    flow.compensate(discard_draft, document.id)  # after a rejection, a timeout or a cancel
+
+    words, keywords, summary = await asyncio.gather(
+        count_words(document.text), find_keywords(document.text), summarize(document)
+    )
+
+    stage = "waiting for a decision"
+    decision = await flow.receive("decision", Decision, timeout=48 * 3600)
+    if not decision.approved:
+        raise edri.Failure("rejected", f"{decision.by} rejected the document")
+
+    report = Report(words, keywords, summary, decision.by)
+    await publish(document.id, report)
+    stage = "published"
+    return report
+
+
+def submit(id: str, file: str) -> None:
+    with edri.Client() as client:
+        client.start(review, Document(id, Path(file).read_text()), id=id, reuse="never")
+        for event in client.follow("summaries/" + id):
+            if event.type == "summary.ended":
+                return
+            print(event.data, flush=True)
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["work"]:
+        app.run()
+    elif len(sys.argv) == 4 and sys.argv[1] == "submit":
+        submit(sys.argv[2], sys.argv[3])
+    else:
+        sys.exit(__doc__)

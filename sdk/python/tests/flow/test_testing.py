@@ -1,0 +1,99 @@
+"""edri.testing, with the example. EDRI_BINARY names the command edri."""
+
+import asyncio
+import importlib.util
+import itertools
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+import venv
+from datetime import timedelta
+from pathlib import Path
+
+import edri
+from edri import flow, testing
+
+SDK = Path(__file__).resolve().parents[2]
+sys.path.append(str(SDK / "examples"))
+import documents
+
+DAY = 24 * 3600
+app = edri.App()
+counter = itertools.count()
+
+
+@app.step()
+def bill(month: int) -> int:
+    return month
+
+
+@app.workflow()
+async def subscription(months: int) -> int:
+    total = 0
+    for month in range(months):
+        await asyncio.sleep(30 * DAY)
+        total += await bill(month)
+    return total
+
+
+@app.workflow()
+async def unsteady():
+    await (bill(1) if next(counter) == 0 else flow.sleep(1))
+    await bill(2)
+
+
+@app.workflow()
+async def options(_):
+    child = flow.child(described, id="kid", memo={"m": 1}, delay=DAY, timeout=3 * DAY, reuse="if_failed")
+    event = await flow.next_event("paid", stream_prefix="pay/", after=flow.info().position)
+    return [await child, event.stream, event.data]
+
+
+@app.workflow(description="describes itself", retention=DAY, retention_count=5)
+def described():
+    info = flow.info()
+    return [info.id, info.parent.partition("/")[0], info.memo]
+
+
+class Testing(unittest.TestCase):
+    def test_a_year_passes_at_once(self):
+        with testing.Cluster(app, steps={bill: lambda month: 10 * month}) as cluster:
+            began = cluster.now()
+            self.assertEqual(cluster.result(cluster.client.start(subscription, 12)), 660)
+            self.assertGreaterEqual(cluster.now() - began, timedelta(days=360))
+        self.assertEqual(testing.execute(app, subscription, 3), 3)
+
+    def test_code_that_is_not_deterministic_shows_at_once(self):
+        with self.assertRaisesRegex(edri.Error, "test_testing.py:[0-9]+"):
+            testing.execute(app, unsteady)
+
+    def test_options_of_children_and_events_reach_the_host(self):
+        with testing.Cluster(app) as cluster:
+            run = cluster.client.start(options, id="parent")
+            cluster.client.append("other/1", edri.Event("paid", 1))
+            cluster.client.append("pay/1", edri.Event("paid", 2))
+            self.assertEqual(cluster.result(run), [["kid", "parent", {"m": 1}], "pay/1", 2])
+
+    @unittest.skipUnless(os.environ.get("EDRI_SOAK"), "packs a large file: set EDRI_SOAK=1")
+    @unittest.skipUnless(importlib.util.find_spec("pip"), "needs pip, which is not installed")
+    def test_the_binary_package_is_enough(self):
+        with tempfile.TemporaryDirectory() as folder:
+            venv.create(folder)
+            python = os.path.join(folder, "bin", "python")
+            target = "--prefix", folder, "--ignore-installed", "--no-index", "--no-build-isolation", "--quiet"
+            subprocess.run([sys.executable, "-m", "pip", "install", *target, SDK / "binary"], check=True)
+            code = "from test_testing import *; assert testing.execute(app, subscription, 3) == 3"
+            environment = {**os.environ, "EDRI_BINARY": "", "PATH": ""}
+            subprocess.run([python, "-c", code], cwd=Path(__file__).parent, env=environment, check=True)
+
+    def test_the_example_discards_a_draft_that_nobody_approves(self):
+        with testing.Cluster(documents.app) as cluster:
+            run = cluster.client.start(documents.review, documents.Document("d", "Some words."))
+            cluster.sleep(DAY)
+            self.assertEqual(cluster.client.get("drafts/d").value, "Some words.")
+            with self.assertRaises(edri.RunFailed) as failed:
+                cluster.result(run)
+            self.assertEqual(failed.exception.type, "edri.timeout")
+            self.assertIsNone(cluster.client.get("drafts/d"))
