@@ -32,6 +32,7 @@ type settings struct {
 	fullEvents    int
 	steady        time.Duration
 	sleepers      int
+	consoleRuns   int
 	backlog       int
 	spokeCount    int
 	uploadMiB     int64
@@ -52,6 +53,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
+	flags.IntVar(&s.consoleRuns, "runs", 1_000_000, "runs for console, which adds ten times as many events; the default takes 5 GB of the disk for each node")
 	flags.IntVar(&s.backlog, "backlog", 5_000_000, "events that a link catches up with")
 	flags.IntVar(&s.spokeCount, "sites", 200, "idle sites that link to a switch; each is a node, with 40 MB on the disk")
 	flags.Int64Var(&s.uploadMiB, "upload", 5<<10, "MiB of the large upload of tunnels, which the disk must have room for")
@@ -161,6 +163,7 @@ var all = []struct {
 	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
 	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
+	{"console", (*bench).console, "each page with -runs runs, divided by the same with a thousandth; a first visit; a long run; appends beside open consoles"},
 	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
 }
 

@@ -93,6 +93,7 @@ var layers = map[string][]string{
 	".":                         {"event", "schema", "managers", "workflows", "client"},
 	"examples/...":              {"event", "schema", "managers", "workflows", "client", "server"},
 	"integration/...":           {"event", "internal/freeport", "schema", "managers", "workflows", "client", "server", "bench", "integration/..."},
+	"integration/bench":         {"event", "internal/console", "internal/freeport", "schema", "managers", "workflows", "client", "server", "bench", "integration/..."},
 	// A node as edri-server is one, with something about it that tests need.
 	"integration/trial": {"event", "managers", "server", "core", "consensus"},
 
