@@ -10,6 +10,7 @@ from ._attempts import Attempt, attempt
 from ._blocking import Tunnel
 from ._caller import AsyncTunnel
 from ._calls_keys import Change
+from ._calls_queues import QueueInfo, QueueKey
 from ._calls_runs import RunInfo
 from ._client import Client
 from ._define import RetryPolicy, Step, Workflow
@@ -65,6 +66,8 @@ __all__ = [
     "OutcomeUnknown",
     "Problem",
     "Put",
+    "QueueInfo",
+    "QueueKey",
     "Recorded",
     "Reject",
     "Respond",

@@ -16,6 +16,7 @@ from ._caller import AsyncTunnel
 from ._calls import EventCalls
 from ._calls_define import DefiningCalls
 from ._calls_keys import KeyCalls
+from ._calls_queues import QueueCalls
 from ._calls_runs import RunCalls
 from ._consumer import Consumer
 from ._effects import Handler
@@ -26,7 +27,7 @@ from ._transport import Transport, Tries, decode_error
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
 
 
-class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls):
+class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, QueueCalls):
     """The calls that both clients share."""
 
 

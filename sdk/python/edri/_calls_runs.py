@@ -59,10 +59,23 @@ class RunCalls(Base):
         memo: Any = None,
         correlation: str = "",
         signal: tuple[str, Any] | None = None,
+        priority: int = 0,
     ) -> Run[Result]:
         """Starts a run. A workflow that is given by its name must be known to the cluster. See Start."""
         start = Start(
-            workflow, input, id, version, reuse, conflict, delay, timeout, attributes, memo, correlation, signal
+            workflow,
+            input,
+            id,
+            version,
+            reuse,
+            conflict,
+            delay,
+            timeout,
+            attributes,
+            memo,
+            correlation,
+            signal,
+            priority,
         )
         op = encode_op(start, self._source)
         try:

@@ -108,6 +108,13 @@ class Client:
     describe = _call(Calls.describe)
     runs = _iterator(Calls.runs)
 
+    set_queue = _call(Calls.set_queue)
+    set_queue_key = _call(Calls.set_queue_key)
+    pause_queue = _call(Calls.pause_queue)
+    delete_queue = _call(Calls.delete_queue)
+    describe_queue = _call(Calls.describe_queue)
+    queues = _call(Calls.queues)
+
     def wait(self, run: Run[Result] | str, *, timeout: float | None = None) -> Result:
         """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on."""
         return finish(self._calls.wait(run, timeout=timeout))  # _call would lose the type of the result

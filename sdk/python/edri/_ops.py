@@ -20,6 +20,7 @@ from ._values import (
     Message,
     Run,
     as_event,
+    decode_time,
     encode_data,
     encode_event,
     encode_time,
@@ -115,6 +116,8 @@ class Start:
     correlation: str = ""
     signal: tuple[str, Any] | None = None
     """The name and input of a signal that the run gets first, also a run that is already under way."""
+    priority: int = 0
+    """In queues: from 1, the highest, to 5. By default 3."""
 
 
 @dataclass(frozen=True)
@@ -209,6 +212,7 @@ def encode_start(op: Start) -> Message:
         "memo": None if op.memo is None else to_json(op.memo),
         "correlation": op.correlation,
         "signal": op.signal and {"name": op.signal[0], "input": to_json(op.signal[1])},
+        **({"priority": op.priority} if op.priority else {}),  # an older node refuses even an empty field
     }
 
 
@@ -217,17 +221,22 @@ def encode_run(run: Run | str) -> Message:
 
 
 def worker_effects(ops: Iterable[Op]) -> Message:
-    """Returns the fields append, put and delete of the worker protocol. The host completes the events."""
+    """Returns the effects of the worker protocol. The host completes the events."""
     effects: Message = {}
+    effect: Message
     for op in ops:
-        if isinstance(op, Append):
+        if isinstance(op, (Append, AppendLater)):
             event = as_event(op.event)
             named = {"type": event.type, "id": event.id, "source": event.source}
             fields: Message = {**event.attributes, **{name: text for name, text in named.items() if text}}
             if event.data is not None:
                 content_type = str(fields.get("datacontenttype", ""))
                 fields["data_base64"], fields["datacontenttype"] = encode_data(event.data, content_type)
-            kind, effect = "append", {"stream": op.stream, "event": fields, "expected": op.expected}
+            kind, effect = "append", {"stream": op.stream, "event": fields}
+            if isinstance(op, Append):
+                effect["expected"] = op.expected
+            else:
+                effect["at"] = decode_time(_due(op) or 0).isoformat()
         elif isinstance(op, Put):
             put = encode_op(op, "")["putKey"]
             kind, effect = "put", {"bucket": op.bucket, "key": op.key, "expected": op.expected}
@@ -235,10 +244,26 @@ def worker_effects(ops: Iterable[Op]) -> Message:
             effect["ttlMs"] = None if op.ttl is None else math.ceil(op.ttl * 1000)
         elif isinstance(op, Delete):
             kind, effect = "delete", {"bucket": op.bucket, "key": op.key, "expected": op.expected}
+        elif isinstance(op, Start):
+            kind, effect = "start", _worker_start(op)
+        elif isinstance(op, Signal):
+            if not isinstance(op.run, str) and op.run.number:
+                raise ValueError("here a signal goes to the last run with an id: give the id instead of the run")
+            kind, effect = "signal", {"id": encode_run(op.run)["id"], "name": op.name, "input": op.input}
         else:
-            raise TypeError(f"{op!r} cannot be committed here: use Append, Put or Delete")
+            raise TypeError(f"{op!r} cannot be committed here: use Append, AppendLater, Put, Delete, Start or Signal")
         effects.setdefault(kind, []).append({name: value for name, value in effect.items() if value is not None})
     return effects
+
+
+def _worker_start(op: Start) -> Message:
+    conflict: Conflict = "use" if op.signal else "fail"
+    plain = Start(op.workflow, op.input, op.id, conflict=conflict, attributes=op.attributes, signal=op.signal)
+    if op != replace(plain, priority=op.priority):
+        raise ValueError('here a start takes only input, id, attributes, priority, and signal with conflict="use"')
+    named = {"workflow": encode_start(op)["type"], "id": op.id or None, "priority": op.priority or None}
+    signal = op.signal and {"name": op.signal[0], "input": op.signal[1]}
+    return {**named, "input": op.input, "attributes": op.attributes, "signal": signal}
 
 
 def with_event(op: Op, change: Callable[[Event], Event]) -> Op:

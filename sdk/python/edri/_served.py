@@ -64,6 +64,8 @@ class HandlerTunnel(End):
 
         In a kept tunnel it also has the messages that were sent, and the next attempt gets only later input.
         """
+        if not all(isinstance(effect, (Append, Put, Delete)) for effect in effects):
+            raise TypeError("a tunnel commits Append, Put and Delete; the handler may return other effects at its end")
         commit = {"read": self._read, **worker_effects(effects)}
         await self._await_window()
         self._put("commit", commit)

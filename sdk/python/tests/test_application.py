@@ -1,6 +1,7 @@
 """The calls that an application needs beside plain appends."""
 
 import json
+import os
 from contextlib import closing
 from dataclasses import dataclass, make_dataclass
 from datetime import datetime, timedelta, timezone
@@ -205,3 +206,23 @@ class Runs(Case):
         with self.assertRaises(edri.Failure) as caught:
             self.client.update(run, "add", 0)
         self.assertEqual(caught.exception.type, "zero")
+
+
+class Queues(Case):
+    def test_a_queue_is_set_paused_and_deleted(self):
+        with patch.dict(os.environ, EDRI_TOKEN_FILE=""):
+            admin = self.connect(tls=os.environ["EDRI_TEST_ADMIN"])
+        admin.set_queue(self.name, at_once=2, rate=5, per=0.5)
+        admin.set_queue(self.name, at_once_per_key=1, rate=0)
+        admin.set_queue_key(self.name, "big", weight=3)
+        admin.pause_queue(self.name)
+        queue = admin.describe_queue(self.name, key="big")
+        limits = [queue.limits.get(name) for name in ("at_once", "at_once_per_key", "rate", "per")]
+        self.assertEqual((limits, queue.paused, queue.keys[0].limits["weight"]), ([2, 1, None, 0.5], True, 3))
+        self.assertIn(self.name, [q.name for q in admin.queues()])
+        self.assertEqual((admin.delete_queue(self.name), admin.describe_queue(self.name)), (True, None))
+
+    def test_a_start_has_a_priority(self):
+        self.client.start("divide", 1, priority=5)
+        with self.fails("invalid"):
+            self.client.start("divide", 1, priority=6)

@@ -144,6 +144,19 @@ class Tunnels(AppCase):
         await self.handle(double)
         self.assertEqual(await asyncio.to_thread(call), [4])
 
+    async def test_a_handler_ends_with_a_start_a_signal_and_a_delayed_event(self):
+        async def start(number, _):
+            later = edri.AppendLater(self.name + "/out", edri.Event("due"), delay=0.01)
+            run = edri.Start("divide", number, self.name, conflict="use", signal=("by", 2), priority=1)
+            return [run, edri.Signal(earlier.id, "by", 3), later]
+
+        earlier = await self.aio.start("divide", 9)
+        await self.handle(start)
+        async with await self.aio.open_tunnel(self.event(8)) as tunnel:
+            await tunnel.wait()
+        self.assertEqual([await self.aio.wait(run) for run in (self.name, earlier)], [4, 3])
+        self.assertEqual((await self.done(1))[0].type, "due")
+
     async def test_a_programs_own_tls_context_serves_both_versions_of_http(self):
         async def greet(_, tunnel):
             await tunnel.send("hello")
