@@ -28,6 +28,8 @@
 // Settling asks apply one thing only: is the event still pending in this generation? So
 // whoever comes first wins, in the same transaction as the effects.
 //
+// A person may end an event's wait, or skip the event as a settlement would (change_pending.go).
+//
 // # Rows
 //
 // Integers are big-endian (BE8: 8 bytes) or uvarints; the rows' layouts stand in
