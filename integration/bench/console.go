@@ -42,12 +42,12 @@ func (b *bench) console(ctx context.Context) error {
 		return err
 	}
 	defer another.Close()
-	small, err := fillShown(ctx, another, max(b.consoleRuns/1000, orderWays*fewRows))
+	small, err := newFilled(ctx, another, max(b.consoleRuns/1000, orderWays*fewRows))
 	if err != nil {
 		return err
 	}
 	defer small.client.Close()
-	large, err := fillShown(ctx, b.cluster, b.consoleRuns)
+	large, err := newFilled(ctx, b.cluster, b.consoleRuns)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (b *bench) console(ctx context.Context) error {
 }
 
 // render returns a page and the milliseconds that it took. Each call has a new console, which remembers nothing.
-func (s *shown) render(ctx context.Context, path string) (page string, ms float64, err error) {
+func (s *filled) render(ctx context.Context, path string) (page string, ms float64, err error) {
 	path = strings.Replace(path, "STORY", s.story.String(), 1)
 	r := httptest.NewRequestWithContext(ctx, http.MethodGet, "http://127.0.0.1"+console.Base+path, nil)
 	w, pages := httptest.NewRecorder(), console.New(console.Config{Client: s.client})
@@ -87,12 +87,12 @@ func (s *shown) render(ctx context.Context, path string) (page string, ms float6
 var consoleLinks = regexp.MustCompile(`<a [^>]*href="` + console.Base + `([a-z]+)[?"]`)
 
 // comparePages prints the time of each page on both clusters. It fails if a page leads to one that is not measured.
-func (b *bench) comparePages(ctx context.Context, small, large *shown) error {
+func (b *bench) comparePages(ctx context.Context, small, large *filled) error {
 	var worst figure
 	for _, path := range consolePages {
 		var took [2][]float64
 		for range b.rounds * rendersInRound {
-			for i, s := range []*shown{small, large} {
+			for i, s := range []*filled{small, large} {
 				page, ms, err := s.render(ctx, path)
 				if err != nil {
 					return err
@@ -116,7 +116,7 @@ func (b *bench) comparePages(ctx context.Context, small, large *shown) error {
 }
 
 // fetch gets an address of a node as a browser does, and returns the body and its size on the wire.
-func (s *shown) fetch(ctx context.Context, node int, path string) (body string, size int, err error) {
+func (s *filled) fetch(ctx context.Context, node int, path string) (body string, size int, err error) {
 	urls := s.URLs()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, urls[node%len(urls)]+path, nil)
 	if err != nil {
@@ -146,7 +146,7 @@ func (s *shown) fetch(ctx context.Context, node int, path string) (body string, 
 var staticFiles = regexp.MustCompile(`"(` + console.Base + `static/[^"]+)"`)
 
 // firstVisit prints the size of the first page with all its files.
-func (s *shown) firstVisit(ctx context.Context) error {
+func (s *filled) firstVisit(ctx context.Context) error {
 	page, total, err := s.fetch(ctx, 0, console.Base)
 	files := staticFiles.FindAllStringSubmatch(page, -1)
 	for _, file := range files {
@@ -160,7 +160,7 @@ func (s *shown) firstVisit(ctx context.Context) error {
 }
 
 // compareLongRun compares the page of a run of many steps with edri workflow show.
-func (b *bench) compareLongRun(ctx context.Context, s *shown) error {
+func (b *bench) compareLongRun(ctx context.Context, s *filled) error {
 	var page, command []float64
 	for range b.rounds * rendersInRound {
 		_, ms, err := s.render(ctx, "run?id="+longRun)
@@ -179,7 +179,7 @@ func (b *bench) compareLongRun(ctx context.Context, s *shown) error {
 }
 
 // keepOpen refreshes pages at the nodes as open browsers do, until ctx ends.
-func (s *shown) keepOpen(ctx context.Context) error {
+func (s *filled) keepOpen(ctx context.Context) error {
 	paths := []string{"", "", "", "events", "events", "subscriptions", "subscription?name=rejects", "runs", "streams", "event?position=" + s.story.String()}
 	return eachBy(openConsoles, openConsoles, func(n int64) error {
 		for wait := refreshEvery * time.Duration(n-1) / openConsoles; ; wait = refreshEvery {

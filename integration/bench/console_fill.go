@@ -68,17 +68,17 @@ var shownLong = workflows.Define("bench-steps", 1, func(ctx workflows.Context, _
 	return 0, nil
 })
 
-// shown is a cluster with something to show on each page.
-type shown struct {
+// filled is a cluster with something to show on each page.
+type filled struct {
 	*cluster.Cluster
 	client *client.Client
 	runs   int
 	story  event.Position
 }
 
-// fillShown gives a cluster about so many runs, ten times as many events, a tenth as many keys, and a hundredth as many dead letters.
-func fillShown(ctx context.Context, c *cluster.Cluster, runs int) (s *shown, err error) {
-	s = &shown{Cluster: c, runs: runs}
+// newFilled gives a cluster about so many runs, ten times as many events, a tenth as many keys, and a hundredth as many dead letters.
+func newFilled(ctx context.Context, c *cluster.Cluster, runs int) (s *filled, err error) {
+	s = &filled{Cluster: c, runs: runs}
 	if s.client, err = client.New(client.Config{Servers: c.URLs()}); err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func fillShown(ctx context.Context, c *cluster.Cluster, runs int) (s *shown, err
 	return s, err
 }
 
-func (s *shown) fillRuns(ctx context.Context, running *sync.WaitGroup) error {
+func (s *filled) fillRuns(ctx context.Context, running *sync.WaitGroup) error {
 	runner, err := workflows.NewRunner(workflows.Config{Logger: quiet}, shownOrder, shownLong)
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func (s *shown) fillRuns(ctx context.Context, running *sync.WaitGroup) error {
 	})
 }
 
-func (s *shown) fillKeys(ctx context.Context, _ *sync.WaitGroup) error {
+func (s *filled) fillKeys(ctx context.Context, _ *sync.WaitGroup) error {
 	if _, err := s.client.CreateBucket(ctx, "stock", client.BucketConfig{}); err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (s *shown) fillKeys(ctx context.Context, _ *sync.WaitGroup) error {
 }
 
 // fillSubscriptions makes one subscription that has everything before it, one that selects nothing of it, and one with dead letters.
-func (s *shown) fillSubscriptions(ctx context.Context, running *sync.WaitGroup) error {
+func (s *filled) fillSubscriptions(ctx context.Context, running *sync.WaitGroup) error {
 	m, err := managers.New("rejects", managers.Config{Logger: quiet, Concurrency: 64})
 	if err != nil {
 		return err
@@ -191,7 +191,7 @@ func (s *shown) fillSubscriptions(ctx context.Context, running *sync.WaitGroup) 
 }
 
 // commitEach commits so many operations, many at a time.
-func (s *shown) commitEach(ctx context.Context, count int, op func(i int) client.Op) error {
+func (s *filled) commitEach(ctx context.Context, count int, op func(i int) client.Op) error {
 	const atOnce = 500
 	return eachBy(orderFillers, (count+atOnce-1)/atOnce, func(n int64) error {
 		var ops []client.Op
