@@ -5,15 +5,13 @@ from __future__ import annotations
 import logging
 import os
 import random
-import re
 import socket
 import threading
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from ._errors import Error, NoToken
-from ._json import from_json
-from ._parts import Outbox, Part, Wire
+from ._parts import Outbox, Part, Wire, decode_line
 from ._servers import Server
 from ._transport import logger
 from ._values import Message
@@ -171,11 +169,7 @@ class Link:
             *lines, rest = b"".join(pieces).split(b"\n")
             pieces = [rest]
             for line in lines:
-                try:
-                    kind, message = from_json(line).popitem()
-                except RecursionError:
-                    self._refuse_nested(line)
-                    continue
+                kind, message = decode_line(line)
                 if kind == "frame":
                     message["lineBytes"] = len(line) + 1  # for the tunnel's window
                 if part := self._takers.get(kind):
@@ -188,18 +182,6 @@ class Link:
                     _log(message)
                 elif kind == "bye":
                     return _end(message)
-
-    def _refuse_nested(self, line: bytes) -> None:
-        """A value that only Python cannot decode must not end the connection, again and again."""
-        text = "a value is nested too deeply for Python"
-        found = re.match(rb'\{"(\w+)":\{.*?"(?:copy|id)":(\d+)', line)
-        if found and found[1] in (b"turn", b"look"):
-            self._wire.send("crash", {"copy": int(found[2]), "message": text})
-        elif found and found[1] == b"step":
-            error = {"type": "edri.invalid", "message": text, "final": True}
-            self._wire.send("result", {"id": int(found[2]), "error": error})
-        elif found and found[1] == b"deliver":
-            self._wire.send("park", {"id": int(found[2]), "reason": text})
 
 
 def _log(entry: Message) -> None:

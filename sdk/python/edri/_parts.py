@@ -3,20 +3,41 @@
 from __future__ import annotations
 
 import asyncio
+import base64
+import re
 from collections.abc import Callable
 from queue import Empty, SimpleQueue
 from typing import Union
 
-from ._json import to_json
+from ._json import from_json, to_json
 from ._values import Message
 
 MAX_LINE_BYTES = 8 << 20
+
+_TOKEN = re.compile(rb'"(?:[^"\\]|\\.)*"|[][{}]')
 
 Line = Union[bytes, Callable[[], bytes]]
 
 
 def encode_line(kind: str, message: Message) -> bytes:
     return f'{{"{kind}":{to_json(message)}}}\n'.encode()
+
+
+def decode_line(line: bytes) -> tuple[str, Message]:
+    """A tunnel's message or a key may nest deeper than Python decodes. It stays bytes, and does not end the App."""
+    try:
+        message: dict[str, Message] = from_json(line)
+    except RecursionError:
+        field, depth = re.search(rb'[,{]"(data|value)":(?=[\[{])', line[1:]), 0
+        if not field:
+            raise
+        for token in _TOKEN.finditer(line, field.end() + 1):
+            depth += (token[0] in b"[{") - (token[0] in b"]}")
+            if not depth:
+                break
+        raw = base64.b64encode(line[field.end() + 1 : token.end()])
+        message = from_json(b'%bBase64":"%b"%b' % (line[: field.end(1) + 1], raw, line[token.end() :]))
+    return message.popitem()
 
 
 class Outbox:

@@ -1,6 +1,7 @@
 """What workflow code does in turns and looks. These tests need no cluster, and run on each installed Python."""
 
 import asyncio
+import base64
 import datetime
 import gc
 import inspect
@@ -19,6 +20,7 @@ from time import monotonic as renamed
 
 import edri
 from edri import flow
+from edri._parts import decode_line
 from playing import NOW, Player, brief
 
 logging.getLogger("edri").addHandler(logging.NullHandler())
@@ -121,6 +123,13 @@ class Values(Case):
 
         commands = self.play(code).turn(start=self.player.begin(trace=True))
         self.assertEqual([command["at"] for command in commands], [place(code, 1), place(code, 2)])
+
+    def test_data_that_nests_too_deeply_stays_bytes(self):
+        data = b'{"a]":' * 100_000 + b'"\\"}"' + b"}" * 100_000
+        for kind, field in ("frame", "data"), ("value", "value"):
+            line = b'{"%b":{"id":7,"%b":%b,"n":"]"}}' % (kind.encode(), field.encode(), data)
+            message = {"id": 7, field + "Base64": base64.b64encode(data).decode(), "n": "]"}
+            self.assertTrue(decode_line(line) == (kind, message))
 
     def test_a_step_outside_a_workflow_says_what_to_do(self):
         with self.assertRaisesRegex(RuntimeError, "work.function"):

@@ -3,6 +3,7 @@
 import asyncio
 import importlib.util
 import itertools
+import json
 import os
 import subprocess
 import sys
@@ -57,6 +58,37 @@ def described():
     return [info.id, info.parent.partition("/")[0], info.memo]
 
 
+@app.step(retry=edri.RetryPolicy(initial=3600), total_timeout=DAY, queue_timeout=3600)
+def hopeless():
+    raise edri.Failure("down")
+
+
+@app.step()
+def oversized(what):
+    if what == "heartbeat":
+        edri.attempt().heartbeat("x" * 70_000)
+    return object() if what == "object" else "x" * (9 << 20)
+
+
+@app.workflow()
+async def failures():
+    outcomes = await asyncio.gather(hopeless(), *map(oversized, ["heartbeat", "object", "text"]), return_exceptions=True)
+    return [failure.type for failure in outcomes]
+
+
+@app.workflow(crash_fails=True)
+async def crashes():
+    raise KeyError("a bug")
+
+
+@app.workflow()
+async def clicks():
+    seen = [await flow.receive("click")]
+    while flow.pending("click"):
+        seen.append(await flow.receive("click"))
+    return seen
+
+
 class Testing(unittest.TestCase):
     def test_a_year_passes_at_once(self):
         with testing.Cluster(app, steps={bill: lambda month: 10 * month}) as cluster:
@@ -75,6 +107,25 @@ class Testing(unittest.TestCase):
             cluster.client.append("other/1", edri.Event("paid", 1))
             cluster.client.append("pay/1", edri.Event("paid", 2))
             self.assertEqual(cluster.result(run), [["kid", "parent", {"m": 1}], "pay/1", 2])
+
+    def test_limits_of_steps_and_crash_fails(self):
+        with testing.Cluster(app) as cluster:
+            types = cluster.result(cluster.client.start(failures))
+            self.assertEqual(types, ["edri.timeout", "edri.too_large", "edri.invalid", "edri.too_large"])
+            with self.assertRaisesRegex(edri.RunFailed, "KeyError"):
+                cluster.result(cluster.client.start(crashes))
+
+    def test_a_deeply_nested_value_passes_through(self):
+        nested = json.loads("[" * 490 + "]" * 490)
+        with testing.Cluster(app) as cluster:
+            run = cluster.client.start(clicks, signal=("click", nested))
+            self.assertEqual(cluster.result(run), [nested])
+
+    def test_a_run_starts_before_its_first_worker(self):
+        unserved = edri.App().workflow("unserved", attributes={"total": "number"}, retention=DAY)(lambda: None)
+        with testing.Cluster(app) as cluster:
+            run = cluster.client.start(unserved, attributes={"total": 7})
+            self.assertEqual([found.run.id for found in cluster.client.runs("total = 7")], [run.id])
 
     @unittest.skipUnless(os.environ.get("EDRI_SOAK"), "packs a large file: set EDRI_SOAK=1")
     @unittest.skipUnless(importlib.util.find_spec("pip"), "needs pip, which is not installed")

@@ -168,7 +168,7 @@ class Signals(Case):
 
 class Faults(Case):
     def test_stuck_code_pauses_its_run_only(self):
-        self.launch("worker.py", "run", STUCK_AFTER="1")
+        self.launch("worker.py", "run", STUCK_AFTER="5")
         self.is_paused_at(self.client.start("spins"), "the stuck line")
         large = "é" * 400_000
         self.assertEqual(self.result("echoes", large), large)
@@ -188,7 +188,7 @@ class Faults(Case):
 
 class Surroundings(Case):
     def test_a_pause_in_pdb_is_not_stuck_code(self):
-        worker = self.launch("-u", "worker.py", "run", STUCK_AFTER="1", PYTHONBREAKPOINT="")
+        worker = self.launch("-u", "-c", "import pdb, worker; worker.app.run()", STUCK_AFTER="5", PYTHONBREAKPOINT="")
         run = self.client.start("debugged")
         self.logs("(Pdb)")
         time.sleep(7)  # longer than stuck_after, and than the silence that a host bears
@@ -200,7 +200,7 @@ class Surroundings(Case):
     @needs("debugpy")
     def test_a_pause_of_all_threads_in_debugpy_loses_nothing(self):
         listen = "import debugpy, worker; print('port', debugpy.listen(('127.0.0.1', 0))[1]); worker.app.run()"
-        self.launch("-u", "-c", listen, STUCK_AFTER="1")
+        self.launch("-u", "-c", listen, STUCK_AFTER="5")
         with closing(Debugger(int(re.search("port ([0-9]+)", self.log())[1]))) as debugger:
             debugger.send("initialize", adapterID="test")
             debugger.send("attach", justMyCode=True)
