@@ -166,7 +166,7 @@ class Step(_Generic[P, Out]):
             arguments = self._code.signature.bind(*args, **kwargs).arguments
         return Operation(loop, f'{self._command},"value":{to_json(arguments)}}}', self._result, reports=True)
 
-    def options(
+    def with_(
         self,
         *,
         timeout: float | None = None,

@@ -33,6 +33,7 @@ __all__ = [
     "Future",
     "Info",
     "Task",
+    "branch",
     "child",
     "compensate",
     "drain_updates",
@@ -49,7 +50,6 @@ __all__ = [
     "receive",
     "request",
     "sleep",
-    "spawn",
     "unchecked",
     "until",
     "upsert",
@@ -222,12 +222,12 @@ def compensate(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> No
 
 
 @overload
-def spawn(function: Callable[..., Awaitable[T]], /, *args: Any, **kwargs: Any) -> Task[T]: ...
+def branch(function: Callable[..., Awaitable[T]], /, *args: Any, **kwargs: Any) -> Task[T]: ...
 @overload
-def spawn(function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Task[T]: ...
-def spawn(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Task[Any]:
+def branch(function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Task[T]: ...
+def branch(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Task[Any]:
     """Runs a function concurrently. It is asyncio.create_task for workflows that are not async."""
-    copy = _copy("spawn")
+    copy = _copy("branch")
     return copy.create_task(copy.call(function, *args, **kwargs))
 
 

@@ -161,7 +161,7 @@ def drive(coroutine):
 async def gather(*awaitables):
     if not PLAIN:
         return await asyncio.gather(*awaitables)
-    futures = [a if asyncio.isfuture(a) else flow.spawn(drive, a) for a in awaitables]
+    futures = [a if asyncio.isfuture(a) else flow.branch(drive, a) for a in awaitables]
     return [await future for future in futures]
 
 

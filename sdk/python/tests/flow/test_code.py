@@ -63,7 +63,7 @@ class Case(unittest.TestCase):
 class Values(Case):
     def test_steps_have_options_and_typed_results(self):
         async def code(parcel: Parcel):
-            return (await pack.options(heartbeat=2)(weight=parcel.weight)).due.year
+            return (await pack.with_(heartbeat=2)(weight=parcel.weight)).due.year
 
         (command,) = self.play(code).start({"weight": 3, "due": "2026-01-01"})
         retry = {"attempts": 3, "initialMs": 1000, "factor": 2, "jitter": -1, "pause": False}
@@ -250,7 +250,7 @@ class Waits(Case):
 
     def test_plain_functions_run_concurrently_and_time_out(self):
         def code():
-            tasks = [flow.spawn(lambda name: work(work(name).get()).get(), name) for name in "ab"]
+            tasks = [flow.branch(lambda name: work(work(name).get()).get(), name) for name in "ab"]
             try:
                 return flow.first(*tasks).get(timeout=3).get()
             except asyncio.TimeoutError:
