@@ -38,28 +38,42 @@ var hostFaults = []hostFault{
 func surviveFaults(t *testing.T, half int, env []string, program ...string) {
 	t.Helper()
 	r := newFaultRig(t, env, program)
-	var ids []string
 	for i, f := range hostFaults {
-		if !soak() && i%2 != half {
-			continue
-		}
-		for at := 1; ; at++ {
-			id := fmt.Sprintf("%s-%v-%d", f.victim, f.freezes, at)
-			ids = append(ids, id)
-			seen := 0
-			happened := r.play(id, f, func(m tap.Message) bool {
-				seen++
-				return soak() && seen == at || !soak() && strings.HasPrefix(m.Line, f.quick)
-			})
-			if !happened && at < 2 {
-				t.Errorf("%+v: the fault's message has not come", f)
-			}
-			if !happened || !soak() {
-				break
-			}
+		if soak() || i%2 == half {
+			t.Run(f.name(), func(t *testing.T) { r.with(t).playAll(f) })
 		}
 	}
-	for _, id := range ids { // only now, when each frozen process has had its say
+}
+
+func (f hostFault) name() string {
+	if f.freezes {
+		return f.victim + "-frozen"
+	}
+	return f.victim + "-killed"
+}
+
+// with returns the same rig for a subtest.
+func (r faultRig) with(t *testing.T) *faultRig {
+	r.t = t
+	return &r
+}
+
+// playAll plays a fault at its one message, or in a soak at each.
+func (r *faultRig) playAll(f hostFault) {
+	var ids []string
+	for at, more := 1, true; more; at++ {
+		ids = append(ids, fmt.Sprintf("%s-%d", f.name(), at))
+		seen := 0
+		happened := r.play(ids[at-1], f, func(m tap.Message) bool {
+			seen++
+			return soak() && seen == at || !soak() && strings.HasPrefix(m.Line, f.quick)
+		})
+		if !happened && at == 1 {
+			r.t.Error("the fault's message has not come")
+		}
+		more = happened && soak()
+	}
+	for _, id := range ids { // only now, when the processes that were frozen have had time to act
 		r.check(id)
 	}
 }

@@ -34,6 +34,8 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"virtual time": func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "dist/test/flows.js") },
 		"guide":        func(t *testing.T) { typeSDKPage(t, s, "typescript-workflows", "documents.ts") },
 		"lost host":    sdk.keepsAttempts,
+		"check":        sdk.isChecked,
+		"faults":       sdk.survivesFaults,
 		"signals":      sdk.stopsAtSignals,
 		"blocked":      sdk.bearsBlockedThread,
 		"debugger":     sdk.bearsDebugger,

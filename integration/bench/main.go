@@ -33,6 +33,8 @@ type settings struct {
 	steady        time.Duration
 	sleepers      int
 	consoleRuns   int
+	held          int
+	replayed      int
 	backlog       int
 	spokeCount    int
 	uploadMiB     int64
@@ -54,6 +56,8 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
 	flags.IntVar(&s.consoleRuns, "runs", 1_000_000, "runs for console, which adds ten times as many events; the default takes 5 GB of the disk for each node")
+	flags.IntVar(&s.held, "held", 10_000, "runs that a host holds, for languages")
+	flags.IntVar(&s.replayed, "replayed", 10_000, "steps of the run that languages replays")
 	flags.IntVar(&s.backlog, "backlog", 5_000_000, "events that a link catches up with")
 	flags.IntVar(&s.spokeCount, "sites", 200, "idle sites that link to a switch; each is a node, with 40 MB on the disk")
 	flags.Int64Var(&s.uploadMiB, "upload", 5<<10, "MiB of the large upload of tunnels, which the disk must have room for")
@@ -156,6 +160,7 @@ var all = []struct {
 	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
 	{"queues", (*bench).queues, "runs in queues, grants with -full runs waiting, and a rate"},
 	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs; the replay of 10,000 steps"},
+	{"languages", (*bench).languages, "runs, appends and deliveries in TypeScript and Python divided by Go's; a host's replays and memory"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},

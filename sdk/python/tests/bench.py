@@ -1,0 +1,69 @@
+"""Python's side of `make bench ARGS='-only languages'`. integration/bench/languages.go explains the roles."""
+
+import asyncio
+import sys
+import time
+
+import edri
+from edri import flow
+
+UNDER_WAY = 64
+
+
+def work():
+    app = edri.App(runs=20_000)
+
+    @app.step()
+    async def add(n):
+        return n + 1
+
+    @app.workflow("bench-steps")
+    async def steps(count):
+        n = 0
+        flow.on_query("n", lambda _: n)
+        for _ in range(count):
+            n = await add(n)
+        return n
+
+    @app.workflow("bench-held")
+    async def held(_):
+        return await flow.receive("end")
+
+    app.run()
+
+
+async def append(seconds):
+    count, began = 0, time.monotonic()
+
+    async def produce(client, stream):
+        nonlocal count
+        while time.monotonic() - began < seconds:
+            await client.append(stream, edri.Event("bench.language", {"text": "x" * 100}))
+            count += 1
+
+    async with edri.AsyncClient() as client:
+        await asyncio.gather(*(produce(client, f"bench/{i}") for i in range(UNDER_WAY)))
+    print(count / (time.monotonic() - began))
+
+
+def handle(seconds, subscription, most):
+    app, count, began = edri.App(), 0, 0
+
+    @app.handler(subscription, types=["bench.language"], concurrency=UNDER_WAY)
+    async def take(_):
+        nonlocal count, began, most
+        count, began = count + 1, began or time.monotonic()
+        if most and (count == most or time.monotonic() - began > seconds):
+            print(count / (time.monotonic() - began))
+            most = 0
+            app.stop()
+
+    app.run()
+
+
+if sys.argv[1] == "work":
+    work()
+elif sys.argv[1] == "append":
+    asyncio.run(append(float(sys.argv[2])))
+else:
+    handle(float(sys.argv[2]), sys.argv[3], int(sys.argv[4]))
