@@ -51,9 +51,9 @@ func (c *conn) did(d *foreign.Did) (answers bool, err error) {
 	defer c.mu.Unlock()
 	k := c.copies[d.Copy]
 	switch {
-	case k == nil || k.stuck || k.open == 0 && d.Stuck != nil:
+	case k == nil || k.stuck:
 		return false, nil
-	case k.open == 0:
+	case k.open == 0 && d.Stuck == nil: // a crash may answer the next turn
 		return false, errors.New("the copy has no turn to answer")
 	case !d.More:
 		k.open--

@@ -267,3 +267,15 @@ func TestAGracefulStopCommitsResultsAndCountsNoAttempt(t *testing.T) {
 		equal(t, h.kinds("slow"), "started step.completed completed")
 	})
 }
+
+func TestACrashBetweenTurnsPausesTheRunAtItsNextTurn(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		s := h.connect(script{code: func(f *flow) { f.returns("%s", f.receive("end")) }})
+		h.start("r", "")
+		synctest.Wait()
+		s.say(`{"crash":{"copy":1,"message":"went on by itself"}}`)
+		synctest.Wait()
+		h.signal("r", "end", "1")
+		contains(t, h.paused(), "went on by itself")
+	})
+}
