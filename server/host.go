@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"io"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -12,13 +13,20 @@ import (
 // serveWorker is the host of one worker in another language. It calls the cluster with the rights of the
 // worker's principal.
 func (s *Server) serveWorker(ctx context.Context, socket io.ReadWriteCloser, principal string) {
-	c, err := s.clientAs(principal)
+	dialer := &leaderDialer{dial: s.dialMember, self: s.node.ServerID(), leader: s.node.Leader}
+	c, err := s.clientOver(principal, dialer.dialMember)
 	if err != nil {
 		s.logger.Error("a worker cannot be hosted", "error", err)
 		_ = socket.Close() // the worker tries another node
 		return
 	}
+	defer dialer.close(func(string) bool { return true }) // the client closes only idle connections
 	defer c.Close()
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	watching.Go(func() { dialer.watch(ctx) })
 	_ = s.host.Serve(ctx, socket, c) // it logs why the connection has ended
 }
 

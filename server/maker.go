@@ -33,7 +33,12 @@ func (c Config) secretsDir() secrets.Dir {
 // clientAs returns a client of this cluster with the current rights of a maker; empty: anonymous.
 // It needs no credential, and reaches the leader as members do. Close it before the server ends.
 func (s *Server) clientAs(maker string) (*client.Client, error) {
-	transport := &makerTransport{server: s, maker: cmp.Or(maker, access.Anonymous), Transport: newMemberTransport(s.dialMember)}
+	return s.clientOver(maker, s.dialMember)
+}
+
+// clientOver is clientAs with another function in the place of dialMember.
+func (s *Server) clientOver(maker string, dial func(context.Context, string, string) (net.Conn, error)) (*client.Client, error) {
+	transport := &makerTransport{server: s, maker: cmp.Or(maker, access.Anonymous), Transport: newMemberTransport(dial)}
 	return client.New(client.Config{Servers: []string{"http://" + s.cfg.NodeID + memberHost}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger})
 }
 
