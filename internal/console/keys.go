@@ -37,7 +37,7 @@ func init() {
 			return dialog{Title: "Delete " + a.Get("key"), Text: "The key is deleted only if it still has the value that you see.", Harmful: true}, nil
 		},
 		Command: func(a url.Values) string {
-			return shell("edri", "kv", "rm", a.Get("key"), "--bucket", a.Get("bucket"), "--revision", a.Get("revision"))
+			return shell("edri", "kv", "del", a.Get("key"), "--bucket", a.Get("bucket"), "--revision", a.Get("revision"))
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			seen, err := revisionSeen(a)

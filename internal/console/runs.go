@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -168,6 +169,7 @@ func firstRuns(v *visit, filter string, o client.ListOptions) (client.RunPage, e
 type failuresPage struct {
 	runsHead
 	Kinds []failureKind
+	Cut   bool // older open runs were not searched
 }
 
 // failureKind has the groups of the runs in one state.
@@ -191,20 +193,30 @@ func loadFailures(v *visit) (_ any, err error) {
 	if p.runsHead, err = loadRunsHead(v, "failures"); err != nil {
 		return nil, err
 	}
-	for _, of := range []struct{ title, tone, action, filter string }{
-		{"Paused by a failure", "bad", "runs.retry", `status = "paused" and failing = true`},
-		{"Steps that are being retried", "warn", "runs.retry-now", `status = "running" and failing = true and paused = false`},
-		{"Failed runs", "bad", "runs.retry", `status = "failed"`},
-		{"Runs that timed out", "bad", "", `status = "timed_out"`},
+	// The first two kinds share one search, since the node reads up to 10,000 open runs for it.
+	failing, err := firstRuns(v, "failing = true", client.ListOptions{Page: failuresGrouped})
+	if err != nil {
+		return nil, err
+	}
+	p.Cut = failing.Cursor != ""
+	byPause := map[bool][]client.Run{}
+	for _, r := range failing.Runs {
+		byPause[r.Paused] = append(byPause[r.Paused], r)
+	}
+	p.Kinds = []failureKind{
+		{"Paused by a failure", "bad", "runs.retry", p.Cut, groupFailures(byPause[true], "failing = true and paused = true")},
+		{"Steps that are being retried", "warn", "runs.retry-now", p.Cut, groupFailures(byPause[false], "failing = true and paused = false")},
+	}
+	for _, of := range []struct{ title, action, filter string }{
+		{"Failed runs", "runs.retry", `status = "failed"`}, {"Runs that timed out", "", `status = "timed_out"`},
 	} {
 		page, err := firstRuns(v, of.filter, client.ListOptions{Page: failuresGrouped})
 		if err != nil {
 			return nil, err
 		}
-		if kind := (failureKind{of.title, of.tone, of.action, page.Cursor != "", groupFailures(page.Runs, of.filter)}); len(kind.Groups) > 0 {
-			p.Kinds = append(p.Kinds, kind)
-		}
+		p.Kinds = append(p.Kinds, failureKind{of.title, "bad", of.action, page.Cursor != "", groupFailures(page.Runs, of.filter)})
 	}
+	p.Kinds = slices.DeleteFunc(p.Kinds, func(k failureKind) bool { return len(k.Groups) == 0 })
 	return p, nil
 }
 

@@ -73,7 +73,9 @@ func TestPagesShowTheScene(t *testing.T) {
 		t.Run(path, func(t *testing.T) {
 			h := *h
 			h.t = t
-			h.expect(h.get(path), http.StatusOK, parts...)
+			for _, part := range parts {
+				h.expect(h.await(path, part), http.StatusOK)
+			}
 		})
 	}
 	if text := h.get("subscriptions?show=troubled").Text(); strings.Contains(text, "mail active") || !strings.Contains(text, "invoices") {
@@ -92,6 +94,23 @@ func TestPagesShowTheScene(t *testing.T) {
 	refuseBadInput(h)
 	findChild(h)
 	showLongRun(h, scene)
+	showToNarrowRole(h)
+}
+
+// showToNarrowRole checks a role for one workflow and one subscription. It may not read the history of runs.
+func showToNarrowRole(h *harness) {
+	h.must(h.client.SetRole(h.t.Context(), client.Role{Name: "team", Grants: []client.Grant{
+		{May: []string{"read", "control"}, Names: map[string][]string{"workflows": {"fulfil"}, "subscriptions": {"invoices"}}},
+	}}))
+	team := h.as("team")
+	for _, path := range []string{"subscriptions", "runs", "failures", "workflows"} {
+		if page := team.get(path); page.Status != http.StatusOK || regexp.MustCompile(`search-index|catalogue|count-stock|runs\.start`).MatchString(page.Body) {
+			h.t.Errorf("%s has the status %d: %s", path, page.Status, page.Text())
+		}
+	}
+	team.expect(team.get("run?id=blocked-1"), http.StatusOK, "The run is paused", "you need read on the stream run/blocked-1")
+	team.expect(team.do("runs.retry", "run", fmt.Sprint("blocked-1/", team.run("blocked-1").Number)), http.StatusOK)
+	team.expect(team.do("subscription.pause", "name", "mail"), http.StatusForbidden)
 }
 
 // refuseBadInput checks that a mistake never widens an action.
