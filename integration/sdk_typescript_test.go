@@ -68,7 +68,9 @@ func (sdk typeScriptSDK) run(t *testing.T, program string, args ...string) {
 }
 
 func (sdk typeScriptSDK) conforms(t *testing.T) {
-	conform(t, nil, "node", filepath.Join(string(sdk), "dist/test/conformance.js"))
+	program := filepath.Join(string(sdk), "dist/test/conformance.js")
+	conform(t, nil, "node", program)
+	replayRecorded(t, "typescript", nil, "node", program)
 }
 
 // nodeWorker is a process of test/worker.ts, with both its outputs.

@@ -3,19 +3,22 @@ import { Batcher } from "./batcher.js";
 import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
 import { Consumer } from "./consumer.js";
 import * as definitions from "./definitions.js";
-import { hasCode, OutcomeUnknown, Problem } from "./errors.js";
+import { hasCode } from "./errors.js";
 import { register } from "./hosts.js";
 import { commitOnce } from "./once.js";
+import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./queues.js";
 import { readEvents } from "./reader.js";
+import { call } from "./requests.js";
 import * as runs from "./runs.js";
 import { setSchedule } from "./schedules.js";
 import { readToken, rereading, Server } from "./server.js";
 import { Sessions } from "./sessions.js";
 import { subscribe, waitHandled } from "./subscribe.js";
-import { Transport, Tries } from "./transport.js";
+import { Transport } from "./transport.js";
 import type {
   Appended,
   BucketOptions,
+  CallOptions,
   Change,
   ClientOptions,
   ConsumeOptions,
@@ -237,31 +240,11 @@ export class Client {
    * Sends a request and returns its response. Throws Problem for a negative answer.
    * Throws an error named TimeoutError if nobody answered in time. A handler may still act on the request.
    */
-  async call<T = unknown>(
+  call<T = unknown>(
     event: NewEvent & { response?: definitions.Schema<unknown, T> },
-    { stream = "", timeoutMs = 30_000, idempotencyKey }: { stream?: string; timeoutMs?: number } & Once = {},
+    options: CallOptions = {},
   ): Promise<Recorded<T>> {
-    const checking = definitions.checkOps([{ event }]);
-    if (checking) await checking;
-    const once = idempotencyKey === undefined ? undefined : { key: idempotencyKey };
-    // Each attempt has the same event id, so a repeat joins the first request.
-    const request = { stream, event: wire.encodeEvent(event, this.#source), timeout: wire.nanoseconds(timeoutMs) };
-    const tries = new Tries(timeoutMs + this.#transport.timeoutMs);
-    let outcome;
-    try {
-      outcome = await this.#transport.call("Requests/Call", { ...request, once }, { tries, waitMs: timeoutMs });
-    } catch (cause) {
-      throw tries.inDoubt ? new OutcomeUnknown("the request was sent and may be handled", { cause }) : cause;
-    }
-    if (!outcome.responses?.length) {
-      throw new DOMException(`request ${event.type} had no response within ${timeoutMs} ms`, "TimeoutError");
-    }
-    const response = wire.decodeRecorded<T>(outcome.responses[0]);
-    if (wire.mediaType(response.attributes.datacontenttype) !== wire.problemType) {
-      return { ...response, data: await definitions.parse(event.response, response.data, response.type) };
-    }
-    const { status = 0, title = "", detail, type } = (response.data ?? {}) as wire.Message;
-    throw new Problem(status, title, detail, type);
+    return call(this.#transport, this.#source, event, options);
   }
 
   /** Opens a tunnel with its opening event. Close the tunnel when you are done. */
@@ -340,6 +323,31 @@ export class Client {
   /** Yields the runs that match a filter, such as `status = "paused"`, the last started first. */
   runs(filter = ""): AsyncGenerator<RunState, void> {
     return runs.list(this.#transport, filter);
+  }
+
+  /** Creates a queue, or changes the given limits of it or of one key. */
+  async setQueue(name: string, limits: Limits | KeyLimits): Promise<void> {
+    await this.#sessions.commit([{ setQueue: encodeSet(name, limits) }]);
+  }
+
+  /** Stops a queue's grants, or with false lets them go on. */
+  async pauseQueue(name: string, paused = true): Promise<void> {
+    await this.#sessions.commit([{ pauseQueue: { name, paused } }]);
+  }
+
+  /** Deletes a queue that has no work, and reports whether it existed. */
+  deleteQueue(name: string): Promise<boolean> {
+    return existed(this.#sessions.commit([{ deleteQueue: { name } }]));
+  }
+
+  /** Returns a queue with its busiest keys or with one key, or undefined if it is unknown. */
+  async describeQueue(name: string, { key }: { key?: string } = {}): Promise<QueueState | undefined> {
+    const found = await this.#find("Queues/Get", { name, key });
+    return found && decodeQueue(found);
+  }
+
+  async queues(): Promise<QueueState[]> {
+    return ((await this.#transport.call("Queues/List", {})).queues ?? []).map(decodeQueue);
   }
 
   async #execute(op: Op, idempotencyKey?: string): Promise<wire.Message> {

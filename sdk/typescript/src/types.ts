@@ -134,6 +134,12 @@ export interface Once {
   idempotencyKey?: string;
 }
 
+export interface CallOptions extends Once {
+  stream?: string;
+  /** Default: 30,000. */
+  timeoutMs?: number;
+}
+
 /** When a delayed event is appended. Give one of both. */
 export interface Due {
   at?: Date;
@@ -163,6 +169,8 @@ export interface StartOptions {
   attributes?: Record<string, string | number | boolean | Date>;
   memo?: unknown;
   correlation?: string;
+  /** In queues: from 1, the highest, to 5. Default: 3. */
+  priority?: number;
   /** The run gets this signal first, also if it is under way already. */
   signal?: { name: string; input?: unknown };
 }

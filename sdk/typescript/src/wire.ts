@@ -48,7 +48,7 @@ export function encodeOp(op: Op, source: string): Message {
     case "start":
       return { startRun: { ...encodeStart(op), id: op.id || crypto.randomUUID() } };
     case "appendLater":
-      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source), at: dueTime(op) } };
+      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source), at: encodeTime(dueTime(op)) } };
     case "cancelLater":
       return { cancelLater: { source: op.source, id: op.id } };
     case "check":
@@ -66,12 +66,13 @@ export function encodeOp(op: Op, source: string): Message {
 }
 
 export function encodeStart(start: Start): Message {
-  const { workflow, id, version, correlation, signal } = start;
+  const { workflow, id, version, correlation, priority, signal } = start;
   return {
     type: typeof workflow === "string" ? workflow : workflow.name,
     id,
     version,
     correlation,
+    priority,
     input: encodeInput(start.input),
     reuse: start.reuse?.toUpperCase(),
     conflict: start.conflict?.toUpperCase(),
@@ -92,9 +93,9 @@ export function decodeTime(nanoseconds: string | undefined): Date | undefined {
   return nanoseconds ? new Date(Number(BigInt(nanoseconds) / 1_000_000n)) : undefined;
 }
 
-function dueTime({ at, delayMs }: Due): string | undefined {
+export function dueTime({ at, delayMs }: Due): Date {
   if ((at === undefined) === (delayMs === undefined)) throw new TypeError("a delayed event needs either at or delayMs");
-  return encodeTime(at ?? new Date(Date.now() + (delayMs ?? 0)));
+  return at ?? new Date(Date.now() + (delayMs ?? 0));
 }
 
 export function encodeRun(run: Run | string): Message {

@@ -40,7 +40,7 @@ export interface StepOptions {
 }
 
 /** An effect of a step, or of a tunnel's commit. */
-export type Write = Extract<Op, { op: "append" | "put" | "delete" }>;
+export type Write = Extract<Op, { op: "append" | "appendLater" | "put" | "delete" }>;
 
 /** One call of a step's function. */
 export interface Attempt {

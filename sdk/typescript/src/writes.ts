@@ -2,7 +2,8 @@
 
 import { checkOps } from "./definitions.js";
 import { describe } from "./errors.js";
-import { copyAttributes, encodeData, encodeOp, type Message } from "./wire.js";
+import type { NewEvent } from "./types.js";
+import { copyAttributes, dueTime, encodeData, encodeOp, type Message } from "./wire.js";
 import type { Write } from "./workflow.js";
 
 export class Writes {
@@ -14,8 +15,7 @@ export class Writes {
     const checking = checkOps(writes);
     checking?.catch(() => {}); // fields reports it
     if (checking) this.#checks.push(checking);
-    for (const [op, encoded] of writes.map((write) => [write.op, encode(write)] as const))
-      (this.#fields[op] ??= []).push(encoded);
+    for (const [op, encoded] of writes.map(encode)) (this.#fields[op] ??= []).push(encoded);
   }
 
   async fields(): Promise<Message> {
@@ -24,16 +24,27 @@ export class Writes {
   }
 }
 
-function encode(write: Write): Message {
-  const { expected } = write;
-  if (write.op === "append") {
-    const { type, id, source, data } = write.event;
-    const event: Message = { ...copyAttributes(write.event), type, id, source };
-    if (data !== undefined) [event.data_base64, event.datacontenttype] = encodeData(data, event.datacontenttype ?? "");
-    return { stream: write.stream, expected, event };
+/** Returns the name of the effect's list, and its item. */
+function encode(write: Write): [string, Message] {
+  switch (write.op) {
+    case "append":
+      return ["append", { stream: write.stream, expected: write.expected, event: encodeEvent(write.event) }];
+    case "appendLater":
+      return ["append", { stream: write.stream, at: dueTime(write), event: encodeEvent(write.event) }];
+    case "put": {
+      const { bucket, key, value, contentType } = encodeOp(write, "").putKey;
+      return ["put", { bucket, key, expected: write.expected, valueBase64: value, contentType, ttlMs: write.ttlMs }];
+    }
+    case "delete":
+      return ["delete", { bucket: write.bucket, key: write.key, expected: write.expected }];
+    default:
+      throw new TypeError(`${describe(write)} is not an effect: op is append, appendLater, put or delete`);
   }
-  if (write.op === "delete") return { bucket: write.bucket, key: write.key, expected };
-  if (write.op !== "put") throw new TypeError(`${describe(write)} is not an effect: op is append, put or delete`);
-  const { bucket, key, value, contentType } = encodeOp(write, "").putKey;
-  return { bucket, key, expected, valueBase64: value, contentType, ttlMs: write.ttlMs };
+}
+
+function encodeEvent(given: NewEvent): Message {
+  const { type, id, source, data } = given;
+  const event: Message = { ...copyAttributes(given), type, id, source };
+  if (data !== undefined) [event.data_base64, event.datacontenttype] = encodeData(data, event.datacontenttype ?? "");
+  return event;
 }

@@ -253,10 +253,22 @@ flow(
 );
 flow("a thrown text pauses", () => Promise.reject("no error"), pausedAt("workflow(id", /no error/));
 
+const talk = step("talk", (id: string, attempt) => {
+  attempt.commit({ op: "appendLater", stream: id, event: { type: "due" }, delayMs: 1 });
+});
+flow(
+  "a step delays an event",
+  (ctx) => ctx.run(talk, "told"),
+  async (id) => {
+    await cluster.result(id);
+    for await (const { type } of cluster.client.follow({ stream: "told" })) return deepEqual(type, "due");
+  },
+);
+
 const checked = workflow("checked", 1, { input: count() }, async (_, n) => n + 1);
 const cluster = await testCluster({
   workflows: [...workflows, checked],
-  steps: [echo, fail, hang, clock, unsendable, pay, ...pipeline.steps],
+  steps: [talk, echo, fail, hang, clock, unsendable, pay, ...pipeline.steps],
   handlers: [handler("tax").answer(Tax, (n) => ({ n: String(n / 5) }))],
   warn() {},
 });
@@ -279,4 +291,16 @@ test("the example discards a draft that nobody approves", async () => {
   );
   await rejects(cluster.result(run), { type: "edri.timeout" });
   deepEqual(await client.get("drafts/d"), undefined);
+});
+
+test("a queue is set, paused, listed and deleted", async () => {
+  const { client } = cluster;
+  await client.setQueue("q", { rate: 5, per: "1m" });
+  await client.setQueue("q", { atOnce: 2 });
+  await client.setQueue("q", { key: "c", weight: 3 });
+  await client.pauseQueue("q");
+  const { limits, paused, keys } = (await client.describeQueue("q", { key: "c" })) ?? {};
+  deepEqual([limits?.rate, limits?.per, limits?.atOnce, paused, keys?.[0].weight], [5, 60_000, 2, true, 3]);
+  deepEqual((await client.queues()).filter(({ name }) => name === "q").length, 1);
+  deepEqual([await client.deleteQueue("q"), await client.describeQueue("q")], [true, undefined]);
 });

@@ -1,0 +1,60 @@
+// Queues, which limit runs and steps in the whole cluster. docs/queues.md has the meaning of the limits.
+
+import { type Duration, milliseconds } from "./duration.js";
+import { decodeTime, type Message, nanoseconds } from "./wire.js";
+
+/** 0 means no limit, or the default. */
+export interface Limits {
+  atOnce?: number;
+  atOncePerKey?: number;
+  /** Permits in any span of the length per. */
+  rate?: number;
+  ratePerKey?: number;
+  /** Default: 1 s. */
+  per?: Duration;
+  maxWaiting?: number;
+  alarmAfter?: Duration;
+}
+
+/** The limits of one key, instead of those for each key. */
+export interface KeyLimits {
+  key: string;
+  atOnce?: number;
+  rate?: number;
+  /** How many permits the key gets in each turn. */
+  weight?: number;
+}
+
+export interface Queue {
+  readonly name: string;
+  readonly limits: Limits;
+}
+
+/** A queue as it stands. Its durations are milliseconds. */
+export interface QueueState extends Queue {
+  paused: boolean;
+  held: number;
+  waiting: number;
+  /** Since when the oldest work waits. */
+  oldest?: Date;
+  /** The busiest keys. A list of queues has none. */
+  keys: (KeyLimits & { held: number; waiting: number })[];
+}
+
+/** Returns edri.v1.QueueLimits. */
+export function encodeLimits({ per, alarmAfter, ...counts }: Limits): Message {
+  return { ...counts, per: nanoseconds(milliseconds(per)), alarmAfter: nanoseconds(milliseconds(alarmAfter)) };
+}
+
+export function encodeSet(name: string, limits: Limits | KeyLimits): Message {
+  if (!("key" in limits)) return { name, limits: encodeLimits(limits) };
+  const { key, ...keyLimits } = limits;
+  return { name, key, keyLimits };
+}
+
+export function decodeQueue({ name, limits = {}, paused = false, oldest, keys = [], ...queue }: Message): QueueState {
+  const use = ({ held = 0, waiting = 0 }: Message) => ({ held: Number(held), waiting: Number(waiting) });
+  for (const time of ["per", "alarmAfter"]) if (time in limits) limits[time] = Number(limits[time]) / 1e6;
+  const busiest = keys.map((key: Message) => ({ key: key.key ?? "", ...key.limits, ...use(key) }));
+  return { name, limits, paused, ...use(queue), oldest: decodeTime(oldest), keys: busiest };
+}
