@@ -34,6 +34,11 @@ func (m *memos) clear() {
 // remember returns a recent result of load, which is at most as old as longest. Only users with
 // the same rights share a result. Nobody may change it. Errors are not kept.
 func remember[T any](v *visit, name string, longest time.Duration, load func() (T, error)) (T, error) {
+	return rememberBy(v, name, memoFactor, longest, load)
+}
+
+// rememberBy is remember with another factor.
+func rememberBy[T any](v *visit, name string, factor, longest time.Duration, load func() (T, error)) (T, error) {
 	m, key := &v.handler.memos, fmt.Sprintf("%q %#v", name, v.user.Identity)
 	m.mu.Lock()
 	found := m.kept[key]
@@ -51,6 +56,6 @@ func remember[T any](v *visit, name string, longest time.Duration, load func() (
 	if m.kept == nil || len(m.kept) >= maxMemos {
 		m.kept = map[string]memo{}
 	}
-	m.kept[key] = memo{value, time.Now().Add(min(memoFactor*time.Since(began), longest))}
+	m.kept[key] = memo{value, time.Now().Add(min(factor*time.Since(began), longest))}
 	return value, nil
 }

@@ -15,6 +15,9 @@ import (
 // shownCategories is how many categories the page lists by name.
 const shownCategories = 12
 
+// usageFactor keeps the categories longer than other results: their sample takes 200 reads, and changes slowly.
+const usageFactor = 400
+
 func init() {
 	addPage(page{Path: "streams", Template: "streams", Section: "streams", Load: loadStreams})
 	addAction(action{
@@ -65,7 +68,7 @@ func loadStreams(v *visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	usage, err := remember(v, "usage", time.Minute, v.usage)
+	usage, err := rememberBy(v, "usage", usageFactor, time.Minute, v.usage)
 	p.Categories, p.Estimated, p.UsageErr = explain.Largest(usage.Categories, shownCategories), usage.Estimated, err
 	return p, nil
 }
