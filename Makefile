@@ -108,6 +108,11 @@ demo: build ## Import, run workflows, take orders, kill, restart and count on th
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop
 	$(GO) run ./integration/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
 
+.PHONY: pictures
+pictures: build ## Take the pictures of docs/console.md from the demo's cluster (needs Chromium)
+	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop ./integration/demo
+	cd integration/browser && EDRI_PICTURES=$(CURDIR)/docs/console $(GO) test -count=1 -timeout 20m -run TestTakePictures .
+
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)

@@ -35,7 +35,7 @@ func fillEvents(t *testing.T, c *consoleCluster) []string {
 	}
 	_, err := c.client.Commit(t.Context(), orders...)
 	must(t, err)
-	large := c.append(t, "files", "file.stored", `{"rows":[`+strings.Repeat(`"0123456789",`, (event.MaxDataBytes-20)/13)+`1]}`)
+	large := c.append(t, "files", "file.stored", `{"rows":[`+strings.Repeat(`"`+strings.Repeat("x", event.MaxDataBytes/16-4)+`",`, 16)+`1]}`)
 	bad, err := c.client.Append(t.Context(), hostileName, event.ExpectAny, event.Event{
 		ID: hostileName, Source: "javascript:alert(4)", Type: hostileName, Subject: hostileName, DataSchema: "javascript:alert(5)", DataContentType: "application/json",
 		Extensions: map[string]event.Value{event.AttrCorrelation: event.String(hostileName), "note": event.String(hostileName)},

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -78,6 +79,9 @@ func (v *visit) problem(err error) problem {
 	e := event.AsError(err)
 	if v.client == nil || e.Code != event.CodeUnavailable && e.Code != event.CodeDeadlineExceeded {
 		return newProblem(err)
+	}
+	if strings.Contains(e.Message, "no leader is known") { // a secured node then tells nobody its status
+		return noLeader.about(e)
 	}
 	ctx, cancel := context.WithTimeout(v.request.Context(), statusTimeout)
 	defer cancel()

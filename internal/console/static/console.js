@@ -225,8 +225,8 @@ const update = () => load(location.href, "update");
  * @type {(took: number) => void} */
 function schedule(took) {
   clearTimeout(timer);
-  if (paused || document.hidden) return;
   const failing = trouble || app.dataset.trouble;
+  if (paused || document.hidden || (app.matches(".bare") && !failing)) return; // nodes would log each poll of the login as a refusal
   timer = setTimeout(update, failing ? lostEvery : app.hasAttribute("data-still") ? stillEvery : Math.max(liveEvery, Math.min(4 * took, stillEvery)));
 }
 
