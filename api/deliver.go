@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/router"
 )
@@ -63,6 +64,11 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 	defer func() { d.member.Leave(err == nil) }()
 	if err := d.take(ctx, first); err != nil {
 		return err
+	}
+	if stream.RequestHeader().Get(foreign.JoinHeader) != "" {
+		if err := stream.Send(&deliveredFrame{}); err != nil {
+			return err
+		}
 	}
 	return serveDuplex(ctx, s, stream, duplex{inFlight: d.inFlight, handle: d.handle, flush: d.flush, pushed: d.member.Ready(), leave: d.member.Leave})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/foreign"
 )
 
 // proxiedHeader marks a call that another node passed on: it goes no further.
@@ -183,7 +184,7 @@ func streamAtLeader[M, R any](procedure string, here twoWayHandler[wire.Frame[M]
 		ctx, end := context.WithCancelCause(ctx)
 		out := connect.NewClient[wire.Frame[M], wire.Frame[R]](abort.Client{Next: s.leader}, url+procedure, leaderOptions).CallBidiStream(ctx)
 		s.passedOn(ctx, out.RequestHeader())
-		for _, name := range []string{wire.WorkerHeader, abort.Header} {
+		for _, name := range []string{wire.WorkerHeader, abort.Header, foreign.JoinHeader} {
 			if value := in.RequestHeader().Get(name); value != "" {
 				out.RequestHeader().Set(name, value)
 			}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/hosted"
 )
 
 const (
@@ -30,6 +32,7 @@ type memberStream struct {
 	// These belong to accept until the stream has ended.
 	parts    wire.Deliveries
 	progress bool
+	onJoin   func() // nil: nobody waits for the first frame
 }
 
 // serve finds the leader and is a member of the subscription there until the stream
@@ -49,7 +52,11 @@ func (m *member) serve() (progress bool, f failure) {
 	s := &memberStream{member: m, abort: abort, again: newAlarm(m.signal), leases: newAlarm(m.signal)}
 	defer s.again.stop()
 	defer s.leases.stop()
-	f = streamFailure(n, runDuplex(ctx, abort, subscriptionsDeliver.open(ctx, n), duplexUser{
+	conn := subscriptionsDeliver.open(ctx, n)
+	if s.onJoin = hosted.Joined(m.life); s.onJoin != nil {
+		conn.RequestHeader().Set(foreign.JoinHeader, "true")
+	}
+	f = streamFailure(n, runDuplex(ctx, abort, conn, duplexUser{
 		take: s.take, wake: m.wake, idle: s.idle, accept: s.accept,
 		silence: silenceWatch{n, m.client.silenceAfter, m.owed, &m.patience},
 	}))
@@ -86,6 +93,10 @@ func (s *memberStream) idle() (done bool) {
 }
 
 func (s *memberStream) accept(frame []byte) error {
+	if s.onJoin != nil {
+		s.onJoin()
+		s.onJoin = nil
+	}
 	if err := s.parts.Decode(frame); err != nil {
 		return err
 	}

@@ -142,7 +142,7 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 		return Effects{}, a.err
 	case a.ack.Ops == nil:
 		return a.ack.effects(origin{source: i.pool.source, delivery: d})
-	case len(a.ack.Append)+len(a.ack.Put)+len(a.ack.Delete)+len(a.ack.Respond) > 0 || a.ack.HTTP != nil:
+	case len(a.ack.Append)+len(a.ack.Put)+len(a.ack.Delete)+len(a.ack.Start)+len(a.ack.Signal)+len(a.ack.Respond) > 0 || a.ack.HTTP != nil:
 		return Effects{}, errors.New("the ack has ops and other effects; give only one of the two")
 	}
 	return Effects{}, socket.AckWith(a.ack.Ops)
@@ -151,7 +151,8 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 // decodeResultEffects reads the effects of a step's result as those of an ack.
 func decodeResultEffects(r *foreign.Result, source string) (any, error) {
 	var a workerAck
-	if err := errors.Join(decodeList(r.Append, &a.Append), decodeList(r.Put, &a.Put), decodeList(r.Delete, &a.Delete)); err != nil {
+	if err := errors.Join(decodeList(r.Append, &a.Append), decodeList(r.Put, &a.Put), decodeList(r.Delete, &a.Delete),
+		decodeList(r.Start, &a.Start), decodeList(r.Signal, &a.Signal)); err != nil {
 		return nil, err
 	}
 	return a.tunnelEffects(origin{source: source, delivery: &Delivery{}})

@@ -63,11 +63,7 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 	if d.err = d.check(); d.err == nil && code == nil {
 		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code; pass a function to Define", name)
 	}
-	if key := d.options.KeyAttribute; key != "" && d.options.Attributes[key] == "" {
-		all := map[string]AttributeType{key: TypeString}
-		maps.Copy(all, d.options.Attributes)
-		d.options.Attributes = all
-	}
+	d.options.declareKey()
 	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
 		var in In
 		if err := decode(input, &in); err != nil {
@@ -80,6 +76,15 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 		return encode("result of workflow "+name, out)
 	}
 	return &Function[In, Out]{d}
+}
+
+// declareKey declares the attribute KeyAttribute, unless Attributes does.
+func (o *Options) declareKey() {
+	if key := o.KeyAttribute; key != "" && o.Attributes[key] == "" {
+		all := map[string]AttributeType{key: TypeString}
+		maps.Copy(all, o.Attributes)
+		o.Attributes = all
+	}
 }
 
 func (d *definition) check() error {

@@ -21,6 +21,7 @@ func init() { foreign.Define = defineForeign }
 func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
+		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute,
 	}
 	if len(w.Attributes) > 0 {
 		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
@@ -28,6 +29,7 @@ func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
 	for name, typ := range w.Attributes {
 		options.Attributes[name] = AttributeType(typ)
 	}
+	options.declareKey()
 	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
 	d.err = d.check()
 	return d
@@ -201,6 +203,9 @@ func newsOf(o *op) news {
 	n := news{Seq: o.seq, Value: o.result, Error: toError(o.err)}
 	if e, ok := o.value.(event.Recorded); ok {
 		n.Value = e.AppendJSON(nil)
+	}
+	if number, ok := o.value.(uint64); ok && o.opened.kind == KindRunStarted {
+		n.Value = mustMarshal(map[string]string{"id": identityOf(o.opened.data).ID, "number": strconv.FormatUint(number, 10)})
 	}
 	if o.kind == opRequest && len(n.Value) > 0 && !isJSON(n.Value) {
 		n.Value, n.Error = nil, invalid("result of %s: is no JSON", o.name)

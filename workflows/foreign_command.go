@@ -36,6 +36,7 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 		step := foreignStep(c, do.Name, StepOptions{
 			Retry: retryOf(&do.Retry), ScheduleToStart: do.WaitMs.Duration(), StartToClose: do.TimeoutMs.Duration(),
 			ScheduleToClose: do.TotalMs.Duration(), Heartbeat: do.HeartbeatMs.Duration(),
+			Queue: queueOf(do.Queue), Key: do.Key, Priority: do.Priority,
 		})
 		return step.Start(ctx, value).o
 	case "timer":
@@ -52,17 +53,54 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 	case "child":
 		options := ChildOptions{
 			ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict), OnClose: ClosePolicy(do.OnClose),
-			Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(),
-		}
-		if len(do.Memo) > 0 && string(do.Memo) != "null" {
-			options.Memo = do.Memo
+			Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(), Memo: optional(do.Memo), Priority: do.Priority,
 		}
 		if err := decodeOption("attributes", do.Attributes, &options.Attributes); err != nil {
 			return c.refuse(opChild, do.Name, err)
 		}
 		return startChild[any](ctx, do.Name, value, options).o
+	case "spawn":
+		return c.spawn(do)
+	case "signal":
+		return sendSignal(ctx, do.ID, do.Name, value)
+	case "emit":
+		return sendLater(ctx, do.AtMs.Time(), do.Stream, do.Name, optional(do.Value))
 	}
 	return nil
+}
+
+func (c *foreignCode) spawn(do *foreign.Command) *op {
+	options := StartOptions{
+		ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict),
+		Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(), Memo: optional(do.Memo), Priority: do.Priority,
+	}
+	err := decodeOption("attributes", do.Attributes, &options.Attributes)
+	if s := do.With; s != nil && err == nil {
+		options.Signal = &Signal{Name: s.Name}
+		options.Signal.Input, err = encode("input of signal "+s.Name, valueOf(s.Input))
+	}
+	if err != nil {
+		return c.refuse(opSend, "", err)
+	}
+	return sendStart(Context{&c.scope}, do.Name, valueOf(do.Value), &options)
+}
+
+// optional returns nil for a value that is absent or null.
+func optional(raw json.RawMessage) any {
+	if len(raw) == 0 || string(raw) == "null" {
+		return nil
+	}
+	return raw
+}
+
+func queueOf(q *foreign.Queue) *Queue {
+	if q == nil {
+		return nil
+	}
+	return NewQueue(q.Name, Limits{
+		AtOnce: q.AtOnce, AtOncePerKey: q.AtOncePerKey, Rate: q.Rate, RatePerKey: q.RatePerKey, Per: q.PerMs.Duration(),
+		MaxWaiting: q.MaxWaiting, AlarmAfter: q.AlarmAfterMs.Duration(),
+	})
 }
 
 // refuse numbers an op that fails at once.
@@ -128,7 +166,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	m := c.m
 	switch do.Op {
 	case "cancel":
-		if o := m.ops[do.Seq]; o != nil && !o.canceled {
+		if o := m.ops[do.Seq]; o != nil && !o.canceled && o.kind != opSend {
 			if do.Message == "" {
 				do.Message = "by the workflow's code"
 			}

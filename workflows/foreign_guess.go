@@ -148,6 +148,11 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 		if !undone {
 			return in // it ends the steps that run at most once
 		}
+	case KindPermitRefused:
+		g.expect(opStep, identityOf(r.data).Seq, "").state = opPermit
+		return in
+	case KindSendCompleted, KindSendFailed: // note has opened the op
+		return in
 	case KindChildCompleted, KindChildFailed:
 		g.expect(opChild, identityOf(r.data).Seq, "")
 		return in
@@ -170,11 +175,12 @@ var (
 	shadowRequest = &requestCall{options: RequestOptions{Retry: Retry{Attempts: 1}}}
 )
 
-func (g *guesses) expect(kind opKind, seq uint64, name string) {
+func (g *guesses) expect(kind opKind, seq uint64, name string) *op {
 	m := g.of.m
 	o := &op{m: m, scope: &g.of.scope, kind: kind, seq: seq, name: name, attempt: 1, step: shadowStep, request: shadowRequest}
 	o.then = func() { g.of.news = append(g.of.news, newsOf(o)) }
 	m.ops[seq] = o
+	return o
 }
 
 // note takes a record that the code has asked for.
@@ -183,6 +189,8 @@ func (g *guesses) note(r recorded) {
 	switch _, open := g.open[id.Seq]; r.kind {
 	case KindStepStarted:
 		g.expect(opStep, id.Seq, id.Name)
+	case KindRunStarted, KindSignalSent, KindEventDelayed:
+		g.expect(opSend, id.Seq, "").opened = asked{kind: r.kind, data: r.data}
 	case KindTimerSet:
 		if !open { // else it is the wait before a request's next attempt
 			g.open[id.Seq] = opTimer

@@ -44,7 +44,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		return nil, timeoutError(t.step.options.anyTimeout())
 	case r.Error != nil:
 		return nil, errorOf(r.Error)
-	case len(r.Append)+len(r.Put)+len(r.Delete) > 0:
+	case r.HasEffects():
 		effects, err := foreign.DecodeEffects(r, sourceOf(t.r.run.Type))
 		if err != nil {
 			return nil, invalid("effects: %v", err)

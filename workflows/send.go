@@ -26,12 +26,16 @@ func (s SignalOf[In]) SendTo(ctx Context, run string, in In) error {
 // SignalRun sends a signal to the last run of an ID, exactly once, and waits until it is committed. An error is an
 // *Error, of type ErrorNotFound if there is no such run, and "edri.run_ended" if it has ended.
 func SignalRun(ctx Context, run, name string, in any) error {
-	_, err := send(ctx, KindSignalSent, func(c *Send, r *sendRecord) error {
+	_, err := awaitSent(ctx, sendSignal(ctx, run, name, in))
+	return err
+}
+
+func sendSignal(ctx Context, run, name string, in any) *op {
+	return send(ctx, KindSignalSent, func(c *Send, r *sendRecord) error {
 		input, err := encode("input of signal "+name, in)
 		c.Run, c.Signal, r.ID, r.Name = run, &Signal{name, input}, run, name
 		return cmp.Or(err, checkRunID(run), checkName("signal", name))
 	})
-	return err
 }
 
 // Spawn starts a run from a workflow's code, as SpawnNamed does.
@@ -43,10 +47,16 @@ func (f *Function[In, Out]) Spawn(ctx Context, in In, options ...StartOptions) (
 // independent: nothing that happens to either run reaches the other. It inherits only the correlation and the
 // priority. With ConflictUse and a Signal, a run that is under way gets the signal. An error is an *Error.
 func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (RunID, error) {
+	number, err := awaitSent(ctx, sendStart(ctx, workflow, in, &options))
+	return RunID{ID: options.ID, Number: number}, err
+}
+
+// sendStart gives the options their default ID.
+func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op {
 	m := ctx.s.m
-	number, err := send(ctx, KindRunStarted, func(c *Send, r *sendRecord) error {
+	return send(ctx, KindRunStarted, func(c *Send, r *sendRecord) error {
 		options.ID = cmp.Or(options.ID, m.idOf(c.Seq))
-		start, err := (&definition{name: workflow}).start(in, options)
+		start, err := (&definition{name: workflow}).start(in, *options)
 		c.Start, r.ID, r.Type = &start, start.ID, workflow
 		if err != nil {
 			return refusal(err)
@@ -56,14 +66,18 @@ func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (Run
 		}
 		return cmp.Or(err, start.check())
 	})
-	return RunID{ID: options.ID, Number: number}, err
 }
 
 // EmitAt has an event appended at a time, exactly once, even if the run has ended by then. It waits until the
 // cluster has taken the event. data is as in managers.Effects.Emit. An error is an *Error.
 func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
+	_, err := awaitSent(ctx, sendLater(ctx, at, stream, typ, data))
+	return err
+}
+
+func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 	m := ctx.s.m
-	_, err := send(ctx, KindEventDelayed, func(c *Send, r *sendRecord) error {
+	return send(ctx, KindEventDelayed, func(c *Send, r *sendRecord) error {
 		var effects managers.Effects
 		effects.EmitAt(at, stream, typ, data)
 		c.Later, r.Type = &effects.Appends[0], typ
@@ -84,7 +98,6 @@ func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
 		}
 		return nil
 	})
-	return err
 }
 
 func checkName(what, name string) error {
@@ -94,10 +107,10 @@ func checkName(what, name string) error {
 	return nil
 }
 
-// send has the cluster do the operation that describe makes, and returns the number of the other run.
-func send(ctx Context, kind string, describe func(*Send, *sendRecord) error) (uint64, error) {
+// send has the cluster do the operation that describe makes.
+func send(ctx Context, kind string, describe func(*Send, *sendRecord) error) *op {
 	m := ctx.s.m
-	co := m.enterChanging()
+	m.enterChanging()
 	o := m.open(ctx.s, opSend, "")
 	if !o.done {
 		c, r := Send{Seq: o.seq}, sendRecord{Seq: o.seq}
@@ -107,9 +120,14 @@ func send(ctx Context, kind string, describe func(*Send, *sendRecord) error) (ui
 			m.emitOpen(o, kind, mustMarshal(r), c)
 		}
 	}
+	return o
+}
+
+// awaitSent waits for the answer to a send, and returns the number of the other run.
+func awaitSent(ctx Context, o *op) (uint64, error) {
 	// A cancel does not end the wait: the answer is in the same commit, and says what has happened.
 	if !o.done {
-		co.park(func() bool { return o.done })
+		ctx.s.m.co.current.park(func() bool { return o.done })
 	}
 	number, _ := o.value.(uint64)
 	return number, o.err

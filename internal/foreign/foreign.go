@@ -11,6 +11,9 @@ import (
 // machine. The leader assigns the run again. No run has this advance, so an older leader revokes the run.
 const Attach = 1 << 63
 
+// JoinHeader, on a Deliver stream, asks the leader for an empty frame once the member has joined.
+const JoinHeader = "Edri-Tell-Join"
+
 // Define returns the workflows.Defined of a workflow whose code a worker has.
 var Define func(Workflow, Worker) any
 

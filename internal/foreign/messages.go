@@ -15,6 +15,12 @@ func (ms Ms) Duration() time.Duration {
 	return time.Duration(max(-most, min(float64(ms)*float64(time.Millisecond), most)))
 }
 
+// Time returns the time so many milliseconds after 1970. Beyond the year 10000, all times are the same.
+func (ms Ms) Time() time.Time {
+	const most = 253402300800000
+	return time.UnixMilli(int64(max(-most, min(ms, most)))).UTC()
+}
+
 // Error is a workflows.Error.
 type Error struct {
 	Type    string          `json:"type"`
@@ -32,6 +38,26 @@ type Workflow struct {
 	RetentionMs    Ms                `json:"retentionMs"`
 	RetentionCount uint64            `json:"retentionCount"`
 	CrashFails     bool              `json:"crashFails"`
+	Queue          *Queue            `json:"queue"`
+	KeyAttribute   string            `json:"keyAttribute"`
+}
+
+// Queue is a workflows.Queue.
+type Queue struct {
+	Name         string `json:"name"`
+	AtOnce       int    `json:"atOnce"`
+	AtOncePerKey int    `json:"atOncePerKey"`
+	Rate         int    `json:"rate"`
+	RatePerKey   int    `json:"ratePerKey"`
+	PerMs        Ms     `json:"perMs"`
+	MaxWaiting   int    `json:"maxWaiting"`
+	AlarmAfterMs Ms     `json:"alarmAfterMs"`
+}
+
+// Signal is the first signal of a run.
+type Signal struct {
+	Name  string          `json:"name"`
+	Input json.RawMessage `json:"input"`
 }
 
 // Subscription is a subscription in a hello.
@@ -84,6 +110,13 @@ type Command struct {
 	HeartbeatMs Ms    `json:"heartbeatMs"`
 	Retry       Retry `json:"retry"`
 
+	Queue    *Queue `json:"queue"`
+	Key      string `json:"key"`
+	Priority int    `json:"priority"`
+
+	With *Signal `json:"with"`
+	AtMs Ms      `json:"atMs"`
+
 	Stream  string `json:"stream"`
 	Subject string `json:"subject"`
 
@@ -127,6 +160,13 @@ type Result struct {
 	Append json.RawMessage `json:"append"`
 	Put    json.RawMessage `json:"put"`
 	Delete json.RawMessage `json:"delete"`
+	Start  json.RawMessage `json:"start"`
+	Signal json.RawMessage `json:"signal"`
+}
+
+// HasEffects reports whether the result has a list of effects.
+func (r *Result) HasEffects() bool {
+	return len(r.Append)+len(r.Put)+len(r.Delete)+len(r.Start)+len(r.Signal) > 0
 }
 
 // MaxItems is the length of the longest List.

@@ -75,7 +75,9 @@ type conn struct {
 	hello   *hello
 	members foreign.Members // nil: the hello names no subscription
 	epoch   event.Epoch
-	name    string // makes this connection's keys unique
+	// welcomed is closed after the host's hello.
+	welcomed chan struct{}
+	name     string // makes this connection's keys unique
 	// replays has a token for each replay of a large history.
 	replays chan struct{}
 
@@ -101,7 +103,7 @@ func (h *Host) Serve(ctx context.Context, socket io.ReadWriteCloser, cluster wor
 	}
 	defer h.serving.Done()
 	c := &conn{
-		host: h, socket: socket, began: time.Now(), name: rand.Text()[:6], replays: make(chan struct{}, largeReplays),
+		host: h, socket: socket, began: time.Now(), name: rand.Text()[:6], replays: make(chan struct{}, largeReplays), welcomed: make(chan struct{}),
 		copies: map[uint64]*codeCopy{}, calls: map[uint64]*call{}, held: map[uint64][]claim{},
 		inboxes: map[uint64]*inbox{}, sessions: map[*session]struct{}{},
 	}
@@ -170,10 +172,6 @@ func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) 
 	if ctx.Err() != nil {
 		return errDone
 	}
-	c.send("hello", hostHello{Protocol: protocol, Features: features})
-	c.takeHeld()
-	c.leave()
-
 	var parts sync.WaitGroup
 	run := func(part func() error) {
 		parts.Go(func() {
@@ -183,19 +181,15 @@ func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) 
 			c.stop()
 		})
 	}
+	if checking.Of(ctx) == nil { // a program that is checked handles no events
+		c.runMembers(ctx, cluster, run)
+	}
+	c.send("hello", hostHello{Protocol: protocol, Features: features})
+	close(c.welcomed)
+	c.takeHeld()
+	c.leave()
 	if runner != nil {
 		run(func() error { return runner.Run(ctx, hostedCluster{cluster, c}) })
-	}
-	for i, s := range c.hello.Subscriptions {
-		if checking.Of(ctx) != nil {
-			break // a program that is checked handles no events
-		}
-		run(func() error {
-			if err := c.members.Run(ctx, i, cluster); err != nil {
-				return subscriptionError{s.Name, err}
-			}
-			return nil
-		})
 	}
 	parts.Wait()
 	return errDone

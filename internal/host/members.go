@@ -5,12 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
+	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/workflows"
 )
+
+// joinTime is how long the hello waits for the members. An older leader does not say that they have joined.
+const joinTime = 2 * time.Second
 
 // subscriptionError is why the member of a subscription has ended.
 type subscriptionError struct {
@@ -43,6 +49,31 @@ func (c *conn) join() (err error) {
 		c.members.Lose(fmt.Errorf("the worker's connection has ended: %s", byeOf(cause).Message))
 	})
 	return nil
+}
+
+// runMembers has the members run, and waits until they have joined: a program that is told hello may send
+// itself a request. Attempts from another host cannot wait for that.
+func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run func(func() error)) {
+	joins := make(chan struct{}, len(c.hello.Subscriptions))
+	for i, s := range c.hello.Subscriptions {
+		ctx := hosted.WithJoined(ctx, sync.OnceFunc(func() { joins <- struct{}{} }))
+		run(func() error {
+			if err := c.members.Run(ctx, i, cluster); err != nil {
+				return subscriptionError{s.Name, err}
+			}
+			return nil
+		})
+	}
+	late := time.After(joinTime)
+	for n := cap(joins); n > 0 && len(c.hello.Held) == 0; n-- {
+		select {
+		case <-joins:
+		case <-late:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // ackWith returns the settlement of an ack whose effects are operations in JSON.

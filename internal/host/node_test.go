@@ -283,9 +283,12 @@ func TestUnrecordedRequestsAndTunnelsUseTheSocket(t *testing.T) {
 	n := newNode(t)
 	n.must(n.ApplyTypes(n.ctx, []byte("set: shop\ntypes:\n  price: {kind: request, recorded: false}"), client.ApplyTypesOptions{}))
 	n.subscribe("price", "chat")
+	began := time.Now()
 	s := n.connect(script{hello: `"subscriptions":[{"name":"price","answers":["price"]},{"name":"chat","tunnels":1}]`})
-	n.awaitMembers("price", 1)
-	n.awaitMembers("chat", 1)
+	s.next("hello")
+	if time.Since(began) >= 2*time.Second { // a busy machine: the hello has not waited for the members
+		n.awaitMembers("price", 1)
+	}
 
 	responses := make(chan string, 1)
 	go func() {

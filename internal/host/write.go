@@ -67,8 +67,12 @@ func (c *conn) send(kind string, body any) {
 	c.flush()
 }
 
-// sendLine sends a whole line once there is room for it.
+// sendLine sends a whole line after the hello, once there is room for it.
 func (c *conn) sendLine(line []byte) error {
+	select {
+	case <-c.welcomed:
+	case <-c.life.Done():
+	}
 	c.out.awaitRoom()
 	c.queue(line)
 	c.flush()

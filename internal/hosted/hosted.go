@@ -1,6 +1,10 @@
 package hosted
 
-import "github.com/edri-io/edri/managers"
+import (
+	"context"
+
+	"github.com/edri-io/edri/managers"
+)
 
 const (
 	// GiveBack is the verb that hands a delivery back without counting an attempt. The leader delivers
@@ -20,4 +24,18 @@ func Ops(s managers.Settlement) ([]byte, bool) {
 		return nil, false
 	}
 	return []byte(s.Reason), true
+}
+
+type joinedKey struct{}
+
+// WithJoined returns a context for client.Consume, which then calls joined once the leader has taken the member,
+// and maybe again later. An older leader does not say so.
+func WithJoined(ctx context.Context, joined func()) context.Context {
+	return context.WithValue(ctx, joinedKey{}, joined)
+}
+
+// Joined returns the function of WithJoined, or nil.
+func Joined(ctx context.Context) func() {
+	joined, _ := ctx.Value(joinedKey{}).(func())
+	return joined
 }

@@ -73,7 +73,7 @@ var layers = map[string][]string{
 	"workflows/workflowstest":      {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":               {"api/edriv1/..."},
 	"api":                          {"event", "internal/host", "internal/...", "internal/story", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"client":                       {"event", "internal/abort", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
+	"client":                       {"event", "internal/abort", "internal/foreign", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/internal/...":         {"event"},
 	"gateway/live":                 {"event", "internal/...", "client"},
 	"gateway":                      {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
