@@ -423,6 +423,9 @@ func (g *gate) visit(role, pattern string, may bool) (code, answer string) {
 	if !found {
 		method, path = http.MethodGet, pattern
 	}
+	if path == "/" { // the pattern of all other paths; / itself leads to the console's login
+		path = "/other"
+	}
 	ctx := g.ctx
 	if may && path == "/debug/pprof/profile" { // it takes a second at least
 		var cancel context.CancelFunc
