@@ -50,6 +50,7 @@ var runBy = map[blocks]string{
 	{"python.md", "python"}:             "TestSDK",
 	{"python.md", "sh"}:                 "TestSDK",
 	{"python.md", "text"}:               "TestSDK",
+	{"queues.md", "python"}:             "TestPythonWorkflowsOnVirtualTime",
 	{"queues.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
 	{"python-workflows.md", "python"}:   "TestPythonWorkflowsPageRuns",
 	{"python-workflows.md", "sh"}:       "TestPythonWorkflowsPageRuns",

@@ -13,7 +13,7 @@ from ._calls_keys import Change
 from ._calls_queues import QueueInfo, QueueKey
 from ._calls_runs import RunInfo
 from ._client import Client
-from ._define import RetryPolicy, Step, Workflow
+from ._define import Queue, RetryPolicy, Step, Workflow
 from ._effects import Delivery, Handler, Reject, Retry
 from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
 from ._json import ExactFloat
@@ -66,6 +66,7 @@ __all__ = [
     "OutcomeUnknown",
     "Problem",
     "Put",
+    "Queue",
     "QueueInfo",
     "QueueKey",
     "Recorded",

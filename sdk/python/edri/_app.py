@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overloa
 from ._async_client import AsyncClient
 from ._attempts import Attempts
 from ._copies import Copies
-from ._define import RetryPolicy, Step, Workflow, milliseconds, step_options
+from ._define import Queue, RetryPolicy, Step, Workflow, encode_queue, milliseconds, present, step_options
 from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members
@@ -84,6 +84,21 @@ class App(Handlers):
         self._workflows: dict[tuple[str, int], Workflow[Any, Any]] = {}
         self._workers: set[Worker] = set()
 
+    def queue(
+        self,
+        name: str,
+        *,
+        at_once: int | None = None,
+        at_once_per_key: int | None = None,
+        rate: int | None = None,
+        rate_per_key: int | None = None,
+        per: float | None = None,
+        max_waiting: int | None = None,
+        alarm_after: float | None = None,
+    ) -> Queue:
+        """Declares a queue for steps or workflows. Its first use creates it; these limits never change it later."""
+        return Queue(name, at_once, at_once_per_key, rate, rate_per_key, per, max_waiting, alarm_after)
+
     def step(
         self,
         name: str = "",
@@ -93,14 +108,18 @@ class App(Handlers):
         queue_timeout: float | None = None,
         heartbeat: float | None = None,
         retry: RetryPolicy | None = None,
+        queue: Queue | None = None,
+        priority: int | None = None,
     ) -> _StepDecorator:
         """Makes a step of a function, which is async or runs on a thread. The default name is the function's.
 
         timeout limits an attempt, total_timeout all attempts, and queue_timeout the wait for a free slot.
         heartbeat is the longest time between two heartbeats. By default a step has no limit, and is retried for ever.
+        With a queue, each attempt waits for a permit. priority is 1, the highest, to 5; by default the run's.
         """
         _check_name(name, "step")
         options = step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)
+        options.update(present(queue=encode_queue(queue), priority=priority))
 
         def declare(function: Callable[..., Any], /) -> Step[..., Any]:
             step: Step[..., Any] = Step(name or function.__name__, function, options)
@@ -120,23 +139,27 @@ class App(Handlers):
         retention: float | None = None,
         retention_count: int | None = None,
         crash_fails: bool = False,
+        queue: Queue | None = None,
+        key_attribute: str = "",
     ) -> _WorkflowDecorator:
         """Makes a workflow of a function with one parameter or none. The default name is the function's.
 
         attributes declares what flow.upsert may set. Ended runs are deleted after retention (default: 7 days), or
         if there are more than retention_count. With crash_fails, a bug fails the run instead of pausing it.
+        With a queue, each run waits for a permit. The value of key_attribute is its key there.
         """
         _check_name(name, "workflow")
         options = {
             "description": description,
-            "attributes": dict(attributes or {}),
+            "attributes": {**({key_attribute: "string"} if key_attribute else {}), **(attributes or {})},
+            "keyAttribute": key_attribute,
             "retentionMs": milliseconds(retention),
             "retentionCount": retention_count,
             "crashFails": crash_fails,
         }
 
         def declare(function: Callable[..., Any], /) -> Workflow[Any, Any]:
-            workflow: Workflow[Any, Any] = Workflow(name or function.__name__, version, function, options)
+            workflow: Workflow[Any, Any] = Workflow(name or function.__name__, version, function, options, queue)
             if self._workflows.setdefault((workflow.name, version), workflow) is not workflow:
                 raise ValueError(f"the App has version {version} of the workflow {workflow.name!r} already")
             return workflow

@@ -18,7 +18,7 @@ from ._errors import Failure
 from ._failure import describe, encode_failure
 from ._json import to_json
 from ._link import start_thread
-from ._ops import Append, Delete, Put, worker_effects
+from ._ops import Append, AppendLater, Delete, Put, Signal, Start, worker_effects
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ._transport import logger
 from ._values import Message
@@ -61,11 +61,8 @@ class Attempt:
         self._result: bytes | None = None  # the fields of the result
         self._asker: tuple[Outbox, int] | None = None
 
-    def commit(self, *effects: Append | Put | Delete) -> None:
+    def commit(self, *effects: Append | AppendLater | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
-        for effect in effects:
-            if not isinstance(effect, (Append, Put, Delete)):
-                raise TypeError(f"{effect!r} is not an effect of a step: use Append, Put or Delete")
         encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
         with self._lock:
             if self._result is not None:

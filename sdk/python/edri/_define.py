@@ -55,6 +55,31 @@ class RetryPolicy:
             raise TypeError("non_retryable must be a list")
 
 
+@dataclass(frozen=True)
+class Queue:
+    """Limits runs or steps in the whole cluster. Make it with App.queue."""
+
+    name: str
+    at_once: int | None = None
+    at_once_per_key: int | None = None
+    rate: int | None = None
+    rate_per_key: int | None = None
+    per: float | None = None
+    max_waiting: int | None = None
+    alarm_after: float | None = None
+
+    def _counts(self) -> Message:
+        at_once = present(atOnce=self.at_once, atOncePerKey=self.at_once_per_key)
+        return {**at_once, **present(rate=self.rate, ratePerKey=self.rate_per_key, maxWaiting=self.max_waiting)}
+
+
+def encode_queue(queue: Queue | None) -> Message | None:
+    if queue is None:
+        return None
+    times = present(perMs=milliseconds(queue.per), alarmAfterMs=milliseconds(queue.alarm_after))
+    return {"name": queue.name, **queue._counts(), **times}
+
+
 def milliseconds(seconds: float | None) -> float | None:
     return None if seconds is None else round(seconds * 1000, 3)
 
@@ -174,10 +199,13 @@ class Step(_Generic[P, Out]):
         queue_timeout: float | None = None,
         heartbeat: float | None = None,
         retry: RetryPolicy | None = None,
+        queue: Queue | None = None,
+        key: str = "",
+        priority: int | None = None,
     ) -> Step[P, Out]:
-        """Returns the same step with these options replaced. See App.step."""
-        step = copy.copy(self)
-        step._set_options({**self._options, **step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)})
+        """Returns the same step with these options replaced. key is its key in its queue. See App.step."""
+        step, options = copy.copy(self), step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)
+        step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
         return step
 
     def _set_options(self, options: Message) -> None:
@@ -207,12 +235,12 @@ class Step(_Generic[P, Out]):
 class Workflow(Generic[In, Out]):
     """One version of a workflow. Pass it to a client's start, or to flow.child."""
 
-    def __init__(self, name: str, version: int, function: Callable[..., Any], options: Message) -> None:
-        self.name, self.version = name, version
+    def __init__(self, name: str, version: int, function: Callable[..., Any], options: Message, queue: Queue | None) -> None:
+        self.name, self.version, self._queue = name, version, queue
         self.function = function
         """The undecorated function. Another workflow may call it as a part of its own code."""
         self._code = Function(function)
-        self._hello = present(name=name, version=version, **options)
+        self._hello = present(name=name, version=version, queue=encode_queue(queue), **options)
         if version < 1:
             raise ValueError(f"workflow {name}: versions count from 1")
         try:
@@ -228,9 +256,11 @@ class Workflow(Generic[In, Out]):
     @property
     def _definition(self) -> Message:
         """The workflow as an edri.v1.DefineWorkflow."""
-        hello = self._hello
+        hello, queue = self._hello, self._queue
+        times = {"per": nanoseconds(queue.per), "alarmAfter": nanoseconds(queue.alarm_after)} if queue else {}
         return {
-            **{name: hello.get(name) for name in ("name", "version", "description", "retentionCount")},
+            **{name: hello.get(name) for name in ("name", "version", "description", "retentionCount", "keyAttribute")},
+            "queue": queue and {"name": queue.name, "limits": {**queue._counts(), **times}},
             "attributes": [{"name": name, "type": kind.upper()} for name, kind in sorted(hello["attributes"].items())],
             "retentionAge": nanoseconds(hello.get("retentionMs", 0) / 1000),
         }

@@ -125,6 +125,13 @@ class Operation(Future[T]):
             self.set_exception(failure)
 
 
+class Sending(Operation[T]):
+    """A start, a signal or a delayed event. Nothing takes it back, so a cancel reaches the next wait."""
+
+    def cancel(self, msg: Any = None) -> bool:
+        return not self.done()
+
+
 class Watch(Future[T]):
     """Waits for a condition. The loop tests it whenever all code waits, and only while some code waits for it.
 

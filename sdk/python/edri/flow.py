@@ -22,11 +22,12 @@ from ._copy import ContinueAsNew, Copy
 from ._define import Function, RetryPolicy, Workflow, decode, encode_retry, milliseconds, present
 from ._errors import Failure
 from ._failure import InvalidSignal
-from ._futures import Future, Operation, Task, Watch
+from ._futures import Future, Operation, Sending, Task, Watch
 from ._loop import running_loop
+from ._ops import Conflict, Reuse
 from ._reader import decode_structured
 from ._types import type_name
-from ._values import Recorded, decode_time
+from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 
 __all__ = [
     "ContinueAsNew",
@@ -37,6 +38,7 @@ __all__ = [
     "child",
     "compensate",
     "drain_updates",
+    "emit_at",
     "first",
     "info",
     "logger",
@@ -49,7 +51,9 @@ __all__ = [
     "random",
     "receive",
     "request",
+    "signal",
     "sleep",
+    "spawn",
     "unchecked",
     "until",
     "upsert",
@@ -248,19 +252,57 @@ def child(
     *,
     id: str = "",
     on_close: Literal["terminate", "cancel", "abandon"] = "terminate",
-    reuse: Literal["always", "if_failed", "never"] = "always",
+    reuse: Reuse = "always",
     conflict: Literal["fail", "terminate"] = "fail",
     delay: float | None = None,
     timeout: float | None = None,
     attributes: Mapping[str, Any] | None = None,
     memo: Any = None,
+    priority: int | None = None,
 ) -> Future[T]:
     """Starts a run, and waits for its result. on_close says what happens to the child if this run ends first."""
     name, result = (workflow, Any) if isinstance(workflow, str) else (workflow.name, workflow.result_type)
     options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, memo=memo)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
-    command = {"op": "child", "name": name, "value": input, **options}
+    command = {"op": "child", "name": name, "value": input, **options, **present(priority=priority)}
     return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), reports=True)
+
+
+def spawn(
+    workflow: Workflow[In, T] | str,
+    input: In | None = None,
+    *,
+    id: str = "",
+    reuse: Reuse = "always",
+    conflict: Conflict = "fail",
+    delay: float | None = None,
+    timeout: float | None = None,
+    attributes: Mapping[str, Any] | None = None,
+    memo: Any = None,
+    priority: int | None = None,
+    signal: tuple[str, Any] | None = None,
+) -> Future[Run[T]]:
+    """Starts an independent run exactly once, and waits until the start is committed. See edri.Start."""
+    options = present(id=id, reuse=reuse.replace("_", "-"), conflict=conflict, memo=memo, priority=priority)
+    options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
+    options.update({"with": {"name": signal[0], "input": signal[1]}} if signal else {})
+    command = {"op": "spawn", "name": workflow if isinstance(workflow, str) else workflow.name, "value": input}
+    return Sending(_copy("spawn"), {**command, **options}, lambda run: Run(run["id"], int(run["number"])))
+
+
+def signal(run: Run | str, name: str, input: Any = None) -> Future[None]:
+    """Sends a signal to the last run with an id, exactly once, and waits until it is committed."""
+    command = {"op": "signal", "id": run if isinstance(run, str) else run.id, "name": name, "value": input}
+    return Sending(_copy("signal"), command, lambda _: None)
+
+
+def emit_at(at: datetime, stream: str, event: AnyEvent) -> Future[None]:
+    """Has an event appended at a time, exactly once, even if the run has ended by then."""
+    event = as_event(event)
+    if event.id or event.source or event.attributes or isinstance(event.data, bytes):
+        raise ValueError("an event of emit_at has only a type and JSON data: for more, use AppendLater in a step")
+    command = {"op": "emit", "name": event.type, "stream": stream, "atMs": int(encode_time(at) or 0) // 1_000_000}
+    return Sending(_copy("emit_at"), {**command, "value": event.data}, lambda _: None)
 
 
 def request(

@@ -14,6 +14,7 @@ from datetime import timedelta
 from pathlib import Path
 
 import edri
+import queued
 from edri import flow, testing
 
 SDK = Path(__file__).resolve().parents[2]
@@ -107,6 +108,31 @@ class Testing(unittest.TestCase):
             cluster.client.append("other/1", edri.Event("paid", 1))
             cluster.client.append("pay/1", edri.Event("paid", 2))
             self.assertEqual(cluster.result(run), [["kid", "parent", {"m": 1}], "pay/1", 2])
+
+    def test_runs_and_steps_wait_in_queues(self):
+        with testing.Cluster(queued.app) as cluster:
+            client = cluster.client
+            self.assertEqual(cluster.result(client.start(queued.import_file, "a")), "charged a")
+            client.pause_queue("bank")
+            runs = [client.start(queued.import_file, "b", attributes={"customer": "b"}) for _ in range(2)]
+            cluster.sleep(60)
+            imports, bank = client.describe_queue("imports"), client.describe_queue("bank")
+            self.assertEqual([(k.key, k.held, k.waiting) for k in imports.keys], [("b", 1, 1)])
+            self.assertEqual([(k.key, k.waiting) for k in bank.keys if k.waiting], [("b", 1)])
+            client.pause_queue("bank", False)
+            self.assertEqual([cluster.result(run) for run in runs], ["charged b"] * 2)
+
+    def test_the_block_of_the_queues_page_is_that_code(self):
+        block = (SDK.parents[1] / "docs" / "queues.md").read_text().split("```python\n")[1].partition("```")[0]
+        self.assertIn(block, Path(queued.__file__).read_text())
+
+    def test_runs_and_steps_talk_to_other_runs(self):
+        with testing.Cluster(queued.app) as cluster:
+            self.assertEqual(cluster.result(cluster.client.start(queued.talks)), [True, "edri.not_found", []])
+            self.assertEqual(cluster.result(edri.Run("other")), ["start", "code", "step"])
+            self.assertEqual(cluster.result(edri.Run("by-step")), [])
+            cluster.sleep(DAY)
+            self.assertEqual([event.data for event in cluster.client.read("reminders")], ["step", "code"])
 
     def test_limits_of_steps_and_crash_fails(self):
         with testing.Cluster(app) as cluster:
