@@ -7,7 +7,7 @@ import os
 import signal
 import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
 from contextlib import asynccontextmanager, suppress
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
 # A web server starts after this time even if the cluster is away.
 _CONNECT_SECONDS = 30
+_CLOSE_SECONDS = 1
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -280,6 +281,8 @@ class App(Handlers):
         try:
             self._supervise(worker)
         finally:
+            if "client" in vars(self):
+                wait([asyncio.run_coroutine_threadsafe(self.client.close(), loop)], _CLOSE_SECONDS)
             loop.call_soon_threadsafe(loop.stop)
 
     def _supervise(self, worker: Worker) -> None:
