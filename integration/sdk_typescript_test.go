@@ -31,7 +31,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 	sdk.run(t, "node", "node_modules/typescript/bin/tsc", "--noCheck") // TestSDK checks the types
 	for name, test := range map[string]func(*testing.T){
 		"conformance":  sdk.conforms,
-		"virtual time": func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "dist/test/flows.js") },
+		"virtual time": sdk.runsOnVirtualTime,
 		"guide":        func(t *testing.T) { typeSDKPage(t, s, "typescript-workflows", "documents.ts") },
 		"lost host":    sdk.keepsAttempts,
 		"check":        sdk.isChecked,
@@ -65,6 +65,19 @@ func (sdk typeScriptSDK) run(t *testing.T, program string, args ...string) {
 	if out, err := sdk.command(t, program, args...).CombinedOutput(); err != nil {
 		t.Fatalf("%s %q: %v\n%s", program, args, err, out)
 	}
+}
+
+// The tests also have the block of docs/queues.md.
+func (sdk typeScriptSDK) runsOnVirtualTime(t *testing.T) {
+	page, err := os.ReadFile("../docs/queues.md")
+	must(t, err)
+	tests, err := os.ReadFile(filepath.Join(string(sdk), "test/flows.ts"))
+	must(t, err)
+	_, block, found := strings.Cut(string(page), "```ts\n")
+	if block, _, _ = strings.Cut(block, "```"); !found || !strings.Contains(string(tests), block) {
+		t.Errorf("test/flows.ts lacks the block of docs/queues.md:\n%s", block)
+	}
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/flows.js")
 }
 
 func (sdk typeScriptSDK) conforms(t *testing.T) {

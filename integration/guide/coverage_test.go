@@ -51,6 +51,7 @@ var runBy = map[blocks]string{
 	{"python.md", "sh"}:                 "TestSDK",
 	{"python.md", "text"}:               "TestSDK",
 	{"queues.md", "python"}:             "TestPythonWorkflowsOnVirtualTime",
+	{"queues.md", "ts"}:                 "TestTypeScriptWorkers",
 	{"queues.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
 	{"python-workflows.md", "python"}:   "TestPythonWorkflowsPageRuns",
 	{"python-workflows.md", "sh"}:       "TestPythonWorkflowsPageRuns",

@@ -9,19 +9,20 @@ import type {
   EventOptions,
   RequestOptions,
   RunInfo,
+  SpawnOptions,
   WaitOptions,
 } from "./context.js";
-import { accept, badSignals, type Copy, outcome, type Program, Scope, type Waiter } from "./copy.js";
+import { accept, badSignals, type Copy, outcome, Scope, type Waiter } from "./copy.js";
 import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { describe, Failure } from "./errors.js";
-import { canceled, encodeFailure, encodeValue, timedOut } from "./failures.js";
+import { canceled, encodeValue, timedOut } from "./failures.js";
 import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { decode } from "./reader.js";
-import type { Recorded } from "./types.js";
+import type { NewEvent, Recorded } from "./types.js";
 import type { Message } from "./wire.js";
-import { encodeOptions, encodeRetry, type Step, type StepOptions, type Workflow } from "./workflow.js";
+import { encodeOptions, encodeRetry, type Step, type StepOptions } from "./workflow.js";
 
 /** Ends a wait with the result of a function, or with its error. */
 type Settle = (result: () => unknown) => void;
@@ -29,41 +30,15 @@ type Settle = (result: () => unknown) => void;
 /** Begins a wait. It returns the function that cancels it, which reports whether the wait is over at once. */
 type Begin = (settle: Settle) => (error: Failure) => boolean;
 
-const continuing = new WeakMap<Copy, (command: Message) => void>();
-
-export function programOf({ code, options, place }: Workflow): Program {
-  const run = async (copy: Copy): Promise<Message> => {
-    const ctx = new Calls(copy, copy.root) as unknown as Context;
-    const { input } = copy.start;
-    try {
-      return await new Promise<Message>((resolve, reject) => {
-        continuing.set(copy, resolve);
-        const call = (parsed: unknown) => code(ctx, parsed as never);
-        const result = options.input ? accept(options.input, input, "the input").then(call) : call(input);
-        Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
-      });
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      return { op: "fail", error: await compensate(copy, encodeFailure(error)) };
-    }
-  };
-  return { place, run };
-}
-
-async function compensate(copy: Copy, error: Message): Promise<Message> {
-  const failed: string[] = [];
-  if (copy.compensations.length > 0) copy.command({ op: "undo" });
-  for (let undo; (undo = copy.compensations.pop());) {
-    await undo().catch((why: unknown) => {
-      if (!(why instanceof Failure)) throw why;
-      failed.push(`${why.type}: ${why.message}`);
-    });
-  }
-  return failed.length ? { ...error, message: `${error.message}; compensation: ${failed.join("; ")}` } : error;
+function encodeStart(workflow: { name: string } | string, value: unknown, options: SpawnOptions): Message {
+  const { id, conflict, attributes, memo, priority } = options;
+  const name = typeof workflow === "string" ? workflow : workflow.name;
+  const times = { delayMs: milliseconds(options.delay), timeoutMs: milliseconds(options.timeout) };
+  return { name, value, id, reuse: options.reuse?.replace("_", "-"), conflict, ...times, attributes, memo, priority };
 }
 
 /** Implements Context. */
-class Calls implements Record<keyof Context, unknown> {
+export class Calls implements Record<keyof Context, unknown> {
   readonly #copy: Copy;
   readonly #scope: Scope;
   #controller?: AbortController;
@@ -107,15 +82,27 @@ class Calls implements Record<keyof Context, unknown> {
   }
 
   child(workflow: { name: string } | string, value?: unknown, options: ChildOptions = {}) {
-    const { id, conflict, onClose, attributes, memo } = options;
-    const name = typeof workflow === "string" ? workflow : workflow.name;
-    const [reuse, delayMs, timeoutMs] = [
-      options.reuse?.replace("_", "-"),
-      milliseconds(options.delay),
-      milliseconds(options.timeout),
-    ];
-    const command = { op: "child", name, value, id, reuse, conflict, onClose, delayMs, timeoutMs, attributes, memo };
-    return this.#operation(command, { signal: options.signal });
+    return this.#operation(
+      { op: "child", ...encodeStart(workflow, value, options), onClose: options.onClose },
+      options,
+    );
+  }
+
+  spawn(workflow: { name: string } | string, value?: unknown, options: SpawnOptions = {}) {
+    const read = (run: unknown) => ({ id: (run as Message).id, number: Number((run as Message).number) });
+    return this.#operation(
+      { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal },
+      {},
+      read,
+    );
+  }
+
+  signalRun(id: string, name: string, value?: unknown) {
+    return this.#operation({ op: "signal", id, name, value }, {});
+  }
+
+  emitAt(time: Date, stream: string, { type, data }: NewEvent) {
+    return this.#operation({ op: "emit", name: type, value: data, stream, atMs: time.getTime() }, {});
   }
 
   request(type: string | { type: string; response?: Schema }, value?: unknown, options: RequestOptions = {}) {
@@ -222,7 +209,7 @@ class Calls implements Record<keyof Context, unknown> {
 
   continueAsNew(value?: unknown, { version }: { version?: number } = {}): Promise<never> {
     this.#copy.mayChange();
-    continuing.get(this.#copy)?.(fromJSON(encodeValue({ op: "continue", value, version })) as Message);
+    this.#copy.onContinue?.(fromJSON(encodeValue({ op: "continue", value, version })) as Message);
     return new Promise(() => {});
   }
 
@@ -279,6 +266,7 @@ class Calls implements Record<keyof Context, unknown> {
       const seq = copy.begin(command);
       copy.operations.set(seq, (news) => (copy.operations.delete(seq), settle(() => read(outcome(news)))));
       return ({ message }) => {
+        if (["spawn", "signal", "emit"].includes(command.op)) return false;
         copy.command({ op: "cancel", seq, message });
         // A step or child is only asked to end, and the code gets its outcome.
         return command.op !== "step" && command.op !== "child" && copy.operations.delete(seq);

@@ -3,7 +3,7 @@
 import type { EventType, Named, RequestType, Schema } from "./definitions.js";
 import type { Duration } from "./duration.js";
 import type { Startable } from "./runs.js";
-import type { Filter, Recorded, StartOptions } from "./types.js";
+import type { Filter, NewEvent, Recorded, Run, StartOptions } from "./types.js";
 import type { RetryPolicy, Step, StepOptions } from "./workflow.js";
 
 export interface RunInfo {
@@ -33,12 +33,19 @@ export interface WaitOptions extends Cancelable {
   timeout?: Duration;
 }
 
-export interface ChildOptions extends Cancelable, Pick<StartOptions, "id" | "reuse" | "attributes" | "memo"> {
+export interface ChildOptions
+  extends Cancelable, Pick<StartOptions, "id" | "reuse" | "attributes" | "memo" | "priority"> {
   conflict?: "fail" | "terminate";
   /** What happens to the child if this run ends first. Default: "terminate". */
   onClose?: "terminate" | "cancel" | "abandon";
   delay?: Duration;
   timeout?: Duration;
+}
+
+export interface SpawnOptions
+  extends Omit<ChildOptions, "signal" | "onClose" | "conflict">, Pick<StartOptions, "conflict"> {
+  /** The run gets this signal first, also if it is under way already. */
+  firstSignal?: { name: string; input?: unknown };
 }
 
 export interface RequestOptions extends Cancelable {
@@ -82,6 +89,13 @@ export interface Context {
   /** Starts a run, and returns its result. */
   child<In, Out>(workflow: Startable<In, Out>, ...rest: Arguments<In, ChildOptions>): Promise<Out>;
   child<Out = unknown>(workflow: string, input?: unknown, options?: ChildOptions): Promise<Out>;
+  /** Starts an independent run. This call and the next two happen exactly once, and cannot be canceled. */
+  spawn<In, Out>(workflow: Startable<In, Out>, ...rest: Arguments<In, SpawnOptions>): Promise<Run<Out>>;
+  spawn(workflow: string, input?: unknown, options?: SpawnOptions): Promise<Run>;
+  /** Sends a signal to the last run with an id. */
+  signalRun(id: string, name: string, input?: unknown): Promise<void>;
+  /** Has an event appended at a time. */
+  emitAt(time: Date, stream: string, event: Pick<NewEvent, "type" | "data">): Promise<void>;
   /** Sends a request to a handler, and returns the response's data. */
   request<In, Out, Answer, Response>(
     type: RequestType<In, Out, Answer, Response>,

@@ -5,10 +5,10 @@
 
 import process from "node:process";
 import { setImmediate } from "node:timers";
-import { programOf } from "./calls.js";
 import { Copy, type Program } from "./copy.js";
 import { enter, leave } from "./guards.js";
 import type { Link } from "./link.js";
+import { programOf } from "./program.js";
 import type { Message } from "./wire.js";
 import type { Workflow } from "./workflow.js";
 

@@ -62,6 +62,8 @@ export class Copy implements Guarded {
   /** The answer, during a look. */
   looking?: Message;
   randomState: bigint;
+  /** Ends the code with the command continue. */
+  onContinue?: (command: Message) => void;
 
   #seq = 0;
   #commands: string[] = [];

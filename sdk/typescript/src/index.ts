@@ -10,7 +10,7 @@ export { EdriError, Failure, OutcomeUnknown, Problem, Reject, Retry, RunFailed }
 export { ExactNumber } from "./json.js";
 export type * from "./types.js";
 export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber } from "./handler.js";
-export { type KeyLimits, type Limits, type Queue, type QueueState } from "./queues.js";
+export { type KeyLimits, type Limits, type Queue, queue, type QueueState } from "./queues.js";
 export type { UpdateOptions, WorkflowOptions } from "./runs.js";
 export { work, type WorkOptions } from "./work.js";
 export { step, workflow } from "./workflow.js";

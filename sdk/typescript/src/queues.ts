@@ -41,9 +41,21 @@ export interface QueueState extends Queue {
   keys: (KeyLimits & { held: number; waiting: number })[];
 }
 
+/** Names a queue. The limits apply only if its first use creates it. */
+export function queue(name: string, limits: Limits = {}): Queue {
+  return { name, limits };
+}
+
 /** Returns edri.v1.QueueLimits. */
 export function encodeLimits({ per, alarmAfter, ...counts }: Limits): Message {
   return { ...counts, per: nanoseconds(milliseconds(per)), alarmAfter: nanoseconds(milliseconds(alarmAfter)) };
+}
+
+/** Returns a queue in the form of the host protocol. */
+export function declared(queue: Queue | undefined): Message | undefined {
+  if (!queue) return undefined;
+  const { per, alarmAfter, ...counts } = queue.limits;
+  return { name: queue.name, ...counts, perMs: milliseconds(per), alarmAfterMs: milliseconds(alarmAfter) };
 }
 
 export function encodeSet(name: string, limits: Limits | KeyLimits): Message {

@@ -4,6 +4,7 @@ import type { Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { Failure, hasCode, OutcomeUnknown, RunFailed } from "./errors.js";
 import { fromJSON } from "./json.js";
+import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Run, RunState } from "./types.js";
 import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
@@ -24,6 +25,10 @@ export interface WorkflowOptions {
   retentionCount?: number;
   /** An error that is no Failure fails the run, instead of pausing it. */
   crashFails?: boolean;
+  /** Each run waits for a permit of this queue. */
+  queue?: Queue;
+  /** The attribute whose value is a run's key in the queue. */
+  keyAttribute?: string;
 }
 
 /** The part of a workflow that its callers need. */
@@ -46,14 +51,24 @@ export async function define(
   transport: Transport,
   { name, version, options }: Startable<never, unknown>,
 ): Promise<void> {
-  const { description, retentionCount } = options;
+  const { description, retentionCount, keyAttribute } = options;
+  const queue = options.queue && { name: options.queue.name, limits: encodeLimits(options.queue.limits) };
   const attributes = Object.entries(options.attributes ?? {}).map(([name, type]) => ({
     name,
     type: type.toUpperCase(),
   }));
   const retentionAge = nanoseconds(milliseconds(options.retention));
   try {
-    await transport.call("Workflows/Define", { name, version, description, attributes, retentionAge, retentionCount });
+    await transport.call("Workflows/Define", {
+      name,
+      version,
+      description,
+      attributes,
+      retentionAge,
+      retentionCount,
+      queue,
+      keyAttribute,
+    });
   } catch (error) {
     if (!hasCode(error, "exists")) throw error; // a newer version is known
   }

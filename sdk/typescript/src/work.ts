@@ -11,6 +11,7 @@ import { hasCode, OutcomeUnknown } from "./errors.js";
 import type { Subscriber } from "./handler.js";
 import { settingsOf } from "./hosts.js";
 import { Link, NoHost } from "./link.js";
+import { declared } from "./queues.js";
 import type { ClientOptions } from "./types.js";
 import type { Message } from "./wire.js";
 import type { Step, Workflow } from "./workflow.js";
@@ -71,19 +72,11 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
   const hello = {
     ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
     ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
-    workflows: workflows.map(
-      ({ name, version, options: { description, attributes, retention, retentionCount, crashFails } }) => {
-        return {
-          name,
-          version,
-          description,
-          attributes,
-          retentionMs: milliseconds(retention),
-          retentionCount,
-          crashFails,
-        };
-      },
-    ),
+    workflows: workflows.map(({ name, version, options }) => {
+      const { description, attributes, retentionCount, crashFails, keyAttribute } = options;
+      const [retentionMs, queue] = [milliseconds(options.retention), declared(options.queue)];
+      return { name, version, description, attributes, retentionMs, retentionCount, crashFails, queue, keyAttribute };
+    }),
   };
   const receive = (kind: string, message: Message, line: string) => {
     if (kind === "turn") copies.turn(message);

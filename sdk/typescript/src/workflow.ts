@@ -5,8 +5,9 @@ import type { Context } from "./context.js";
 import type { Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { placeOf } from "./guards.js";
+import { declared, type Queue } from "./queues.js";
 import type { Startable, WorkflowOptions } from "./runs.js";
-import type { Op } from "./types.js";
+import type { Op, Start } from "./types.js";
 import type { Message } from "./wire.js";
 
 export interface RetryPolicy {
@@ -37,10 +38,19 @@ export interface StepOptions {
   queueTimeout?: Duration;
   /** The longest time between two heartbeats. */
   heartbeat?: Duration;
+  /** Each attempt waits for a permit of this queue. */
+  queue?: Queue;
+  /** The key in the queue. */
+  key?: string;
+  /** From 1, the highest, to 5. Default: the run's. */
+  priority?: number;
 }
 
 /** An effect of a step, or of a tunnel's commit. */
-export type Write = Extract<Op, { op: "append" | "appendLater" | "put" | "delete" }>;
+export type Write =
+  | Extract<Op, { op: "append" | "appendLater" | "put" | "delete" }>
+  | ({ op: "start" } & Pick<Start, "workflow" | "input" | "id" | "attributes" | "priority" | "signal">)
+  | { op: "signal"; run: string; name: string; input?: unknown };
 
 /** One call of a step's function. */
 export interface Attempt {
@@ -114,11 +124,20 @@ export function workflow(
   return { name, version, options, code, place: placeOf(new Error()) };
 }
 
-export function encodeOptions({ retry, timeout, totalTimeout, queueTimeout, heartbeat }: StepOptions): Message {
+export function encodeOptions({
+  retry,
+  timeout,
+  totalTimeout,
+  queueTimeout,
+  heartbeat,
+  queue,
+  key,
+  priority,
+}: StepOptions): Message {
   const [timeoutMs, totalMs, waitMs, heartbeatMs] = [timeout, totalTimeout, queueTimeout, heartbeat].map((d) =>
     milliseconds(d),
   );
-  return { retry: encodeRetry(retry), timeoutMs, totalMs, waitMs, heartbeatMs };
+  return { retry: encodeRetry(retry), timeoutMs, totalMs, waitMs, heartbeatMs, queue: declared(queue), key, priority };
 }
 
 export function encodeRetry(retry: RetryPolicy | undefined): Message | undefined {

@@ -2,6 +2,7 @@
 
 import { checkOps } from "./definitions.js";
 import { describe } from "./errors.js";
+import { fromJSON, toJSON } from "./json.js";
 import type { NewEvent } from "./types.js";
 import { copyAttributes, dueTime, encodeData, encodeOp, type Message } from "./wire.js";
 import type { Write } from "./workflow.js";
@@ -37,8 +38,17 @@ function encode(write: Write): [string, Message] {
     }
     case "delete":
       return ["delete", { bucket: write.bucket, key: write.key, expected: write.expected }];
+    case "start": {
+      const { workflow, input, id, attributes, priority, signal } = write;
+      const name = typeof workflow === "string" ? workflow : workflow.name;
+      return ["start", fromJSON(toJSON({ workflow: name, input, id, attributes, priority, signal })) as Message];
+    }
+    case "signal":
+      return ["signal", fromJSON(toJSON({ id: write.run, name: write.name, input: write.input })) as Message];
     default:
-      throw new TypeError(`${describe(write)} is not an effect: op is append, appendLater, put or delete`);
+      throw new TypeError(
+        `${describe(write)} is not an effect: op is append, appendLater, put, delete, start or signal`,
+      );
   }
 }
 

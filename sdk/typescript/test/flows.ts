@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Context, eventType, Failure, handler, requestType, step, type Workflow, workflow } from "edri";
+import { type Context, eventType, Failure, handler, queue, requestType, step, type Workflow, workflow } from "edri";
 import { testCluster } from "edri/testing";
 import * as pipeline from "../examples/pipeline.js";
 import { count } from "./schemas.js";
@@ -253,22 +253,58 @@ flow(
 );
 flow("a thrown text pauses", () => Promise.reject("no error"), pausedAt("workflow(id", /no error/));
 
+const listener = workflow("listener", 1, async (ctx, input: string) => [input, await ctx.receive("word")]);
+workflows.push(listener);
 const talk = step("talk", (id: string, attempt) => {
+  attempt.commit(
+    { op: "start", workflow: listener, input: "started", id, priority: 1 },
+    { op: "signal", run: id, name: "word", input: 1n << 60n },
+  );
   attempt.commit({ op: "appendLater", stream: id, event: { type: "due" }, delayMs: 1 });
 });
 flow(
-  "a step delays an event",
+  "a step starts, signals and delays",
   (ctx) => ctx.run(talk, "told"),
   async (id) => {
     await cluster.result(id);
+    await returns(["started", 1n << 60n])("told");
     for await (const { type } of cluster.client.follow({ stream: "told" })) return deepEqual(type, "due");
   },
 );
 
+flow(
+  "code spawns, signals and emits",
+  async (ctx) => {
+    const { id } = await ctx.spawn(listener, "spawned", { id: "spawned", priority: 2 });
+    await ctx.signalRun(id, "word", 7);
+    await ctx.spawn("listener", "early", { id: "early", firstSignal: { name: "word", input: 8 } });
+    await ctx.emitAt(new Date(ctx.now().getTime() + 3_600_000), id, { type: "reminder", data: 9 });
+    return ctx.signalRun("nobody", "word").catch(typeOf);
+  },
+  async (id) => {
+    const results = [];
+    for (const run of [id, "spawned", "early"]) results.push(await cluster.result(run));
+    deepEqual(results, ["edri.not_found", ["spawned", 7], ["early", 8]]);
+    await cluster.advance("1h");
+    deepEqual((await cluster.client.follow({ stream: "spawned" }).next()).value?.data, 9);
+  },
+);
+
+const imports = queue("imports", { atOnce: 50, atOncePerKey: 1 });
+const bank = queue("bank", { rate: 100, per: "1s" });
+
+const charge = step("charge", { queue: bank }, (customer: string) => "charged " + customer);
+
+const options = { queue: imports, keyAttribute: "customer", attributes: { customer: "string" } } as const;
+const importFile = workflow("import", 1, options, (ctx, customer: string) => {
+  return ctx.run(charge, customer, { key: customer, priority: 1 });
+});
+workflows.push(importFile);
+
 const checked = workflow("checked", 1, { input: count() }, async (_, n) => n + 1);
 const cluster = await testCluster({
   workflows: [...workflows, checked],
-  steps: [talk, echo, fail, hang, clock, unsendable, pay, ...pipeline.steps],
+  steps: [charge, talk, echo, fail, hang, clock, unsendable, pay, ...pipeline.steps],
   handlers: [handler("tax").answer(Tax, (n) => ({ n: String(n / 5) }))],
   warn() {},
 });
@@ -303,4 +339,17 @@ test("a queue is set, paused, listed and deleted", async () => {
   deepEqual([limits?.rate, limits?.per, limits?.atOnce, paused, keys?.[0].weight], [5, 60_000, 2, true, 3]);
   deepEqual((await client.queues()).filter(({ name }) => name === "q").length, 1);
   deepEqual([await client.deleteQueue("q"), await client.describeQueue("q")], [true, undefined]);
+});
+
+test("runs and steps wait in their queues", async () => {
+  const { client } = cluster;
+  await client.setQueue("bank", { rate: 100 });
+  await client.pauseQueue("bank");
+  const start = () => client.start(importFile, "c-17", { attributes: { customer: "c-17" } });
+  const runs = [await start(), await start()];
+  await cluster.advance();
+  const use = async (name: string) => (await client.describeQueue(name))?.keys.map((k) => [k.key, k.held, k.waiting]);
+  deepEqual([await use("imports"), await use("bank")], [[["c-17", 1, 1]], [["c-17", 0, 1]]]);
+  await client.pauseQueue("bank", false);
+  for (const run of runs) deepEqual(await cluster.result(run), "charged c-17");
 });
