@@ -26,7 +26,7 @@ func init() {
 	var scene *consoletest.Scene
 	consolePages = append(consolePages, consolePage{
 		Name:  "scene",
-		Empty: []string{"subscriptions", "runs", "failures", "keys", "schedules", "types", "links", "tunnels", "access"},
+		Empty: []string{"subscriptions", "runs", "failures", "queues", "keys", "schedules", "types", "links", "tunnels", "access"},
 		Fill: func(t *testing.T, c *consoleCluster) []string {
 			hub, err := cluster.Start(t.Context(), cluster.Config{Dir: t.TempDir(), Binaries: programs, Nodes: 1})
 			must(t, err)
@@ -39,14 +39,14 @@ func init() {
 			}
 			paths := append(slices.Concat(scene.Paths, scene.HostilePaths), scene.Import(steps))
 			if os.Getenv("EDRI_SOAK") == "" { // these look like other pages
-				paths = slices.DeleteFunc(paths, regexp.MustCompile(`archive|invoices|status=|blocked|retrying|failed|lamp|desk|reminders|report|schedule.name=%|type.name=[^i]|paid|depot`).MatchString)
+				paths = slices.DeleteFunc(paths, regexp.MustCompile(`archive|invoices|status=|blocked|retrying|failed|lamp|desk|reminders|report|schedule.name=%|type.name=[^i]|paid|depot|queue.name=[^e]`).MatchString)
 			}
 			return paths
 		},
 		Act: func(t *testing.T, c *consoleCluster, tab *consoleTab) {
 			scene.Mended.Store(true)
 			for _, use := range []func(sceneUser){
-				sceneUser.useSubscriptions, sceneUser.useRun, sceneUser.useRuns, sceneUser.useKeys,
+				sceneUser.useSubscriptions, sceneUser.useRun, sceneUser.useRuns, sceneUser.useQueues, sceneUser.useKeys,
 				sceneUser.useSchedules, sceneUser.useLinksAndTunnels, sceneUser.useAccess,
 			} {
 				t.Run("", func(t *testing.T) {
@@ -86,6 +86,21 @@ func (u sceneUser) says(got, want string) {
 	u.t.Helper()
 	if !strings.Contains(got, want) {
 		u.t.Fatalf("the console says %q, want %q", got, want)
+	}
+}
+
+func (u sceneUser) useQueues() {
+	u.tab.open("queue?name=bank")
+	u.act("header", "queue.set", "--at-once 7 --rate 0", "at-once", "7", "rate", "0")
+	u.act("header", "queue.key", "bank is set", "key", "north", "weight", "2")
+	u.act("header", "queue.pause", "bank is paused")
+	q, err := u.c.Queue(u.ctx, "bank", "north")
+	if err != nil || !q.Paused || q.Limits.AtOnce != 7 || q.Limits.Rate != 0 || q.Keys[0].Limits.Weight != 2 {
+		u.t.Errorf("the queue is %+v: %v", q, err)
+	}
+	u.act("#state", "queue.resume", "bank is resumed")
+	if q, err = u.c.Queue(u.ctx, "bank", ""); err != nil || q.Paused {
+		u.t.Errorf("the queue is %+v: %v", q, err)
 	}
 }
 

@@ -35,10 +35,11 @@ var typed = map[string]string{
 	"reason": "a test", "subscription to": "first", "schedule from": "3d", "key key": "new", "key value": "{}",
 	"run.signal name": "other", "run.update name": "rename", "run.update input": `"c-1"`, "run.query name": "customer", "run result": `"by hand"`,
 	"runs.start type": "fulfil", "runs.start input": "{}", "role principal": "token/new", "role role": "reader", "token name": "new", "events type": "typed",
+	"queue key": "north", "queue weight": "2",
 }
 
 // last has the actions that take away what other actions need, in the order in which the test takes them.
-var last = []string{"pending.skip", "dead.dismiss", "dead.redrive-all", "subscription.seek", "link.pause", "run.complete", "runs.retry", "runs.matching", "runs.pause", "run.reset", "runs.cancel", "runs.terminate", "streams.purge"}
+var last = []string{"pending.skip", "dead.dismiss", "dead.redrive-all", "subscription.seek", "link.pause", "queue.rm", "run.complete", "runs.retry", "runs.matching", "runs.pause", "run.reset", "runs.cancel", "runs.terminate", "streams.purge"}
 
 // Test 4 of the console: for each ready-made role, every link leads to a page, and every button succeeds.
 func TestWhatAPageOffersSucceeds(t *testing.T) {

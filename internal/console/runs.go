@@ -49,6 +49,8 @@ func newRunRow(r client.Run) runRow {
 	switch {
 	case r.Paused:
 		row.State = status{"paused", "bad"}
+	case r.Queued:
+		row.State = status{"queued", "busy"}
 	case r.Failing != nil:
 		row.State = status{"failing", "warn"}
 	}

@@ -28,11 +28,11 @@ func TestEmptyPagesNameTheCommandThatFillsThem(t *testing.T) {
 	h := open(t)
 	for path, want := range map[string]string{
 		"subscriptions": "edri subscriptions create", "runs": "edri workflow start", "workflows": "edri workflow start", "failures": "Nothing fails",
-		"keys": "edri kv put", "schedules": "edri schedule create", "types": "edri types apply", "links": "edri links create", "tunnels": "edri tunnel open",
+		"queues": "edri queues set", "keys": "edri kv put", "schedules": "edri schedule create", "types": "edri types apply", "links": "edri links create", "tunnels": "edri tunnel open",
 	} {
 		h.expect(h.get(path), http.StatusOK, want)
 	}
-	for _, path := range []string{"subscription?name=x", "run?id=x", "history?id=x", "keys?bucket=x", "key?bucket=x&key=x", "schedule?name=x", "link?name=x", "tunnel?id=7"} {
+	for _, path := range []string{"subscription?name=x", "run?id=x", "history?id=x", "keys?bucket=x", "key?bucket=x&key=x", "schedule?name=x", "link?name=x", "queue?name=x", "tunnel?id=7"} {
 		h.expect(h.get(path), http.StatusNotFound, "Not found")
 	}
 	for _, path := range []string{"subscription", "run?id=x&number=-1", "key", "schedule", "tunnel?id=x", "tunnels?after=x", "type?name=x&at=y"} {
@@ -67,6 +67,9 @@ func TestPagesShowTheScene(t *testing.T) {
 		"type?name=invoice.due":       {"invoices failing all", "mail active only some", "Version 2 breaking only two currencies", `+ "currency": {`, "Version 1"},
 		"links":                       {"sends parcel.*", "receives price.changed", "asks route.plan", "hub stopped"},
 		"link?name=hub":               {"The other side refuses event", "/weight is missing"},
+		"queues":                      {"exports paused 0 3", "50 at once, 1 at once for each key", "100 in 1s"},
+		"queue?name=exports":          {"The queue is paused", "north 0 2"},
+		"run?id=export-0":             {"queued", "queue exports, key north, priority 3: the queue is paused"},
 		"tunnels":                     {"chat.session waiting kept"},
 		"access":                      {"token/billing billing", "append, read streams invoice/*", "100 requests a second", "a lost laptop"},
 	} {

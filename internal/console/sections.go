@@ -24,6 +24,7 @@ var sections = []section{
 	{Path: "streams", Name: "Streams", Icon: "M2 4h12M2 8h8M2 12h10", object: core.Streams},
 	{Path: "subscriptions", Name: "Subscriptions", Icon: "M2 9.5h3.5l1 2h3l1-2H14v4H2zM8 2v5.5M5.5 5 8 7.5 10.5 5", object: core.Subscriptions, alarms: "subscription"},
 	{Path: "runs", Name: "Runs", Icon: "M4 2.5v11L13 8z", object: core.Workflows, alarms: "workflow"},
+	{Path: "queues", Name: "Queues", Icon: "M2.5 4v8M5.5 4v8M8.5 8h5M11.5 5.5 14 8l-2.5 2.5", object: core.Queues, alarms: "queue"},
 	{Path: "keys", Name: "Keys", Icon: "M8 11a3 3 0 1 1-6 0 3 3 0 0 1 6 0M7.2 8.8 13.5 2.5M11.5 4.5l2 2", object: core.Keys},
 	{Path: "schedules", Name: "Schedules", Icon: "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5", object: core.Schedules, alarms: "schedule"},
 	{Path: "types", Name: "Types", Icon: "M6 2.5C3 2.5 5.5 8 2 8c3.5 0 1 5.5 4 5.5M10 2.5c3 0 .5 5.5 4 5.5-3.5 0-1 5.5-4 5.5", object: core.EventTypes},

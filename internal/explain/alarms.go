@@ -43,6 +43,7 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`^workflow (.+?): step `), "workflow", "Fix the cause. The step is retried by itself.", ""},
 	{regexp.MustCompile(`^workflow (.+?): `), "workflow", adviceToRetry, ""},
 	{regexp.MustCompile(`^\S+ more workflows? `), "workflow", "", "edri workflow ls --failing"},
+	{regexp.MustCompile(`^queue (.+?): \S+ runs? `), "queue", "Raise its limits, or look at the runs that hold its permits.", "edri queues show"},
 	{regexp.MustCompile(`^link (.+?) is `), "link", "", "edri links show"},
 	{regexp.MustCompile(`^schedule (.+?) does not fire `), "schedule", "", "edri schedule show"},
 	{regexp.MustCompile(`for a canceled run to end; the first schedule is (.+?), its run `), "schedule", "", "edri schedule show"},

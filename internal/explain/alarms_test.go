@@ -16,6 +16,7 @@ func TestAlarmsLeadToTheirPlaces(t *testing.T) {
 		`2 more subscriptions are stuck`:                                            {"subscription", "", "edri subscriptions ls"},
 		`workflow fulfil: 3 of its runs are paused by a failure, the first is o/1`:  {"workflow", "fulfil", `edri workflow ls --filter 'failing = true and type = "fulfil"'`},
 		`workflow fulfil, version 2: 1 run waits for a worker, the first is o/1`:    {"workflow", "fulfil", "edri workflow versions fulfil"},
+		`queue bank: 2,000 runs and steps wait, the oldest for more than 1h0m0s`:    {"queue", "bank", "edri queues show bank"},
 		`link hq is down: the other side does not call`:                             {"link", "hq", "edri links show hq"},
 		`schedule nightly does not fire as long as its run n/1 is paused: edri ...`: {"schedule", "nightly", "edri schedule show nightly"},
 		`the certificate of node n1 expires at 2026-01-01 00:00:00`:                 {"node", "", ""},

@@ -49,6 +49,7 @@ func Fill(t testing.TB, c *client.Client, hub string) *Scene {
 	t.Cleanup(s.running.Wait)
 	s.fillTypes()
 	s.fillSubscriptions()
+	s.fillQueues()
 	s.fillRuns()
 	s.fillKeys()
 	s.fillSchedules()
