@@ -35,6 +35,7 @@ type Operation[T any] struct {
 	alone   func(T) *event.Error
 	passed  func(*Tx, T, event.Position) error
 	rights  func(*View, T) ([]Right, error)
+	after   func(v *View, message T, earlier uint32, body []byte) []Right
 }
 
 // Row is an operation in a table.
@@ -46,6 +47,7 @@ type Row interface {
 	aloneWith(body []byte) *event.Error
 	passedBody(tx *Tx, body []byte, first event.Position) error
 	rightsOf(v *View, body []byte) ([]Right, error)
+	rightsAfter(v *View, body []byte, earlier []op) []Right
 }
 
 // row has the columns that do not depend on the message's type.

@@ -117,6 +117,27 @@ func (o *Operation[T]) NeedsIn(rights func(*View, T) ([]Right, error)) *Operatio
 	return o
 }
 
+// NeedsAfter declares the rights of an operation whose thing NeedsIn does not find, because an earlier operation
+// of the same commit creates it. rights is called with the number and body of each earlier operation, the last
+// one first, until it returns some. They must include deferred rights, since apply may find another thing.
+func (o *Operation[T]) NeedsAfter(rights func(v *View, message T, earlier uint32, body []byte) []Right) *Operation[T] {
+	o.after = rights
+	return o
+}
+
+func (o *Operation[T]) rightsAfter(v *View, body []byte, earlier []op) []Right {
+	message, err := o.decode(body)
+	if o.after == nil || err != nil {
+		return nil
+	}
+	for _, e := range slices.Backward(earlier) {
+		if rights := o.after(v, message, e.number, e.body); rights != nil {
+			return rights
+		}
+	}
+	return nil
+}
+
 func (o *Operation[T]) rightsOf(v *View, body []byte) ([]Right, error) {
 	if o.rights == nil {
 		return nil, nil
@@ -190,8 +211,13 @@ func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err err
 		}
 	}
 	var settled []event.Position
-	for _, o := range c.ops {
+	for i, o := range c.ops {
 		rights, unknown := m.rightsOf(v, o)
+		if unknown != nil && event.CodeOf(unknown) == event.CodeNotFound {
+			if after := m.rightsAfter(v, o, c.ops[:i]); after != nil {
+				rights, unknown = after, nil
+			}
+		}
 		for _, r := range rights {
 			if r.Delivered != 0 && !c.each {
 				if r.Verb == Consume {
@@ -222,4 +248,11 @@ func (m *Mux) rightsOf(v *View, o op) ([]Right, error) {
 		return e.rightsOf(v, o.body)
 	}
 	return nil, nil
+}
+
+func (m *Mux) rightsAfter(v *View, o op, earlier []op) []Right {
+	if e, ok := m.find(o.number); ok {
+		return e.rightsAfter(v, o.body, slices.Clone(earlier)) // a copy, so that every commit's list stays on the stack
+	}
+	return nil
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"io"
 	"net/http"
@@ -161,7 +162,8 @@ type gate struct {
 	http   *http.Client
 	tokens map[string]string // by the name of the token
 	admin  *client.Client
-	tunnel string // the id that stands for TUNNEL in messages
+	tls    func() (*tls.Config, error) // of its clients; nil: none
+	tunnel string                      // the id that stands for TUNNEL in messages
 }
 
 func newGate(t *testing.T) *gate {
@@ -203,7 +205,7 @@ func (g *gate) bind(name string, roles ...string) {
 // as returns a client with a token; "": without.
 func (g *gate) as(name string) *client.Client {
 	g.Helper()
-	config := client.Config{Servers: []string{g.URL()}, GiveUpAfter: 10 * time.Second}
+	config := client.Config{Servers: []string{g.URL()}, GiveUpAfter: 10 * time.Second, TLS: g.tls}
 	if name != "" {
 		config.Token = func(context.Context) (string, error) { return g.tokens[name], nil }
 	}

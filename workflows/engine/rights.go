@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ops"
 )
 
 // on returns the right to do something to the runs of a workflow.
@@ -23,6 +24,20 @@ func onRun(verb core.Verb, v *core.View, t target) ([]core.Right, error) {
 		return []core.Right{right}, nil
 	}
 	return core.Found(right), nil
+}
+
+// signalsStarted returns the rights to signal a run that an earlier operation of the commit starts; nil: that
+// operation does not. If apply finds a run of another workflow, byID refuses it.
+func signalsStarted[T interface{ named() target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
+	t := o.named()
+	if earlier != ops.StartRun || t.number != 0 || !v.DefersRights() {
+		return nil
+	}
+	start, err := decodeStart(body)
+	if err != nil || string(start.id) != string(t.id) {
+		return nil
+	}
+	return core.Found(on(core.Signal, start.typ)[0])
 }
 
 // named returns the run that an operation names.
@@ -114,6 +129,7 @@ func controls(v *core.View, o noteOp) ([]core.Right, error) { return onRun(core.
 func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, error) {
 	// The events are known, and checked, where the run is not.
 	rights, err := onRun(core.Work, v, o.target)
+	signals := false
 	for i := range o.records {
 		switch r := &o.records[i]; r.do {
 		case doSendRequest:
@@ -130,6 +146,7 @@ func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, erro
 			}
 		case doSend:
 			if c, err := decodeSending(r.command); err == nil {
+				signals = signals || c.op == ops.SignalRun
 				more, err := m.rightsToSend(v, &c)
 				if rights = append(rights, more...); err != nil {
 					return rights, err
@@ -143,6 +160,9 @@ func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, erro
 				}
 			}
 		}
+	}
+	if signals {
+		rights = append(rights, signalsToNewRuns(o.records)...)
 	}
 	return rights, err
 }

@@ -63,22 +63,42 @@ func (m *Machine) checkSending(kind []byte, c sending) error {
 // rightsToSend returns the rights of a worker whose run sends something. Apply decides about a signal: a run that
 // is missing, or of a forbidden workflow, fails only that signal.
 func (m *Machine) rightsToSend(v *core.View, c *sending) ([]core.Right, error) {
-	signals := func(typ []byte) core.Right {
-		return core.Right{Verb: core.Signal, Object: core.Workflows, Name: string(typ), Deferred: true}
-	}
 	switch c.op {
 	case ops.StartRun:
 		o, err := decodeStart(c.body)
 		rights, unknown := starts(v, &o, false)
-		return append(rights, signals(o.typ)), first(err, unknown) // a later record may signal it
+		return rights, first(err, unknown)
 	case ops.SignalRun:
 		o, err := decodeSignalOp(c.body)
 		if other, missing := findRun(v, o.target); missing == nil {
-			return []core.Right{signals(other.typ)}, err
+			return []core.Right{maySignal(other.typ)}, err
 		}
-		return []core.Right{signals([]byte("*"))}, err
+		all := maySignal([]byte("*"))
+		all.Unseen = true
+		return []core.Right{all}, err
 	}
 	return m.delayer.Rights(v, c.op, c.body)
+}
+
+func maySignal(typ []byte) core.Right {
+	return core.Right{Verb: core.Signal, Object: core.Workflows, Name: string(typ), Deferred: true}
+}
+
+// signalsToNewRuns returns the rights to signal the children and other runs that records start.
+func signalsToNewRuns(records []record) (rights []core.Right) {
+	for i := range records { // check has decoded them
+		switch r := &records[i]; r.do {
+		case doStartChild:
+			c, _ := decodeStartChild(r.command)
+			rights = append(rights, maySignal(c.start.typ))
+		case doSend:
+			if c, _ := decodeSending(r.command); c.op == ops.StartRun {
+				o, _ := decodeStart(c.body)
+				rights = append(rights, maySignal(o.typ))
+			}
+		}
+	}
+	return rights
 }
 
 func (w *work) send(r *run, c sending) error {

@@ -23,9 +23,11 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).SinceFor(levelOfStart).
 			NeedsIn(func(v *core.View, o startOp) ([]core.Right, error) { return starts(v, &o, false) }),
 		core.Op(ops.SignalRun, "signal_run", decodeSignalOp, checkSignalOp, execute(m, byID(core.Signal, (*work).signal))).
-			NeedsIn(func(v *core.View, o signalOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }),
+			NeedsIn(func(v *core.View, o signalOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }).
+			NeedsAfter(signalsStarted[signalOp]),
 		core.Op(ops.UpdateRun, "update_run", decodeUpdateOp, checkUpdate, execute(m, byID(core.Signal, (*work).update))).
-			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }),
+			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }).
+			NeedsAfter(signalsStarted[updateOp]),
 		core.Op(ops.CancelRun, "cancel_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).cancel))).NeedsIn(controls),
 		core.Op(ops.TerminateRun, "terminate_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).terminate))).Spares().NeedsIn(controls),
 		core.Op(ops.PauseRun, "pause_run", decodePause, checkPause, execute(m, byID(core.Control, (*work).pause))).
