@@ -32,7 +32,7 @@ func (r *live) advance() *Advance {
 		r.callEach(a)
 	}
 	var more bool
-	a.Records, more = m.take(effectsSize(&a.Effects))
+	a.Records, more = m.take(&a.Effects)
 	if m.end != nil && m.end.Status != Continued && r.run.Rules >= replayrules.AllInputs {
 		a.Strict = !r.endedBefore
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
 )
 
 const (
@@ -110,15 +111,19 @@ func (m *machine) close() bool {
 // halted says that the machine takes no more inputs.
 func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
 
-// take returns the next records that came out, as many as an advance may have that has some
-// bytes besides, but in any case all inputs; more says that others are left.
-func (m *machine) take(bytes int) (records []Record, more bool) {
-	out := m.out
+// take returns the next records that came out, as many as fit into an advance with these
+// effects, but in any case all inputs. more says that others are left.
+func (m *machine) take(effects *managers.Effects) (records []Record, more bool) {
+	out, bytes := m.out, effectsSize(effects)
 	if m.halt != nil {
 		out = out[:m.halt.kept]
 	}
 	n := 0
 	for ; n < len(out) && (n < m.fed || n < maxAdvanceRecords && bytes < maxAdvanceBytes); n++ {
+		// A commit executes its effects last. A start or signal of the code must not overtake a step's.
+		if _, sends := out[n].Do.(Send); sends && n >= m.fed && len(effects.Runs) > 0 {
+			break
+		}
 		bytes += out[n].size()
 	}
 	m.fed = 0

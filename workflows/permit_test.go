@@ -297,3 +297,30 @@ func TestRefusedPermitsFailTheirSteps(t *testing.T) {
 		}
 	}, flow)
 }
+
+func TestACanceledStepGivesItsPermitToTheNext(t *testing.T) {
+	var b bank
+	step := b.step(inQueue(workflows.Limits{AtOnce: 1}))
+	flow := workflows.Define("pay", 1, func(ctx workflows.Context, n int) (int, error) {
+		_, _ = step.Do(ctx, n)
+		return n, workflows.Sleep(workflows.WithoutCancel(ctx), time.Hour) // so that no end hides a leak
+	})
+	inWorld(t, func(w *world) {
+		for _, id := range []string{"runs", "waits", "next"} {
+			w.start("pay", id, 1)
+			time.Sleep(100 * time.Millisecond)
+		}
+		for _, id := range []string{"waits", "runs"} {
+			if err := w.Cancel(id, ""); err != nil {
+				w.Fatal(err)
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		if q := w.bank(); q.Granted != 2 || q.Held != 1 || q.Waiting != 0 {
+			w.Errorf("the queue is %+v", q)
+		}
+		if completed[int](w, "next"); b.most != 1 || len(b.began) != 2 {
+			w.Errorf("%d calls, %d at once", len(b.began), b.most)
+		}
+	}, flow)
+}

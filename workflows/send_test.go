@@ -111,3 +111,42 @@ func TestWhatCannotBeSentIsAnErrorOfTheCode(t *testing.T) {
 		}
 	}, flow, listens)
 }
+
+func TestTheCodeDoesNotOvertakeTheEffectsOfAStep(t *testing.T) {
+	t.Parallel()
+	starts := workflows.NewStep("starts", func(ctx context.Context, id string) (string, error) {
+		workflows.Effects(ctx).Start("listens", id, "started")
+		workflows.Effects(ctx).Signal(id, "word", "step")
+		return id, nil
+	})
+	flow := workflows.Define("follows", 1, func(ctx workflows.Context, _ struct{}) (string, error) {
+		id, err := starts.Do(ctx, "other")
+		if err != nil {
+			return "", err
+		}
+		return id, word.SendTo(ctx, id, "code")
+	})
+	for _, fate := range []workflowstest.Fate{{}, {LoseBefore: true}, {LoseAfter: true}} {
+		for _, old := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				inBubble(t, old, flow, func(w *world) {
+					w.flows = append(w.flows, listens)
+					w.crash()
+					w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+						if len(a.Effects.Runs) > 0 {
+							return fate
+						}
+						return f
+					})
+					w.start("follows", "r", nil)
+					time.Sleep(time.Minute)
+					w.OnAdvance(nil)
+					w.crash()
+					if got := completed[string](w, completed[string](w, "r")); got != "started step code" {
+						t.Errorf("%+v: the other run has heard %q", fate, got)
+					}
+				})
+			})
+		}
+	}
+}
