@@ -6,8 +6,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/workflows"
 )
 
 // releases are the versions with which nodes of today must get along, and their feature levels.
@@ -37,7 +43,11 @@ func upgradeFrom(t *testing.T, version string, itsLevel uint32) {
 	must(t, c.WaitReady(ctx))
 	w, l := load(t, c, 4)
 	must(t, w.WaitFor(ctx, 1000))
-	for _, n := range nodes {
+	var paid func()
+	for i, n := range nodes {
+		if i == 1 {
+			paid = queuesWaitForTheUpgrade(t, ctx, c)
+		}
 		expectLevel(t, ctx, nodes, itsLevel)
 		restartAs(t, ctx, n, "edri-server")
 		must(t, w.WaitFor(ctx, 1000))
@@ -46,9 +56,48 @@ func upgradeFrom(t *testing.T, version string, itsLevel uint32) {
 		s, err := nodes[0].Status(ctx)
 		return err == nil && s.FeatureLevel == level
 	})
+	paid()
 	must(t, w.WaitFor(ctx, 1000))
 	stop(t, w)
 	check(t, c, l)
+}
+
+// queuesWaitForTheUpgrade checks that a cluster whose first node alone is of today refuses queues. It starts a
+// run whose step has a queue, and returns the check that the run completes after the upgrade.
+func queuesWaitForTheUpgrade(t *testing.T, ctx context.Context, c *cluster.Cluster) (completes func()) {
+	api, today := connect(t, c.URLs()...), connect(t, c.Nodes()[0].URL())
+	bank := workflows.NewQueue("bank", workflows.Limits{AtOnce: 1})
+	var calls atomic.Int32
+	charge := workflows.NewStep("charge", func(context.Context, int) (int32, error) { return calls.Add(1), nil }, workflows.StepOptions{Queue: bank})
+	runner, err := workflows.NewRunner(workflows.Config{}, workflows.Define("pay", 1, charge.Do))
+	must(t, err)
+	working, stopWork := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { _ = runner.Run(working, api) }) // the run shows whether it works
+	t.Cleanup(func() { stopWork(); running.Wait() })
+	awaitDefined(t, ctx, api, "pay", 1)
+	run, _, err := api.StartRun(ctx, workflows.Start{Type: "pay", Input: []byte("1")})
+	must(t, err)
+
+	_, _, urgent := today.StartRun(ctx, workflows.Start{Type: "pay", Priority: 1})
+	for what, err := range map[string]error{
+		"a queue": today.SetQueue(ctx, "bank", workflows.Limits{AtOnce: 1}), "a priority": urgent,
+		"a workflow with a queue": today.Define(ctx, workflows.Definition{Name: "import", Version: 1, Queue: bank}),
+	} {
+		if event.CodeOf(err) != event.CodeInvalid {
+			t.Errorf("%s beside released nodes: %v, want invalid", what, err)
+		}
+	}
+	return func() {
+		outcome, err := api.WaitRun(ctx, run)
+		must(t, err)
+		q, err := api.Queue(ctx, "bank", "")
+		if outcome.Status != workflows.Completed || err != nil || q.Granted == 0 || q.Granted < uint64(calls.Load()) || q.Held != 0 {
+			t.Errorf("after the upgrade: %+v, %d calls, queue %+v, %v", outcome, calls.Load(), q, err)
+		}
+		stopWork()
+		running.Wait()
+	}
 }
 
 // buildReleased compiles edri-server of a released version from the history of this

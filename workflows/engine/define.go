@@ -127,7 +127,7 @@ func (w *work) define(d definition) ([]byte, error) {
 		}
 	case d.queueField == nil && len(have.queue.name) > 0: // the worker may be older than queues
 		kept = have.queue.name
-		d.wire = wire.AppendBytes(wire.AppendMessage(clone(d.wire), 7, have.queueField), 8, have.keyAttribute)
+		d.keepQueue(&have)
 	}
 	w.tx.Put(nameKey(kindDefinition, d.name), append([]byte{rowVersion}, d.wire...))
 	n, err := w.newRuns(d.name)
@@ -140,6 +140,17 @@ func (w *work) define(d definition) ([]byte, error) {
 	}
 	w.tx.Note(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
 	return defined(d.version, kept), nil
+}
+
+// keepQueue adds the queue of the definition before to d's message. It also adds the key's attribute, because
+// a start with an undeclared attribute is refused.
+func (d *definition) keepQueue(before *definition) {
+	key := before.keyAttribute
+	d.wire = wire.AppendBytes(wire.AppendMessage(clone(d.wire), 7, before.queueField), 8, key)
+	if _, declared := d.attribute(string(key)); len(key) > 0 && !declared {
+		typ, _ := before.attribute(string(key))
+		d.wire = wire.AppendMessage(d.wire, 4, wire.AppendUint(wire.AppendBytes(nil, 1, key), 2, uint64(typ)))
+	}
 }
 
 // definition reads the definition of a workflow.

@@ -290,13 +290,13 @@ func TestADeletedQueueReturnsWithTheLimitsOfTheCode(t *testing.T) {
 
 func TestAWorkerThatKnowsNoQueuesLeavesThem(t *testing.T) {
 	p, _ := queued(t, &limits{AtOncePerKey: n32(1)})
-	older := &edriv1.DefineWorkflow{Name: "import", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "customer"}}}
+	older := &edriv1.DefineWorkflow{Name: "import", Version: 1}
 	for range 2 {
 		equal(t, "kept", p.must(defineOp(older)).GetWorkflowDefined().GetKeptQueue(), "imports")
 	}
 	p.imports("a-1 a-2 b-1")
 	p.wantGoing("a-1 b-1")
-	older.Queue = &edriv1.DeclaredQueue{}
+	older.Queue, older.Attributes = &edriv1.DeclaredQueue{}, []*edriv1.WorkflowAttribute{{Name: "customer"}}
 	equal(t, "kept", p.must(defineOp(older)).GetWorkflowDefined().GetKeptQueue(), "")
 	p.imports("a-3")
 	p.wantGoing("a-1 b-1 a-3")
