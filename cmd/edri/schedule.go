@@ -81,6 +81,7 @@ type actionJSON struct {
 	// Of a run that is started.
 	Workflow string `json:"workflow,omitempty"`
 	Run      string `json:"run,omitempty"`
+	Priority int    `json:"priority,omitempty"`
 	// The conditions and steps of a transaction, in words.
 	If   []string `json:"if,omitempty"`
 	Then []string `json:"then,omitempty"`
@@ -89,7 +90,7 @@ type actionJSON struct {
 
 func newActionJSON(a client.ScheduleAction) actionJSON {
 	if s := a.Start; s != nil {
-		return actionJSON{Do: explain.ScheduleAction(a), Workflow: s.Type, Run: s.ID, Data: string(s.Input), Timeout: durationText(s.Timeout)}
+		return actionJSON{Do: explain.ScheduleAction(a), Workflow: s.Type, Run: s.ID, Priority: s.Priority, Data: string(s.Input), Timeout: durationText(s.Timeout)}
 	}
 	if t := a.Keys; t != nil {
 		return actionJSON{Do: explain.ScheduleAction(a), If: texts(t.If), Then: texts(t.Then), Else: texts(t.Otherwise)}

@@ -201,15 +201,20 @@ func (f *scheduleFlags) changeAction(a *app, cmd *cobra.Command, action *client.
 	case start != nil && (keys != nil || event != ""):
 		return usagef("--start-workflow cannot be combined with flags for events or keys")
 	case start != nil:
+		if old := action.Start; old != nil && old.Type == start.Type { // its runs keep their place in a queue
+			start.Priority, start.Attributes = old.Priority, old.Attributes
+		}
 		*action = client.ScheduleAction{Start: start}
-		return nil
+		return f.changePriority(cmd, start)
+	case changed("priority") && (keys != nil || event != ""):
+		return f.changePriority(cmd, nil)
 	case keys != nil && event != "":
 		return usagef("--%s applies to events, but this schedule changes keys", event)
 	case keys != nil:
 		*action = client.ScheduleAction{Keys: keys}
 		return nil
 	case event == "":
-		return nil
+		return f.changePriority(cmd, action.Start)
 	}
 	action.Keys, action.Start = nil, nil
 	if changed("stream") {
@@ -262,13 +267,17 @@ func (a *app) changeEvent(cmd *cobra.Command, f eventFlags, e *event.Event) erro
 }
 
 // runFlags are the flags that describe a run that is started.
-type runFlags struct{ workflow, id, input string }
+type runFlags struct {
+	workflow, id, input string
+	priority            int
+}
 
 func (f *runFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.workflow, "start-workflow", "", "start a run of this workflow instead of appending an event; --overlap applies until the run ends")
 	flags.StringVar(&f.id, "run-id", "", "fixed id for the runs, so that only one is open at a time; default the schedule's name and a unique suffix")
 	flags.StringVar(&f.input, "input", "", "input of the runs: JSON, @FILE, or - for standard input")
+	flags.IntVar(&f.priority, "priority", 0, "priority of the runs in queues, from 1, the highest, to 5; default 3")
 }
 
 // parse returns the run that the flags describe, nil if they were not given.
@@ -281,6 +290,18 @@ func (f *runFlags) parse(a *app) (*workflows.Start, error) {
 		return nil, usagef("--run-id and --input need --start-workflow")
 	}
 	return nil, nil
+}
+
+// changePriority sets the priority of a schedule's runs if its flag was given. start is nil if it starts none.
+func (f *runFlags) changePriority(cmd *cobra.Command, start *workflows.Start) error {
+	switch {
+	case !cmd.Flags().Changed("priority"):
+		return nil
+	case start == nil:
+		return usagef("--priority needs --start-workflow")
+	}
+	start.Priority = f.priority
+	return checkPriority(f.priority)
 }
 
 // keysFlags are the flags that describe a change of keys.

@@ -93,8 +93,8 @@ func (f *startFlags) parse(a *app) (workflows.Start, error) {
 	default:
 		return s, usagef("--conflict %q: must be one of fail, use, terminate", f.conflict)
 	}
-	if s.Priority < 0 || s.Priority > 5 {
-		return s, usagef("--priority %d: must be 1 to 5", s.Priority)
+	if err := checkPriority(s.Priority); err != nil {
+		return s, err
 	}
 	if f.input == "-" && f.memo == "-" {
 		return s, usagef("--input and --memo cannot both be standard input")
@@ -157,4 +157,11 @@ func (a *app) startRun(ctx context.Context, c *client.Client, s workflows.Start,
 	}
 	_, err = fmt.Fprintf(a.stdout, "run %s%s\n", runName(run), suffix)
 	return wrapWrite(err)
+}
+
+func checkPriority(priority int) error {
+	if priority < 0 || priority > 5 {
+		return usagef("--priority %d: must be 1 to 5", priority)
+	}
+	return nil
 }

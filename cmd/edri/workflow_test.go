@@ -120,15 +120,22 @@ var patientScript = workflows.Define("patient", 1, workflows.NewStep("call", fun
 	return nil, nil
 }, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Hour, Max: time.Hour}}).Do)
 
+// queuedScript is in a queue, and its step is in another.
+var queuedScript = workflows.Define("import", 1, workflows.NewStep("load", func(context.Context, any) (any, error) { return nil, nil },
+	workflows.StepOptions{Queue: workflows.NewQueue("disk", workflows.Limits{})}).Do,
+	workflows.Options{Queue: workflows.NewQueue("imports", workflows.Limits{AtOncePerKey: 1}), KeyAttribute: "customer"})
+
 // workflowWorker has this process be a worker of the scripts' workflow from here on.
 //
-//	workflows [patient]
+//	workflows [patient|queued]
 func workflowWorker(ts *testscript.TestScript, neg bool, args []string) {
 	var code workflows.Defined = fulfilScript
 	if slices.Equal(args, []string{"patient"}) {
 		code = patientScript
+	} else if slices.Equal(args, []string{"queued"}) {
+		code = queuedScript
 	} else if neg || len(args) != 0 {
-		ts.Fatalf("usage: workflows [patient]")
+		ts.Fatalf("usage: workflows [patient|queued]")
 	}
 	c, err := client.New(client.Config{Servers: []string{ts.Getenv("EDRI_URL")}})
 	ts.Check(err)

@@ -71,6 +71,9 @@ func ScheduleSettings(spec client.ScheduleSpec) (f Facts) {
 		f.add("workflow", r.Type)
 		f.add("run", r.ID)
 		f.add("input", string(r.Input))
+		if r.Priority != 0 {
+			f.add("priority", fmt.Sprint(r.Priority))
+		}
 	}
 	if t := spec.Action.Keys; t != nil {
 		f.add("if", joined(t.If))
