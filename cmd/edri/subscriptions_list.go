@@ -31,7 +31,8 @@ answer comes from a follower.
   NAME       with the target in parentheses, if the nodes handle the events themselves
 
 The last error follows the name in brackets. It is the target's error, or else the latest
-error of a pending event or of the last dead letter.`,
+error of a pending event or of the last dead letter.
+` + lastErrorsHelp,
 		Example: `  edri subscriptions ls --prefix order
   edri subscriptions ls --failing
   edri subscriptions ls --error 'connection refused'`,
@@ -58,6 +59,8 @@ func (c subscriptionChoice) keeps(s client.SubscriptionInfo) bool {
 }
 
 func (a *app) listSubscriptions(ctx context.Context, chosen subscriptionChoice, limit uint64) error {
+	errs := a.newLastErrors(chosen.failing || chosen.error != "")
+	defer errs.tell(a)
 	return writeList(ctx, a, limit,
 		func(ctx context.Context, c *client.Client) iter.Seq2[client.SubscriptionInfo, error] {
 			return only(c.Subscriptions(ctx, chosen.prefix, client.Linearizable), chosen.keeps)
@@ -69,16 +72,8 @@ func (a *app) listSubscriptions(ctx context.Context, chosen subscriptionChoice, 
 			if s.Target != nil {
 				b = fmt.Appendf(b, "  (%s)", printable(explain.TargetText(s.Target)))
 			}
-			return appendLastError(b, explain.SubscriptionError(s))
+			return errs.add(b, printable(s.Name), explain.SubscriptionError(s))
 		},
 		func(s client.SubscriptionInfo) any { return subscriptionJSON(s) },
 	)
-}
-
-// appendLastError ends a row with an error, if there is one.
-func appendLastError(b []byte, text string) []byte {
-	if text == "" {
-		return b
-	}
-	return fmt.Appendf(b, "  [%s]", preview([]byte(text)))
 }

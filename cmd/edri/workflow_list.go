@@ -27,6 +27,7 @@ is printed to standard error.
 
 If a run that has not ended is failing or paused, its last error or the reason follows
 its name in brackets. With --error, so does the error of a run that has ended.
+` + lastErrorsHelp + `
 
 --by error counts the runs that ended with an error. It groups them by workflow, error
 type and message, and ignores words that contain a digit. Each row names one example
@@ -53,7 +54,7 @@ run.
 			}
 			switch by {
 			case "":
-				return a.listRuns(ctx, where, limit, o, lastError != "")
+				return a.listRuns(ctx, where, limit, o, failing, lastError != "")
 			case "error":
 				if limit > 0 || o.Cursor != "" {
 					return usagef("--by error counts all runs that match: leave out --limit and --cursor")
@@ -83,9 +84,10 @@ func both(condition, filter string) string {
 	return condition + " and (" + filter + ")"
 }
 
-// listRuns leaves out the errors of ended runs unless asked: their status says enough, and scripts take the last word of their rows.
-func (a *app) listRuns(ctx context.Context, filter string, limit uint64, o client.ListOptions, allErrors bool) error {
+// listRuns leaves out the errors of ended runs unless asked: their status says enough.
+func (a *app) listRuns(ctx context.Context, filter string, limit uint64, o client.ListOptions, failing, allErrors bool) error {
 	var cursor string
+	errs := a.newLastErrors(failing || allErrors)
 	err := writeList(ctx, a, limit,
 		func(ctx context.Context, c *client.Client) iter.Seq2[client.Run, error] {
 			return runsUpTo(ctx, c, filter, limit, o, &cursor)
@@ -97,12 +99,14 @@ func (a *app) listRuns(ctx context.Context, filter string, limit uint64, o clien
 			if r.Status != workflows.Running && !allErrors {
 				return b
 			}
-			return appendLastError(b, explain.RunError(r))
+			return errs.add(b, runName(r.RunID), explain.RunError(r))
 		},
 		func(r client.Run) any { return newRunJSON(r) },
 	)
 	if err == nil && cursor != "" {
 		fmt.Fprintln(a.stderr, "go on with --cursor", cursor)
+	} else { // scripts read the cursor from standard error, so it stands alone
+		errs.tell(a)
 	}
 	return err
 }
