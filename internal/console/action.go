@@ -122,8 +122,13 @@ func (v *visit) lacks(r core.Right) bool {
 	return !v.May(r.Verb, r.Object, r.Name)
 }
 
-// actionOf returns the action that a request names, and its arguments.
-func actionOf(w http.ResponseWriter, r *http.Request) (action, url.Values, error) {
+// action identifies the user, and returns the action that the request names, with its arguments.
+// The form comes last, so that a stranger cannot fill the memory with forms.
+func (v *visit) action(w http.ResponseWriter) (action, url.Values, error) {
+	if err := v.identify(); err != nil {
+		return action{}, nil, err
+	}
+	r := v.request
 	act, found := actions[r.PathValue("action")]
 	if !found {
 		return act, nil, event.Errorf(event.CodeNotFound, "the console has no action %q", r.PathValue("action"))
@@ -145,10 +150,7 @@ func (act action) command(a url.Values) string {
 func (h *Handler) serveDialog(w http.ResponseWriter, r *http.Request) {
 	v, end := h.newVisit(r, tokenOf(r), readTimeout)
 	defer end()
-	act, a, err := actionOf(w, r)
-	if err == nil {
-		err = v.identify()
-	}
+	act, a, err := v.action(w)
 	d := dialog{Title: act.Label}
 	if err == nil && act.Ask != nil {
 		d, err = act.Ask(v, a)
@@ -183,11 +185,13 @@ func (h *Handler) renderDialog(act action, d dialog, a url.Values) string {
 	return visible(h.render("dialog-head", data)) + h.render("dialog-fields", data) + visible(h.render("dialog-foot", data))
 }
 
-// serveCommand returns an action's command for what the user has typed so far. It calls no cluster.
-func serveCommand(w http.ResponseWriter, r *http.Request) {
-	act, a, err := actionOf(w, r)
+// serveCommand returns an action's command for what the user has typed so far.
+func (h *Handler) serveCommand(w http.ResponseWriter, r *http.Request) {
+	v, end := h.newVisit(r, tokenOf(r), readTimeout)
+	defer end()
+	act, a, err := v.action(w)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		h.writeProblem(w, r, err)
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -215,12 +219,9 @@ func (h *Handler) serveAction(w http.ResponseWriter, r *http.Request) {
 	// A closed tab must not leave an action half done.
 	v, end := h.newVisit(r.WithContext(context.WithoutCancel(r.Context())), tokenOf(r), actionTimeout)
 	defer end()
-	act, a, err := actionOf(w, r)
+	act, a, err := v.action(w)
 	if v.once = a.Get("once"); err == nil && (v.once == "" || len(v.once) > 64) {
 		err = event.Errorf(event.CodeInvalid, "the form needs the field once, an id of at most 64 bytes")
-	}
-	if err == nil {
-		err = v.identify()
 	}
 	if err != nil {
 		h.writeProblem(w, r, err)

@@ -73,7 +73,7 @@ func New(cfg Config) *Handler {
 	mux.HandleFunc("POST "+Base+"logout", logout)
 	mux.HandleFunc("GET "+Base+"do/{action}", h.serveDialog)
 	mux.HandleFunc("POST "+Base+"do/{action}", h.serveAction)
-	mux.HandleFunc("POST "+Base+"command/{action}", serveCommand)
+	mux.HandleFunc("POST "+Base+"command/{action}", h.serveCommand)
 	mux.HandleFunc("GET "+Base+"download/{name}", h.serveDownload)
 	mux.HandleFunc("GET "+Base+"{page...}", h.servePage)
 	h.routes = http.NewCrossOriginProtection().Handler(mux)

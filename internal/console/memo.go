@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 )
@@ -53,6 +54,7 @@ func rememberBy[T any](v *visit, name string, factor, longest time.Duration, loa
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	maps.DeleteFunc(m.kept, func(_ string, old memo) bool { return old.until.Before(began) }) // a story may take megabytes
 	if m.kept == nil || len(m.kept) >= maxMemos {
 		m.kept = map[string]memo{}
 	}

@@ -132,7 +132,12 @@ func (h *Handler) admit(r *http.Request) (token string, err error) {
 	ctx, cancel := context.WithTimeout(r.Context(), actionTimeout)
 	defer cancel()
 	if code := r.PostFormValue("code"); code != "" && h.cfg.Issuer != nil {
-		if token, err = h.cfg.Issuer.Exchange(ctx, callbackOf(r), code, r.PostFormValue("verifier")); err != nil {
+		// Only the tab that began the login has a verifier. A link could bring somebody else's code.
+		verifier := r.PostFormValue("verifier")
+		if verifier == "" {
+			return "", event.Errorf(event.CodeUnauthenticated, "the login did not begin in this tab; try again")
+		}
+		if token, err = h.cfg.Issuer.Exchange(ctx, callbackOf(r), code, verifier); err != nil {
 			return "", err
 		}
 	} else if token = strings.TrimSpace(r.PostFormValue("token")); token == "" {

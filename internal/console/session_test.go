@@ -30,6 +30,7 @@ func (h *harness) needsBothHalves() {
 	whole := h.header
 	defer func() { h.header = whole }()
 	h.expect(h.get("events"), http.StatusOK, "secret.type")
+	h.expect(h.send(http.MethodPost, "command/streams.purge", formOf("stream", "s")), http.StatusOK, "edri streams purge s")
 	for _, half := range []http.Header{
 		{}, {"Cookie": whole["Cookie"]}, {"Cookie": whole["Cookie"], ticketHeader: {"none"}}, {ticketHeader: whole[ticketHeader]},
 		{"Cookie": {whole.Get("Cookie") + "AAAA"}, ticketHeader: whole[ticketHeader]},
@@ -40,7 +41,9 @@ func (h *harness) needsBothHalves() {
 				h.t.Errorf("%v reads %s", half, path)
 			}
 		}
-		h.expect(h.do("events.append", "stream", "s", "type", "t"), http.StatusUnauthorized)
+		for _, path := range []string{"do/events.append", "command/events.append"} { // refused before the form is read
+			h.expect(h.send(http.MethodPost, path, formOf("data", strings.Repeat("x", 5<<20))), http.StatusUnauthorized)
+		}
 	}
 }
 
@@ -114,9 +117,11 @@ func TestOffLoopbackALoginNeedsHTTPSAndLongTokensFit(t *testing.T) {
 	r, _ := h.login("code", "1")
 	h.expect(r, http.StatusBadRequest, "needs https")
 	h.header.Set("Origin", "https://edri.example")
-	r, _ = h.login("code", strings.Repeat("1", 40))
+	r, _ = h.login("code", "1") // as from a link that ends with #code=1
+	h.expect(r, http.StatusUnauthorized, "did not begin in this tab")
+	r, _ = h.login("code", strings.Repeat("1", 40), "verifier", "v")
 	h.expect(r, http.StatusBadRequest, "too_large")
-	_, cookies := h.login("code", "123456789")
+	_, cookies := h.login("code", "123456789", "verifier", "v")
 	if len(cookies) != 1 || !cookies[0].Secure || len(cookies[0].String()) > 200 {
 		t.Errorf("got the cookies %.200v", cookies)
 	}
