@@ -17,6 +17,15 @@ import (
 // consoleGiveUp ends a download while the cluster is unavailable. Pages have shorter limits of their own.
 const consoleGiveUp = 10 * time.Second
 
+// visitorHeader gives the API the address of the console's visitor. So wrong tokens slow down only the
+// logins from that address. The API believes the header only from a pipe within the process.
+const (
+	visitorHeader = "Edri-Console-Visitor"
+	pipeAddress   = "pipe" // of net.Pipe
+)
+
+type visitorKey struct{}
+
 // withConsole adds the console to the API. The console stands before the check of credentials, since it
 // must show its login. Its own calls pass that check, and the API never looks at a cookie.
 func (s *Server) withConsole(api http.Handler) http.Handler {
@@ -35,9 +44,13 @@ func (s *Server) withConsole(api http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch path := r.URL.Path; {
 		case strings.HasPrefix(path, console.Base):
-			pages.ServeHTTP(w, r)
+			pages.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), visitorKey{}, r.RemoteAddr)))
 		case (path == "/" || path+"/" == console.Base) && (r.Method == http.MethodGet || r.Method == http.MethodHead):
 			http.Redirect(w, r, console.Base, http.StatusFound)
+		case r.RemoteAddr == pipeAddress && r.Header.Get(visitorHeader) != "":
+			r = r.WithContext(r.Context()) // a copy
+			r.RemoteAddr = r.Header.Get(visitorHeader)
+			api.ServeHTTP(w, r)
 		default:
 			api.ServeHTTP(w, r)
 		}
@@ -57,6 +70,9 @@ func (t *consoleTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	id := s.askedMember(r)
 	r = toMember(r, id)
 	if id == s.node.ServerID() {
+		if visitor, known := r.Context().Value(visitorKey{}).(string); known {
+			r.Header.Set(visitorHeader, visitor)
+		}
 		return t.next.RoundTrip(r)
 	}
 	principal, known := access.Anonymous, true

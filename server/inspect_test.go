@@ -181,6 +181,7 @@ func TestRatesKeepAnHourAndLeaveOutTimesWithoutReadiness(t *testing.T) {
 	r.begin(totals{})
 	r.add(at(450), 0) // it has caught up meanwhile
 	r.add(at(451), time.Millisecond)
+	r.add(at(450), 0) // too late
 	list := r.list()
 	first, last := list[0], list[len(list)-1]
 	if len(list) != 310 || first.End != at(92).at.UnixNano() || last.Events != 7 || last.Interval != int64(10*time.Second) || last.CommitP99 != 1e6 {

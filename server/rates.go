@@ -35,6 +35,9 @@ func (r *rates) add(now totals, commitP99 time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	was := r.last
+	if !now.at.IsZero() && now.at.Before(was.at) { // begin has overtaken this call, and the differences would be negative
+		return
+	}
 	if r.last = now; was.at.IsZero() || now.at.IsZero() {
 		return
 	}
