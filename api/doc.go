@@ -12,6 +12,7 @@
 //	Keys           buckets, keys, transactions and watches
 //	Schedules      schedules and delayed events
 //	Workflows      definitions, versions, runs, and the workers' stream
+//	Queues         limits of runs and steps
 //	Types          event types and their schemas
 //	Links          links to other clusters, and the calls of their connectors
 //	Access         roles, tokens and revoked keys
