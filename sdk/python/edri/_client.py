@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import functools
+import inspect
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -34,11 +34,12 @@ def _iterator(
 
 
 def _blocking(method: Callable[..., Any], run: Callable[[Any], Any]) -> Callable[..., Any]:
-    @functools.wraps(method, assigned=("__name__", "__doc__"))
     def call(self: Client, /, *args: Any, **options: Any) -> Any:
         return run(method(self._calls, *args, **options))
 
-    call.__qualname__ = "Client." + method.__name__
+    # Not functools.wraps: Mock(spec=Client) would follow __wrapped__, and make the call async.
+    call.__name__, call.__qualname__, call.__doc__ = method.__name__, "Client." + method.__name__, method.__doc__
+    vars(call)["__signature__"] = inspect.signature(method)
     return call
 
 

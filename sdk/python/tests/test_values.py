@@ -1,12 +1,20 @@
 import enum
 import pickle
 from decimal import Decimal
+from unittest import mock
 
 import edri
 from harness import Case
 
 
 class Values(Case):
+    def test_a_mock_of_the_blocking_client_is_not_async(self):
+        client = mock.Mock(spec=edri.Client)
+        client.get.return_value = 7
+        self.assertEqual(client.get("key"), 7)
+        with self.assertRaises(TypeError):
+            mock.create_autospec(edri.Client, instance=True).get("key", unknown=1)
+
     def test_what_json_cannot_hold_is_refused(self):
         circle = []
         circle.append(circle)
