@@ -184,15 +184,29 @@ func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) 
 	if checking.Of(ctx) == nil { // a program that is checked handles no events
 		c.runMembers(ctx, cluster, run)
 	}
+	welcome := sync.OnceFunc(c.welcome)
+	if runner == nil || checking.Of(ctx) != nil { // nothing is defined
+		welcome()
+	}
+	if runner != nil {
+		run(func() error {
+			err := runner.Run(ctx, hostedCluster{cluster, c, welcome})
+			if err == nil { // it may have stopped before its first session, and deliveries wait for the hello
+				welcome()
+			}
+			return err
+		})
+	}
+	parts.Wait()
+	return errDone
+}
+
+// welcome answers the hello. The workflows are defined by now: a program that is told hello may start a run.
+func (c *conn) welcome() {
 	c.send("hello", hostHello{Protocol: protocol, Features: features})
 	close(c.welcomed)
 	c.takeHeld()
 	c.leave()
-	if runner != nil {
-		run(func() error { return runner.Run(ctx, hostedCluster{cluster, c}) })
-	}
-	parts.Wait()
-	return errDone
 }
 
 // leave begins the graceful stop that the SDK has asked for. Attempts from another host get their runs

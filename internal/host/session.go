@@ -25,7 +25,8 @@ const (
 // hostedCluster is the cluster as a connection's runner sees it.
 type hostedCluster struct {
 	workflows.Cluster
-	c *conn
+	c       *conn
+	welcome func() // before each session; only the first call acts
 }
 
 // Epoch implements managers.EpochReader. A connection belongs to one epoch, because its keys do.
@@ -37,6 +38,7 @@ func (h hostedCluster) Work(ctx context.Context, w workflows.Worker) (workflows.
 	if err := c.life.Err(); err != nil {
 		return nil, err
 	}
+	h.welcome()
 	s := &session{c: c, owed: w.Credits}
 	w.Credits = s.grantLocked()
 	w.Instance, w.Resumes = c.hello.Instance, time.Since(c.began) < resumeTime && len(w.Held) == 0
