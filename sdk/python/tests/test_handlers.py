@@ -16,7 +16,7 @@ class Handlers(Case):
 
     def setUp(self):
         super().setUp()
-        self.client.subscribe(self.name, types=self.name, max_deliver=1, ack_wait=1)
+        self.client.subscribe(self.name, types=self.name, max_deliver=1, ack_wait=3600)
         self.client.append(self.name, self.event())
 
     def test_a_handler_may_be_async(self):
@@ -33,7 +33,6 @@ class Handlers(Case):
             async def __call__(self, d):
                 return await coroutine(d)
 
-        self.client.subscribe(self.name, types=self.name, max_deliver=1, ack_wait=3600)
         self.handle_one(lambda d: [])
         for handler in (coroutine, generator, Callable(), partial(coroutine), lambda d: coroutine(d)):
             stop.clear()

@@ -62,10 +62,13 @@ test("requests are answered, also unrecorded ones", async (t) => {
 test("a late handler is interrupted, and the connection stays", async (t) => {
   const late = handler(t.name, { timeout: 50, backoffMs: [1], maxDeliver: 100 }).on(
     eventType(t.name),
-    (_, { attempt, signal }) =>
-      attempt > 1
-        ? [t.done(reasons[0])]
-        : new Promise((resolve) => (signal.onabort = () => resolve(void reasons.push(signal.reason.message)))),
+    async (_, { attempt, signal }) => {
+      if (attempt > 1) return [t.done(reasons[0])];
+      // On a busy machine the abort comes together with the delivery.
+      if (!signal.aborted) await new Promise((resolve) => (signal.onabort = resolve));
+      reasons.push(signal.reason.message);
+      return [];
+    },
   );
   const reasons: string[] = [];
   await serve(t, late);
