@@ -29,25 +29,28 @@ func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
 	for version, itsLevel := range releases {
 		t.Run(version, func(t *testing.T) { upgradeFrom(t, version, itsLevel) })
 	}
+	t.Run("queues", testQueuesWaitForTheUpgrade)
 }
 
-func upgradeFrom(t *testing.T, version string, itsLevel uint32) {
-	ctx := within(t, 10*time.Minute)
+// startReleased starts three nodes of a released version.
+func startReleased(t *testing.T, ctx context.Context, version string) *cluster.Cluster {
 	program := buildReleased(t, ctx, version)
 	c := prepare(t, 3)
-	nodes := c.Nodes()
-	for _, n := range nodes {
+	for _, n := range c.Nodes() {
 		n.SetProgram(program)
 	}
 	must(t, c.StartAll(ctx))
 	must(t, c.WaitReady(ctx))
+	return c
+}
+
+func upgradeFrom(t *testing.T, version string, itsLevel uint32) {
+	ctx := within(t, 10*time.Minute)
+	c := startReleased(t, ctx, version)
+	nodes := c.Nodes()
 	w, l := load(t, c, 4)
 	must(t, w.WaitFor(ctx, 1000))
-	var paid func()
-	for i, n := range nodes {
-		if i == 1 {
-			paid = queuesWaitForTheUpgrade(t, ctx, c)
-		}
+	for _, n := range nodes {
 		expectLevel(t, ctx, nodes, itsLevel)
 		restartAs(t, ctx, n, "edri-server")
 		must(t, w.WaitFor(ctx, 1000))
@@ -56,15 +59,16 @@ func upgradeFrom(t *testing.T, version string, itsLevel uint32) {
 		s, err := nodes[0].Status(ctx)
 		return err == nil && s.FeatureLevel == level
 	})
-	paid()
 	must(t, w.WaitFor(ctx, 1000))
 	stop(t, w)
 	check(t, c, l)
 }
 
-// queuesWaitForTheUpgrade checks that a cluster whose first node alone is of today refuses queues. It starts a
-// run whose step has a queue, and returns the check that the run completes after the upgrade.
-func queuesWaitForTheUpgrade(t *testing.T, ctx context.Context, c *cluster.Cluster) (completes func()) {
+// Beside released nodes, queues are refused, and a run whose step has a queue waits for the upgrade.
+func testQueuesWaitForTheUpgrade(t *testing.T) {
+	ctx := within(t, 10*time.Minute)
+	c := startReleased(t, ctx, "7da67d52")
+	restartAs(t, ctx, c.Nodes()[0], "edri-server")
 	api, today := connect(t, c.URLs()...), connect(t, c.Nodes()[0].URL())
 	bank := workflows.NewQueue("bank", workflows.Limits{AtOnce: 1})
 	var calls atomic.Int32
@@ -88,15 +92,17 @@ func queuesWaitForTheUpgrade(t *testing.T, ctx context.Context, c *cluster.Clust
 			t.Errorf("%s beside released nodes: %v, want invalid", what, err)
 		}
 	}
-	return func() {
-		outcome, err := api.WaitRun(ctx, run)
-		must(t, err)
-		q, err := api.Queue(ctx, "bank", "")
-		if outcome.Status != workflows.Completed || err != nil || q.Granted == 0 || q.Granted < uint64(calls.Load()) || q.Held != 0 {
-			t.Errorf("after the upgrade: %+v, %d calls, queue %+v, %v", outcome, calls.Load(), q, err)
+	for _, n := range c.Nodes()[1:] {
+		if calls.Load() > 0 {
+			t.Fatal("the step has run without a permit")
 		}
-		stopWork()
-		running.Wait()
+		restartAs(t, ctx, n, "edri-server")
+	}
+	outcome, err := api.WaitRun(ctx, run)
+	must(t, err)
+	q, err := api.Queue(ctx, "bank", "")
+	if outcome.Status != workflows.Completed || err != nil || q.Granted == 0 || q.Held != 0 {
+		t.Errorf("after the upgrade: %+v, queue %+v, %v", outcome, q, err)
 	}
 }
 

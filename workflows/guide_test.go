@@ -141,7 +141,7 @@ func TestGuideHasCodeThatIsCompiled(t *testing.T) {
 	guide := read(t, "../docs/workflows.md")
 	var code string
 	for _, file := range []string{
-		"guide_test.go", "guide_run_test.go", "example_test.go", "../client/workflows_guide_test.go",
+		"guide_test.go", "guide_run_test.go", "example_test.go", "send_test.go", "../client/workflows_guide_test.go",
 		"../examples/hello/main.go", "../examples/hello/main_test.go",
 	} {
 		code += read(t, file)
