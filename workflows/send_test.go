@@ -132,9 +132,10 @@ func TestTheCodeDoesNotOvertakeTheEffectsOfAStep(t *testing.T) {
 				inBubble(t, old, flow, func(w *world) {
 					w.flows = append(w.flows, listens)
 					w.crash()
+					next := fate
 					w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
 						if len(a.Effects.Runs) > 0 {
-							return fate
+							f, next = next, f // only once
 						}
 						return f
 					})
