@@ -65,7 +65,7 @@ class Outbox:
     def take(self, timeout: float) -> bytes:
         """Returns all waiting lines, or none after the timeout."""
         try:
-            lines = [self._lines.get(timeout=timeout)]
+            lines = [self._lines.get(timeout > 0, timeout)]  # Python 3.9 may wait for ever with a timeout of 0
         except Empty:
             return b""
         lines += [self._lines.get() for _ in range(self._lines.qsize())]
