@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/google/uuid"
+	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/store"
@@ -145,6 +147,9 @@ func (n *Node) close(ctx context.Context) error {
 	return errors.Join(err, n.release())
 }
 
+// shutdownPatience is how long a stopping node waits for answers before it closes its connections.
+const shutdownPatience = 500 * time.Millisecond
+
 // halt ends everything that runs. Entries that were applied and not flushed are
 // applied again from the log at the next start.
 func (n *Node) halt() {
@@ -152,9 +157,7 @@ func (n *Node) halt() {
 	<-n.started
 	n.files.news.End()
 	if r := n.raft.Load(); r != nil {
-		if err := r.Shutdown().Error(); err != nil {
-			n.logger.Warn("raft did not shut down", "error", err)
-		}
+		n.shutDown(r)
 	}
 	close(n.raftStopped)
 	if n.writes.proposer != nil {
@@ -162,6 +165,21 @@ func (n *Node) halt() {
 	}
 	n.writes.waiters.close()
 	n.tasks.Wait()
+}
+
+// shutDown ends Raft, which waits for its calls. A peer that stops too answers none, and waits for this node in turn.
+func (n *Node) shutDown(r *raft.Raft) {
+	done := make(chan error, 1)
+	go func() { done <- r.Shutdown().Error() }()
+	var err error
+	select {
+	case err = <-done:
+	case <-time.After(shutdownPatience):
+		err = errors.Join(n.peers.Close(), <-done)
+	}
+	if err != nil {
+		n.logger.Warn("raft did not shut down", "error", err)
+	}
 }
 
 // release undoes open, in reverse order.
