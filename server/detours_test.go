@@ -83,6 +83,9 @@ func TestNoWayLeadsRoundTheRights(t *testing.T) {
 func (g *gate) must(as, procedure, message string) (answer string) {
 	g.Helper()
 	code, answer := g.ask(as, procedure, message)
+	for code == "unavailable" && g.ctx.Err() == nil { // the leader's loops may lag behind a change
+		code, answer = g.ask(as, procedure, message)
+	}
 	if code != "" {
 		g.Fatalf("%s as %s: %s", procedure, as, answer)
 	}
