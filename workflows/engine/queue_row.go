@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/internal/wire"
@@ -222,6 +223,7 @@ func parseClaim(number, seq uint64, row []byte) (*claim, error) {
 }
 
 func appendNumbers(dst []byte, numbers []*uint64) []byte {
+	dst = slices.Grow(dst, 3*len(numbers))
 	for _, n := range numbers {
 		dst = binary.AppendUvarint(dst, *n)
 	}

@@ -49,16 +49,18 @@ func (w *work) chainClaim(r *run) (*claim, error) {
 // beginQueued lets a run proceed if its chain has a permit or needs none, and has it wait otherwise.
 func (w *work) beginQueued(r *run) error {
 	r.set(flagDelayed, true)
-	switch c, err := w.chainClaim(r); {
-	case err != nil:
-		return err
-	case c == nil:
-	case c.state == claimHolds:
-		return w.proceed(r)
-	case c.state == claimSuspended: // the run before it was paused, and is reset
-		return w.waitAgain(c)
-	default:
-		return nil
+	if r.first != r.number { // a new chain has no claim
+		switch c, err := w.chainClaim(r); {
+		case err != nil:
+			return err
+		case c == nil:
+		case c.state == claimHolds:
+			return w.proceed(r)
+		case c.state == claimSuspended: // the run before it was paused, and is reset
+			return w.waitAgain(c)
+		default:
+			return nil
+		}
 	}
 	d, _, err := w.definition(r.typ)
 	if err != nil {
