@@ -32,7 +32,7 @@ var consolePages = []string{
 	"streams", "streams?prefix=order/", "subscriptions", "subscription?name=behind", "subscription?name=rejects", "subscription?name=picky",
 	"runs", "runs?status=failed", "runs?type=bench-order", "runs?filter=failing+%3D+true", "runs?filter=paused+%3D+true", "failures", "workflows",
 	"run?id=few-0", "history?id=few-0", "keys", "keys?bucket=stock", "key?bucket=stock&key=k0",
-	"schedules", "schedule?name=nightly", "types", "links", "tunnels", "access",
+	"schedules", "schedule?name=nightly", "queues", "types", "links", "tunnels", "access",
 }
 
 // console measures the web console on a large and on a small cluster.
