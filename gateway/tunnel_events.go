@@ -145,6 +145,10 @@ func (x *exchange) postFrame(of *route) error {
 	if err == nil {
 		err = x.client.WriteTunnel(x.context(), key, m, end)
 	}
+	// A handler that returns at the end of its input may end the tunnel before it confirms that frame.
+	if end && event.CodeOf(err) == event.CodeAlreadyAnswered {
+		err = nil
+	}
 	if err == nil {
 		x.w.WriteHeader(http.StatusNoContent)
 	}

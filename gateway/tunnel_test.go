@@ -312,6 +312,7 @@ func tunnelEvents(t *testing.T, s *talk, path string) {
 	for _, line := range []string{"id: 2", "data: a", "data: id: 9", "event: bytes", "id: 3", "data: /w==", "event: end"} {
 		await(line)
 	}
+	post("3;end", "", "").want(t, 204)
 	s.do(t, "GET", path, "", append(as("ann"), "Accept", "text/event-stream", "Last-Event-ID", "end")...).want(t, 204)
 }
 
