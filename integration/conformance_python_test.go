@@ -16,8 +16,8 @@ func pythonProgram(t *testing.T) (env []string, file string) {
 	return []string{"PYTHONPATH=" + sdk, "PYTHONDONTWRITEBYTECODE="}, filepath.Join(sdk, "tests", "conformance.py")
 }
 
-// runtimes returns the installed versions of a program: the one on the PATH, those that a variable
-// lists as PATH does, and those that match patterns in the home folder.
+// runtimes returns the installed versions of a program. It looks on the PATH, in the list
+// that the variable holds in PATH's format, and at the patterns in the home folder.
 func runtimes(t *testing.T, program, variable string, patterns ...string) []string {
 	t.Helper()
 	found := append([]string{program}, filepath.SplitList(os.Getenv(variable))...)

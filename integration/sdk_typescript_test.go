@@ -262,7 +262,7 @@ func (sdk typeScriptSDK) bearsDebugger(t *testing.T) {
 	shows("debug>")
 	w.do("workflow", "start", "debugged", "--id", "debugged")
 	shows("break")
-	time.Sleep(12 * time.Second)
+	time.Sleep(12 * time.Second) // the debugger's long pause is the fault under test
 	_, err = io.WriteString(keys, "cont\n")
 	must(t, err)
 	w.do("workflow", "wait", "debugged")

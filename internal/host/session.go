@@ -177,7 +177,7 @@ func (c *conn) consumed(a *workflows.Advance) {
 	}
 }
 
-// credit adds credits of the runner, takes those of assigned runs, and passes on what the leader may have.
+// credit adds the runner's new credits, subtracts the used credits, and passes the leader its share.
 func (s *session) credit(added, used int) {
 	s.mu.Lock()
 	s.owed, s.granted = s.owed+added, s.granted-used

@@ -15,9 +15,9 @@ import (
 // run, which was of version 1 when updates were not counted, and of version 2 when signals
 // that were not received were not. awaitingVersion is that of a run whose code waits for
 // signals, from feature level 2 on, and markedVersion that of a run with marks, from there on
-// too. rootedVersion is that of a child's details, and
-// scheduledVersion that of a run that a schedule started, from feature level 2 on. rankedVersion is that of
-// the details of a run with a priority.
+// too. A run's details have rootedVersion if the run is a child,
+// scheduledVersion if a schedule started it (from feature level 2 on), and rankedVersion
+// if it has a priority.
 const (
 	rowVersion       = 1
 	runVersion       = 3
