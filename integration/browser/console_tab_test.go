@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -41,7 +42,7 @@ type consoleTab struct {
 	mu       sync.Mutex
 	faults   []string
 	requests int
-	allowed  string // one more origin that the tab may call
+	allowed  []string // further origins that the tab may call
 }
 
 // openConsole opens a tab for the console of a server. It is in the browser of another tab, if one is given.
@@ -82,8 +83,9 @@ func (tab *consoleTab) note(ev any) {
 		}
 	case *network.EventRequestWillBeSent:
 		tab.requests++
-		to, origin := strings.TrimPrefix(ev.Request.URL, "blob:"), strings.TrimSuffix(tab.base, "console/")
-		if !strings.HasPrefix(to, origin) && (tab.allowed == "" || !strings.HasPrefix(to, tab.allowed+"/")) {
+		to := strings.TrimPrefix(ev.Request.URL, "blob:")
+		within := func(origin string) bool { return strings.HasPrefix(to, origin+"/") }
+		if !within(strings.TrimSuffix(tab.base, "/console/")) && !slices.ContainsFunc(tab.allowed, within) {
 			tab.faults = append(tab.faults, "request to "+to)
 		}
 	}
@@ -288,5 +290,5 @@ func (tab *consoleTab) countRequests() int {
 func (tab *consoleTab) allow(origin string) {
 	tab.mu.Lock()
 	defer tab.mu.Unlock()
-	tab.allowed = origin
+	tab.allowed = append(tab.allowed, origin)
 }

@@ -151,8 +151,9 @@ func TestConsole(t *testing.T) {
 	})
 }
 
-// serve points the tab at the console of another server.
+// serve points the tab at the console of another server. The open page calls its own server until the tab leaves it.
 func (tab *consoleTab) serve(server string) {
+	tab.allow(strings.TrimSuffix(tab.base, "/console/"))
 	tab.mu.Lock()
 	defer tab.mu.Unlock()
 	tab.base = server + "/console/"
