@@ -162,6 +162,8 @@ var all = []struct {
 	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs; the replay of 10,000 steps"},
 	{"languages", (*bench).languages, "runs, appends and deliveries in TypeScript and Python divided by Go's; a host's replays and memory"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
+	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
+	{"scattered", (*bench).scattered, "time for -full puts of random keys, divided by the time for a tenth"},
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
 	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},

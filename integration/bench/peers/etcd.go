@@ -26,7 +26,7 @@ func etcdAppend(ctx context.Context, servers []string, clients int, duration tim
 		}
 		defer connections[i].Close()
 	}
-	run, data := rand.Text()[:10], string(eventData())
+	run, data := rand.Text()[:10], string(eventData(eventBytes))
 	return bench.Loop(ctx, clients, warmup, duration, func(ctx context.Context, client, n int) error {
 		_, err := connections[client%len(connections)].Put(ctx, fmt.Sprintf("bench/%s/%d/%d", run, client, n), data)
 		return err

@@ -22,13 +22,16 @@ const (
 	setupTime = 30 * time.Second
 	// maxConnections are shared by the clients.
 	maxConnections = 8
+	// eventBytes and largeBytes are the sizes of the events' data.
+	eventBytes, largeBytes = 256, 16 << 10
 )
 
 // load does one kind of work on a server.
 type load func(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error)
 
 var loads = map[string]load{
-	"nats append":  natsAppend,
+	"nats append":  natsAppend(eventBytes),
+	"nats large":   natsAppend(largeBytes),
 	"nats deliver": natsDeliver,
 	"nats copy":    natsCopy,
 	"nats catchup": natsCatchUp,
@@ -49,7 +52,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|deliver|copy|catchup HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {
@@ -67,8 +70,8 @@ func run(ctx context.Context, args []string) error {
 }
 
 // eventData is the data of each event.
-func eventData() []byte {
-	data := make([]byte, 256)
+func eventData(size int) []byte {
+	data := make([]byte, size)
 	for i := range data {
 		data[i] = "abcdefghijklmnopqrstuvwxyz0123456789"[(i*i+i/7)%36]
 	}

@@ -109,13 +109,16 @@ func (s *natsStream) publish(data []byte) func(ctx context.Context, client, n in
 	}
 }
 
-func natsAppend(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error) {
-	s, err := openNATS(ctx, servers, "append", min(clients, maxConnections))
-	if err != nil {
-		return bench.Figure{}, err
+// natsAppend appends events with data of a size.
+func natsAppend(size int) load {
+	return func(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error) {
+		s, err := openNATS(ctx, servers, "append", min(clients, maxConnections))
+		if err != nil {
+			return bench.Figure{}, err
+		}
+		defer s.close()
+		return bench.Loop(ctx, clients, warmup, duration, s.publish(eventData(size)))
 	}
-	defer s.close()
-	return bench.Loop(ctx, clients, warmup, duration, s.publish(eventData()))
 }
 
 // natsDeliver drains a backlog, with so many events under way. An event counts when the
@@ -143,7 +146,7 @@ func natsDeliver(ctx context.Context, servers []string, clients int, duration ti
 }
 
 func (s *natsStream) fill(ctx context.Context, events int) error {
-	publish := s.publish(eventData())
+	publish := s.publish(eventData(eventBytes))
 	var next atomic.Int64
 	errs := make(chan error, fillers)
 	var running sync.WaitGroup
