@@ -20,7 +20,6 @@ import (
 // first use, and data-only syncs.
 type files struct {
 	seam     fault.Seam
-	spare    *spare // nil: none is prepared
 	unsynced *unsynced
 
 	mu        sync.Mutex
@@ -49,17 +48,11 @@ func (fs *files) ListDir(dir string) ([]string, error) {
 // with size zero bytes in it.
 func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	path := filepath.Join(dir, name)
-	took, err := fs.spare.take(path, int64(size))
-	if err != nil {
+	if err := createSegment(fs.seam, path, int64(size)); err != nil {
 		return nil, err
 	}
-	if !took {
-		if err := growZeroFile(fs.seam, path, 0, int64(size)); err != nil {
-			return nil, err
-		}
-		if err := store.SyncDir(fs.seam, dir); err != nil {
-			return nil, err
-		}
+	if err := store.SyncDir(fs.seam, dir); err != nil {
+		return nil, err
 	}
 	return fs.OpenWriter(dir, name)
 }
@@ -85,7 +78,7 @@ func (fs *files) OpenWriter(dir, name string) (types.WritableFile, error) {
 		_ = f.Close()
 		return nil, err
 	}
-	tail := &segmentFile{File: f, seam: fs.seam, spare: fs.spare, unsynced: fs.unsynced, size: info.Size()}
+	tail := &segmentFile{File: f, seam: fs.seam, unsynced: fs.unsynced, size: info.Size()}
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	if fs.tail == nil {
@@ -114,24 +107,25 @@ func (fs *files) tailEnd() int64 {
 type segmentFile struct {
 	*os.File
 	seam     fault.Seam
-	spare    *spare
 	unsynced *unsynced
 	size     int64        // of the segment, without what its last batch has beyond it
 	end      atomic.Int64 // end of the last batch
+	runway   runway
 }
 
 // WriteAt writes one batch.
 func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	err = f.seam.Do(fault.OpWrite, f.Name(), func() (err error) {
-		n, err = f.File.WriteAt(b, offset)
-		return err
+		if n, err = f.File.WriteAt(b, offset); err != nil {
+			return err
+		}
+		from, to := f.runway.extend(offset, offset+int64(n), f.size)
+		return zero(f.File, from, to)
 	})
 	if err != nil {
 		return n, err
 	}
-	end := offset + int64(n)
-	f.end.Store(end)
-	f.spare.follow(end)
+	f.end.Store(offset + int64(n))
 	return n, nil
 }
 
@@ -158,25 +152,28 @@ func (f *segmentFile) sync() error {
 // zeroChunk is what one system call writes.
 var zeroChunk [256 << 10]byte
 
-// growZeroFile extends a file of zeros from one size to another, synced. From 0 it creates the
-// file, or empties it.
-func growZeroFile(seam fault.Seam, path string, from, to int64) error {
-	flag := os.O_WRONLY | os.O_APPEND
-	if from == 0 {
-		flag |= os.O_CREATE | os.O_TRUNC
+// zero writes zeros between two offsets.
+func zero(f *os.File, from, to int64) error {
+	for from < to {
+		n, err := f.WriteAt(zeroChunk[:min(to-from, int64(len(zeroChunk)))], from)
+		if err != nil {
+			return err
+		}
+		from += int64(n)
 	}
+	return nil
+}
+
+// createSegment creates a file that reads as size zeros, synced.
+func createSegment(seam fault.Seam, path string, size int64) error {
 	err := seam.Do(fault.OpCreate, path, func() (err error) {
-		f, err := os.OpenFile(path, flag, 0o600)
+		f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, f.Close()) }()
-		for left := to - from; left > 0; {
-			n, err := f.Write(zeroChunk[:min(left, int64(len(zeroChunk)))])
-			if err != nil {
-				return err
-			}
-			left -= int64(n)
+		if err := allocate(f, size); err != nil {
+			return err
 		}
 		return f.Sync()
 	})
@@ -198,14 +195,7 @@ func writeZeros(seam fault.Seam, path string, offset int64) error {
 		if err != nil {
 			return err
 		}
-		for offset < stat.Size() {
-			n, err := f.WriteAt(zeroChunk[:min(stat.Size()-offset, int64(len(zeroChunk)))], offset)
-			if err != nil {
-				return err
-			}
-			offset += int64(n)
-		}
-		return nil
+		return zero(f, offset, stat.Size())
 	})
 	if err != nil {
 		return fmt.Errorf("write zeros to %s: %w", path, err)

@@ -16,3 +16,16 @@ func syncData(f *os.File) error {
 		}
 	}
 }
+
+// allocate gives an empty file a size, and reserves its space where the file system can.
+func allocate(f *os.File, size int64) error {
+	for {
+		switch err := unix.Fallocate(int(f.Fd()), 0, 0, size); err {
+		case unix.EINTR:
+		case unix.EOPNOTSUPP, unix.ENOSYS:
+			return f.Truncate(size)
+		default:
+			return err
+		}
+	}
+}
