@@ -1,0 +1,54 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/workflows"
+)
+
+func (a *app) workflowHistoryCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "history RUN",
+		Short: "Print the events of a run's history",
+		Long: `Print the events of a run's history. workflows.ReadHistory can read the output of
+--output jsonl, to replay the run with new code. See also 'edri workflow check'.`,
+		Example: `  edri workflow history order-7
+  edri workflow history order-7 -o jsonl > order-7.jsonl`,
+		Args: cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			return a.withRun(ctx, args[0], func(ctx context.Context, c *client.Client, run client.RunID) error {
+				return a.writeHistory(ctx, c, run, a.stdout, a.output)
+			})
+		}),
+	}
+}
+
+func (a *app) writeHistory(ctx context.Context, c *client.Client, run client.RunID, to io.Writer, form string) error {
+	r, err := c.Run(ctx, run, client.Linearizable)
+	if err != nil {
+		return err
+	}
+	out := newListWriter(to, form)
+	for e, err := range c.History(ctx, r.ID, r.History) {
+		if err != nil {
+			return err
+		}
+		err := out.item(
+			func(b []byte) ([]byte, error) {
+				kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+				return fmt.Appendf(b, "%d  %s  %-18s  %s", e.Revision, formatTime(e.Time), printable(kind), preview(e.Data)), nil
+			},
+			func(b []byte) ([]byte, error) { return e.AppendJSON(b), nil },
+		)
+		if err != nil {
+			return err
+		}
+	}
+	return out.close()
+}
