@@ -10,10 +10,11 @@
 //	managers                 handle events and answer requests
 //	workflows                write workflows as Go functions, and run them
 //	schema                   name event types once, with the Go types of their data
+//	traces                   record spans with OpenTelemetry
 //	workflows/workflowstest  test workflows in memory, where a month passes at once
 //	server/servertest        test a program with a real node
 //
-// The last two need more modules, which 'go mod tidy' adds once a test imports them.
+// The last three need more modules, which 'go mod tidy' adds once your code imports them.
 //
 // The example connects to the node of 'edri-server dev' and appends an event.
 package edri

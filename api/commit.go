@@ -34,6 +34,7 @@ const lookPatience = 5 * time.Second
 // execute submits one commit and waits for its result, encoded. An error of the
 // commit itself is returned as such.
 func (s *service) execute(ctx context.Context, commit []byte) ([]byte, error) {
+	commit = s.carryTrace(ctx, commit)
 	result, err := s.submit(ctx, commit)
 	if event.CodeOf(err) == event.CodeNotFound && callerOf(ctx).grants() != nil {
 		// The right to a run is that to its workflow, as this node knows it: it may be behind.

@@ -102,7 +102,7 @@ func (s *service) bounded(next http.Handler) http.Handler {
 			return
 		}
 		if r.ContentLength <= limit {
-			r = r.WithContext(withResponse(r.Context(), w))
+			r = r.WithContext(withResponse(withTrace(r.Context(), r.Header), w))
 			if r.ContentLength < 0 && r.ProtoMajor == 1 { // in HTTP/2 it may be a stream of many messages
 				r.Body = chunkedBody{http.MaxBytesReader(w, r.Body, limit)}
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -124,7 +125,12 @@ func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
 	if c.checking {
 		return Result{Results: make([]OpResult, len(ops))}, nil
 	}
-	result, err := c.pool.do(ctx, newCall(encoded, len(ops)))
+	var result Result
+	if spans.On() {
+		result, err = c.commitInSpan(ctx, encoded, len(ops))
+	} else {
+		result, err = c.pool.do(ctx, newCall(encoded, len(ops)))
+	}
 	if err == nil && len(result.Results) != len(ops) {
 		return Result{}, event.Errorf(event.CodeInternal,
 			"server answered %d of %d operations", len(result.Results), len(ops))

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -41,10 +42,11 @@ func (m *member) work(d *delivery) {
 	for d != nil {
 		s := m.handle(d)
 		effects, err := encodeEffects(d, s)
-		if ops, ok := hosted.Ops(s); ok {
+		ops, isHosted := hosted.Ops(s)
+		if isHosted {
 			s, effects = managers.Settlement{Verb: managers.Ack}, ops
 		}
-		d = m.settle(d, s, effects, err)
+		d = m.settle(d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
 	}
 }
 
@@ -57,6 +59,9 @@ func (m *member) handle(d *delivery) managers.Settlement {
 	defer cancel()
 	if kind, ok := d.Extensions[event.AttrKind]; ok && kind.String() == event.KindTunnel {
 		ctx = frames.WithAttacher(ctx, m.attacher(d))
+	}
+	if spans.On() && !spans.IsHosted(ctx) {
+		return m.handleInSpan(ctx, d)
 	}
 	return m.consumer.Handle(ctx, d.Delivery)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -22,6 +23,10 @@ const (
 // time has passed. The stream's revision is not checked. duplicate is true if the event was already
 // waiting. An event without an ID gets a new one, so a second call adds a second event.
 func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, at time.Time) (duplicate bool, err error) {
+	if spans.On() {
+		end := startSending(ctx, "send", spans.Producer, &e)
+		defer func() { end(err) }()
+	}
 	request, err := laterMessage(stream, e, at)
 	if err != nil {
 		return false, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -67,7 +68,8 @@ type delivery struct {
 	ctx               context.Context
 	cancel            context.CancelCauseFunc
 	token             []byte
-	space             [32]byte // of token
+	space             [32]byte   // of token
+	span              spans.Span // of its handle; nil: none
 
 	lease   time.Duration
 	renewed time.Time // when the lease began last

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 )
 
 // Producer writes under a name, and the cluster remembers its progress until DeleteProducer. It is
@@ -94,6 +95,9 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 	encoded, err := joinOps(ops)
 	if err != nil {
 		return nil, err
+	}
+	if spans.On() && !p.checking {
+		encoded = p.lane.client.carry(ctx, encoded, spans.Current(ctx), "")
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

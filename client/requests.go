@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -99,12 +100,15 @@ func (c *Client) Gather(ctx context.Context, stream string, e event.Event, n int
 
 // Send sends a request and at once returns its id, by which anyone may Attach to it. The
 // request waits for a subscription that receives it until its timeout is over.
-func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallOptions) (event.Position, error) {
+func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallOptions) (id event.Position, err error) {
+	if spans.On() {
+		end := startSending(ctx, "send", spans.Producer, &e)
+		defer func() { end(err) }()
+	}
 	request, _, err := sendRequest(stream, e, o, 1, false)
 	if err != nil {
 		return 0, err
 	}
-	var id event.Position
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := requestsSend.call(ctx, n, request)
 		if err == nil {
@@ -146,6 +150,10 @@ func (c *Client) attach(ctx context.Context, request event.Position, wait time.D
 }
 
 func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallOptions, n int) (outcome Outcome, err error) {
+	if spans.On() {
+		end := startSending(ctx, "request", spans.Client, &e)
+		defer func() { end(outcome.failure(err)) }()
+	}
 	request, timeout, err := sendRequest(stream, e, o, n, true)
 	if err != nil {
 		return outcome, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -69,6 +70,9 @@ const heedTime = 5 * time.Second
 type servers struct {
 	cfg     Config
 	callers callers
+	// level is the feature level that a server has said last, and levelAsked when tracesRuns has asked for it.
+	level      atomic.Uint32
+	levelAsked atomic.Pointer[time.Time]
 
 	mu    sync.Mutex
 	epoch []byte // of the cluster; nil: no server has said it
@@ -109,6 +113,7 @@ func (s *servers) heed(n *server, status *edriv1.StatusResponse) *event.Error {
 		return err
 	}
 	s.learn(status.Members)
+	s.level.Store(status.FeatureLevel)
 	return nil
 }
 

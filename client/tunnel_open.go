@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/schema"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -109,6 +110,7 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 	}
 	if e != nil {
 		e.Source, e.Subject = cmp.Or(e.Source, c.cfg.Source), cmp.Or(e.Subject, o.Subject)
+		spans.Current(ctx).Fill(e)
 		if request.Event, err = openingEvent(*e); err != nil {
 			return a, err
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 )
 
 // How long an answer may take before the outcome is reported as unknown. It
@@ -25,6 +26,9 @@ func (w *writes) Submit(commits [][]byte, done Done) { w.SubmitAs(Caller{}, comm
 // commit is executed, a commit without a session is checked again here, and comes after the others.
 // One with a session is unavailable: its sender may repeat it under its sequence.
 func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
+	if spans.On() {
+		done = inSpans(w.lifetime, commits, done)
+	}
 	sub := w.waiters.enter(&submission{
 		deadline: time.Now().Add(answerPatience), done: done, caller: caller, commits: commits,
 	}, len(commits))

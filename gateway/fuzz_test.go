@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema/check"
 )
@@ -129,9 +130,10 @@ func FuzzHeaders(f *testing.F) {
 			t.Errorf("got quality %v", q)
 		}
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
-		r.Header = http.Header{traceParent: {first}, traceState: {second}, "Cookie": {second}, "Edri-User": {first}}
+		r.Header = http.Header{"Traceparent": {first}, "Tracestate": {second}, "Cookie": {second}, "Edri-User": {first}}
 		q := newQuestion(r)
-		e := event.Event{ID: "1", Source: "/a", Type: "a", Data: encoded(q), Extensions: traceOf(r.Header)}
+		e := event.Event{ID: "1", Source: "/a", Type: "a", Data: encoded(q)}
+		spans.OfHeader(r.Header).Set(&e)
 		if _, err := event.AppendValid(nil, &e); err != nil || len(q.Headers) > 0 {
 			t.Errorf("the guard gets %s: %v", e.Data, err)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 )
 
 const (
@@ -91,7 +92,7 @@ func newQuestion(r *http.Request) question {
 	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: map[string]string{}}
 	for name, values := range r.Header {
 		// A trace differs with each request, so no answer could be cached. The event's attributes carry it.
-		if name != "Cookie" && name != traceParent && name != traceState && !isOwnHeader(name) {
+		if name != "Cookie" && name != spans.ParentHeader && name != spans.StateHeader && !isOwnHeader(name) {
 			q.Headers[strings.ToLower(name)] = strings.Join(values, ", ")
 		}
 	}

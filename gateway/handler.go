@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/linger"
 	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/spans"
 )
 
 // Limits of a request.
@@ -200,6 +201,9 @@ func never(*http.Request) bool { return false }
 // whether an answer must not be compressed here: it is an event stream, or is compressed already.
 func (s *served) handle(pattern string, open bool, allow *eventType, direct func(*http.Request) bool, f func(*exchange) error) {
 	answer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if spans.On() {
+			nameSpan(r, pattern)
+		}
 		x := s.newExchange(w, r)
 		defer x.end()
 		passed, err := x.pass(open, allow)
@@ -239,6 +243,11 @@ func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 		// This comes before any refusal, because net/http reads the rest of a body before it answers.
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTime)) // not every writer has deadlines
 		r.Body = http.MaxBytesReader(w, r.Body, limit)
+	}
+	if spans.On() {
+		t, within := s.startSpan(w, r)
+		defer t.end()
+		w, r = t, within
 	}
 	if m := h.mistakes.Load(); m != nil {
 		m.show(w)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/schema/check"
 )
 
@@ -100,10 +101,11 @@ func (x *exchange) send(rt *route, t *eventType, wrong invalid, by func(*route, 
 
 // event returns an event that belongs to the client's trace.
 func (x *exchange) event(id string, t *eventType, data json.RawMessage) event.Event {
-	return event.Event{
-		ID: id, Source: "/" + url.PathEscape(x.site.name), Type: t.name,
-		DataContentType: contentJSON, Data: data, Extensions: traceOf(x.r.Header),
+	e := event.Event{ID: id, Source: "/" + url.PathEscape(x.site.name), Type: t.name, DataContentType: contentJSON, Data: data}
+	if !spans.On() { // else package client gives it the request's span
+		spans.OfHeader(x.r.Header).Set(&e)
 	}
+	return e
 }
 
 // call makes a request that is not recorded, and returns its response.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
+	"github.com/edri-io/edri/internal/spans"
 )
 
 const (
@@ -171,6 +172,10 @@ func (rt *route) parseMessage(text []byte) (m message, _ *route, _ error) {
 
 // answerMessage handles a message as a POST to the route of its type, unless it is wrong.
 func (x *exchange) answerMessage(ctx context.Context, m message, rt *route, wrong error) []byte {
+	var span spans.Span
+	if spans.On() {
+		ctx, span = startMessageSpan(ctx, m, rt)
+	}
 	r := x.r.Clone(ctx)
 	r.Method, r.Body = http.MethodPost, http.NoBody
 	if len(m.Data) > 0 && !bytes.Equal(m.Data, jsonNull) {
@@ -192,6 +197,9 @@ func (x *exchange) answerMessage(ctx context.Context, m message, rt *route, wron
 	}
 	if err != nil {
 		posted.fail(err)
+	}
+	if span != nil {
+		endWithStatus(span, w.status)
 	}
 	return encoded(w.socketAnswer(m.ID))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/log"
 )
 
@@ -251,6 +252,9 @@ func (m *Member) Take(spare []byte) (deliveries []byte, lost []Held, err error) 
 }
 
 func (m *Member) deliver(d *Delivery) {
+	if spans.On() {
+		m.dispatcher.traceDelivery(m.queue.Config.Name, d)
+	}
 	m.mu.Lock()
 	m.out = m.encode(m.out, d)
 	size := len(m.out)

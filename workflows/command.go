@@ -42,6 +42,9 @@ type Advance struct {
 	// Strict makes the advance fail with check_failed if signals, updates or a cancel have arrived
 	// that it does not consume. It needs feature level 2.
 	Strict bool
+	// TraceParent and TraceState are the trace of the runs that the advance starts, as in W3C Trace Context.
+	// They need feature level 4.
+	TraceParent, TraceState string
 	// Effects belong to one of the steps whose result is recorded. Their events have an id, a
 	// source and the run's correlation.
 	Effects managers.Effects

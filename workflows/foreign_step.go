@@ -26,6 +26,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	t := taskOf(ctx)
 	a := t.foreign
 	a.Name, a.EffectID, a.Input, a.Heartbeat = t.step.name, EffectID(ctx), input, t.before
+	a.TraceParent, a.TraceState = t.trace.Parent, t.trace.State
 	a.Why = func() string { return whyCanceled(context.Cause(ctx)) }
 	a.Beat = func(details json.RawMessage) {
 		if string(details) == "null" {

@@ -47,6 +47,7 @@ type live struct {
 	tasks   map[uint64]*task // steps that wait for a slot or run, by seq
 	waits   atomic.Int32     // of these, those that wait for a slot
 	steps   int              // as which the run counts, see load.go
+	trace   *runTrace        // nil: it has none, and the worker makes no spans
 
 	sent     *Advance
 	batch    []pending // its inputs
@@ -157,6 +158,7 @@ func (r *live) goOn() {
 		}
 		if a != nil {
 			r.sent = a
+			r.traceAdvance(a)
 			r.resend()
 			return
 		}
@@ -166,6 +168,9 @@ func (r *live) goOn() {
 		if r.foreign != nil {
 			r.foreign.ForgetUnclaimed()
 			r.evicted = r.evicted || r.m.underway == 0 && r.def.worker.Full()
+		}
+		if len(r.tasks) == 0 {
+			r.endPeriod(nil)
 		}
 		switch atRest := len(r.tasks) == 0; {
 		case r.m.underway == 0 && !r.draining && !r.evicted:
@@ -261,6 +266,7 @@ func (r *live) load() bool {
 // history returns the events to replay: those of the assignment, if they are all.
 func (r *live) history() iter.Seq2[event.Recorded, error] {
 	if n, ranges := len(r.events), len(r.run.History); n > 0 && (ranges == 0 || r.events[n-1].Revision >= r.run.History[ranges-1].To) {
+		r.learnTrace(&r.events[0].Event)
 		return func(yield func(event.Recorded, error) bool) {
 			for _, e := range r.events {
 				if !yield(e, nil) {
@@ -269,7 +275,13 @@ func (r *live) history() iter.Seq2[event.Recorded, error] {
 			}
 		}
 	}
-	return r.h.cluster.History(r.h.base, r.run.ID, r.run.History)
+	return func(yield func(event.Recorded, error) bool) {
+		for e, err := range r.h.cluster.History(r.h.base, r.run.ID, r.run.History) {
+			if r.learnTrace(&e.Event); !yield(e, err) {
+				return
+			}
+		}
+	}
 }
 
 // again posts nothing after a while, so that the run tries once more.
@@ -318,6 +330,7 @@ func (r *live) end() bool {
 	if r.retry != nil {
 		r.retry.Stop()
 	}
+	r.endPeriod(nil)
 	for _, t := range r.tasks {
 		t.cancel(errGone)
 	}

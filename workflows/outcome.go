@@ -81,6 +81,9 @@ func (r *live) advanced(a *Advanced) {
 		r.h.cfg.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", sent.Block.Reason, "details", string(sent.Block.Details))
 		r.draining = true // running steps may finish
 	}
+	if r.trace != nil && (sent.Block != nil || endOf(sent) != nil) {
+		r.endPeriod(sent)
+	}
 	if r.m == nil {
 		return // a block in the place of a refused advance
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -60,6 +61,7 @@ type task struct {
 	hasSlot bool
 
 	effects managers.Effects
+	trace   spans.Context // of the run, and of the attempt once its span has begun
 
 	mu      sync.Mutex
 	beat    *time.Timer     // nil: nothing is asked of it
@@ -123,7 +125,7 @@ func (r *live) begin(o *op, again *again) {
 }
 
 func (r *live) newTask(o *op) *task {
-	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, asked: o.asked, before: o.heartbeat}
+	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
 	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
 	return t
 }
@@ -153,12 +155,19 @@ func (t *task) run() {
 	ctx, release := t.limited()
 	defer release()
 	defer t.stopHeartbeats()
+	var span spans.Span
+	if spans.On() {
+		ctx, span = t.startSpan(ctx)
+	}
 	out, err := t.call(context.WithValue(ctx, taskKey{}, t))
 	if err == nil {
 		err = t.complete()
 	}
 	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(err, ctx.Err()) {
 		err = cause // that says more
+	}
+	if span != nil {
+		t.endSpan(span, err)
 	}
 	t.freeSlot() // before the result takes the news of it to the leader
 	t.report(out, err)
@@ -299,6 +308,7 @@ func (t *task) complete() error {
 			}
 			made.Extensions[event.AttrCorrelation] = event.String(t.r.run.Correlation)
 		}
+		t.trace.Fill(made)
 		if err := made.Validate(); err != nil {
 			return invalid("effect %d: %v", i, err)
 		}

@@ -531,7 +531,10 @@ type StartRun struct {
 	// Received first, also by the run that is there already.
 	Signal *RunSignal `protobuf:"bytes,12,opt,name=signal,proto3" json:"signal,omitempty"`
 	// In queues, for the run, its steps and its children: 1, the highest, to 5; default 3. From feature level 4 on.
-	Priority      uint32 `protobuf:"varint,13,opt,name=priority,proto3" json:"priority,omitempty"`
+	Priority uint32 `protobuf:"varint,13,opt,name=priority,proto3" json:"priority,omitempty"`
+	// The run's trace, as in W3C Trace Context; its first event has them as attributes. From feature level 4 on.
+	Traceparent   string `protobuf:"bytes,14,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
+	Tracestate    string `protobuf:"bytes,15,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -655,6 +658,20 @@ func (x *StartRun) GetPriority() uint32 {
 		return x.Priority
 	}
 	return 0
+}
+
+func (x *StartRun) GetTraceparent() string {
+	if x != nil {
+		return x.Traceparent
+	}
+	return ""
+}
+
+func (x *StartRun) GetTracestate() string {
+	if x != nil {
+		return x.Tracestate
+	}
+	return ""
 }
 
 type RunSignal struct {
@@ -1485,6 +1502,9 @@ type AdvanceRun struct {
 	// Refuses the advance by check_failed if signals, updates or a cancel have come that it does
 	// not consume. From feature level 2 on.
 	Strict bool `protobuf:"varint,14,opt,name=strict,proto3" json:"strict,omitempty"`
+	// The trace of the runs that the records start, as in StartRun. From feature level 4 on.
+	Traceparent string `protobuf:"bytes,16,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
+	Tracestate  string `protobuf:"bytes,17,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
 	// The version of the code, with rules. If the run has moved to another one, the advance is
 	// another worker's.
 	Version       uint32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
@@ -1618,6 +1638,20 @@ func (x *AdvanceRun) GetStrict() bool {
 		return x.Strict
 	}
 	return false
+}
+
+func (x *AdvanceRun) GetTraceparent() string {
+	if x != nil {
+		return x.Traceparent
+	}
+	return ""
+}
+
+func (x *AdvanceRun) GetTracestate() string {
+	if x != nil {
+		return x.Tracestate
+	}
+	return ""
 }
 
 func (x *AdvanceRun) GetVersion() uint32 {
@@ -2955,7 +2989,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04TIME\x10\x03\"B\n" +
 	"\x12SetWorkflowVersion\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"\xf0\x03\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\"\xb2\x04\n" +
 	"\bStartRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -2972,7 +3006,11 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	" \x01(\tR\x04memo\x12 \n" +
 	"\vcorrelation\x18\v \x01(\tR\vcorrelation\x12*\n" +
 	"\x06signal\x18\f \x01(\v2\x12.edri.v1.RunSignalR\x06signal\x12\x1a\n" +
-	"\bpriority\x18\r \x01(\rR\bpriority\"-\n" +
+	"\bpriority\x18\r \x01(\rR\bpriority\x12 \n" +
+	"\vtraceparent\x18\x0e \x01(\tR\vtraceparent\x12\x1e\n" +
+	"\n" +
+	"tracestate\x18\x0f \x01(\tR\n" +
+	"tracestate\"-\n" +
 	"\x05Reuse\x12\n" +
 	"\n" +
 	"\x06ALWAYS\x10\x00\x12\r\n" +
@@ -3038,7 +3076,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\athrough\x18\b \x01(\x04R\athrough\"3\n" +
 	"\tDeleteRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06number\"\xd4\x03\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"\x96\x04\n" +
 	"\n" +
 	"AdvanceRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -3058,7 +3096,11 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x10unreceived_bytes\x18\v \x01(\x04R\x0funreceivedBytes\x12'\n" +
 	"\x0fawaited_signals\x18\f \x03(\tR\x0eawaitedSignals\x12\x14\n" +
 	"\x05rules\x18\r \x01(\rR\x05rules\x12\x16\n" +
-	"\x06strict\x18\x0e \x01(\bR\x06strict\x12\x18\n" +
+	"\x06strict\x18\x0e \x01(\bR\x06strict\x12 \n" +
+	"\vtraceparent\x18\x10 \x01(\tR\vtraceparent\x12\x1e\n" +
+	"\n" +
+	"tracestate\x18\x11 \x01(\tR\n" +
+	"tracestate\x12\x18\n" +
 	"\aversion\x18\x1e \x01(\rR\aversion\"<\n" +
 	"\bRunBlock\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +

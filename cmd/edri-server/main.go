@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/redact"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/traces"
 )
 
 // exitUsage is the exit code for a command line that is not understood; the others
@@ -106,6 +107,7 @@ func (p *program) root() *cobra.Command {
 // serve opens the node, says so by opened, and runs it until ctx ends.
 func (p *program) serve(ctx context.Context, cfg server.Config, opened func(*server.Server) error) error {
 	logger := server.NewLogger(p.stderr, cfg.LogLevel, cfg.LogFormat)
+	defer traces.Start("edri-server", logger)()
 	s, err := server.New(cfg, server.Options{Logger: logger, Exit: p.exit, Restart: p.restart, Services: p.services(cfg, logger)})
 	if err != nil {
 		return err

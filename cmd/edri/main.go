@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"os/signal"
 	"syscall"
 
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/traces"
 )
 
 func main() {
@@ -19,7 +21,10 @@ func main() {
 		<-signals // asked twice: at once
 		exit(exitInterrupted)
 	}()
-	exit(run(ctx, os.Args[1:], os.LookupEnv, os.Stdin, os.Stdout, os.Stderr))
+	flush := traces.Start("edri", slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})))
+	code := run(ctx, os.Args[1:], os.LookupEnv, os.Stdin, os.Stdout, os.Stderr)
+	flush()
+	exit(code)
 }
 
 // exit ends the process, and the processes that its workers have started.

@@ -153,4 +153,6 @@ const (
 	Queues = 4
 	// RunsSend lets the code of a run start and signal other runs, and have an event appended later.
 	RunsSend = 4
+	// Traces adds the trace to starts and advances, and to the first event of a history.
+	Traces = 4
 )

@@ -68,6 +68,8 @@ type Attempt struct {
 	EffectID  string
 	Input     json.RawMessage
 	Heartbeat json.RawMessage // details of earlier attempts
+	// TraceParent and TraceState name the parent of the SDK's span.
+	TraceParent, TraceState string
 	// Forgotten belongs to the Run.
 	Forgotten bool
 	// Beat takes a heartbeat. It does not wait.

@@ -192,6 +192,9 @@ type stepMessage struct {
 	Input     json.RawMessage `json:"input,omitempty"`
 	Heartbeat json.RawMessage `json:"heartbeat,omitempty"`
 	Attach    bool            `json:"attach,omitempty"`
+
+	TraceParent string `json:"traceparent,omitempty"`
+	TraceState  string `json:"tracestate,omitempty"`
 }
 
 // Attempt implements foreign.Run.
@@ -235,7 +238,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 		k = r.keepLocked(a, fmt.Sprintf("%x/%d/%d/%d/%d/%s%d/%s", c.epoch[:4], r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, r.workflow.Type))
 	}
 	c.calls[id] = k
-	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach})
+	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.TraceParent, a.TraceState})
 	return id, k
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -58,7 +59,7 @@ func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run fu
 	for i, s := range c.hello.Subscriptions {
 		ctx := hosted.WithJoined(ctx, sync.OnceFunc(func() { joins <- struct{}{} }))
 		run(func() error {
-			if err := c.members.Run(ctx, i, cluster); err != nil {
+			if err := c.members.Run(spans.Hosted(ctx), i, cluster); err != nil {
 				return subscriptionError{s.Name, err}
 			}
 			return nil

@@ -34,7 +34,7 @@ func ParseProxies(list string) (Proxies, error) {
 // proxy. Entries before that one are ignored, because the client can write them.
 func (p Proxies) Caller(r *http.Request) netip.Addr {
 	caller := Address(r.RemoteAddr)
-	if !p.has(caller) {
+	if !p.Has(caller) {
 		return caller
 	}
 	for _, entry := range slices.Backward(strings.Split(strings.Join(r.Header[ForwardedFor], ","), ",")) {
@@ -46,13 +46,14 @@ func (p Proxies) Caller(r *http.Request) netip.Addr {
 		if !hop.IsValid() {
 			break
 		}
-		if caller = hop; !p.has(hop) {
+		if caller = hop; !p.Has(hop) {
 			break
 		}
 	}
 	return caller
 }
 
-func (p Proxies) has(a netip.Addr) bool {
+// Has reports whether an address is a trusted proxy.
+func (p Proxies) Has(a netip.Addr) bool {
 	return slices.ContainsFunc(p, func(network netip.Prefix) bool { return network.Contains(a) })
 }

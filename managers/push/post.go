@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/cehttp"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -110,7 +111,11 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, keys [][]
 	if len(keys) > 0 {
 		header["Webhook-Signature"] = []string{sign(keys, id[0], now, body)}
 	}
-	if trace, ok := d.Extensions[event.AttrTraceParent]; ok {
+	if own := spans.Current(ctx); !own.IsZero() {
+		if header[spans.ParentHeader] = []string{own.Parent}; own.State != "" {
+			header[spans.StateHeader] = []string{own.State}
+		}
+	} else if trace, ok := d.Extensions[event.AttrTraceParent]; ok {
 		header["Traceparent"] = []string{cehttp.EncodeHeader(trace.String())}
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target.Push, bytes.NewReader(body))

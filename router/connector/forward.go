@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/hosted"
 	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -86,6 +87,7 @@ func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.R
 		return nil, 0, err
 	}
 	r := &forward.Request{Stream: d.Stream, Event: d.Event, Link: f.to.link, Origin: string(origin.Extend(nil, passed, f.from.id, d.Position))}
+	spans.Current(ctx).Set(&r.Event)
 	if !d.IsRecorded() {
 		// Both times are the asking side's. It ends the delivery at the deadline.
 		return r, d.Deadline.Sub(d.Stamp), nil

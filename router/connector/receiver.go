@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -35,6 +36,9 @@ func (r *receiver) cursor(context.Context) (event.Position, error) {
 
 // submit commits a batch after the batches of earlier calls. done is called once, and must not block.
 func (r *receiver) submit(ctx context.Context, b *batch, done func(error)) {
+	if spans.On() {
+		done = r.inSpans(ctx, b, done)
+	}
 	leave, err := r.gate.enter(ctx, b.catchesUp())
 	if err != nil {
 		done(err)

@@ -54,6 +54,7 @@ func (w *work) advanceRun(o advanceOp) ([]byte, error) {
 	}
 	r.advance, r.nonce, r.dirty, r.came = o.advance, o.nonce, true, r.last
 	r.marks &= markKept
+	w.trace = o.trace
 	r.set(flagBusy, o.busy)
 	r.unreceived, r.unreceivedBytes, r.signals = o.unreceived, o.unreceivedBytes, o.signals
 	for i := range o.records {

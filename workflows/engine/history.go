@@ -21,14 +21,19 @@ const (
 
 // record appends an event to a run's history.
 func (w *work) record(r *run, kind string, at int64, data []byte) error {
+	return w.recordWith(r, kind, at, data, nil)
+}
+
+// recordWith is record for an event with more attributes, which are encoded.
+func (w *work) recordWith(r *run, kind string, at int64, data, attributes []byte) error {
 	r.dirty = true
 	r.events++
 	stream := workflows.HistoryStream(string(r.id))
-	position, revision, err := w.tx.Append(stream, event.ExpectAny, historyEvent(r, 0, kind, at, data))
+	position, revision, err := w.tx.Append(stream, event.ExpectAny, append(historyEvent(r, 0, kind, at, data), attributes...))
 	// Anyone may have appended an event of this source and id. A run must go on, and end,
 	// nevertheless.
 	for again := uint64(1); event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0; again++ {
-		position, revision, err = w.tx.Append(stream, event.ExpectAny, historyEvent(r, again, kind, at, data))
+		position, revision, err = w.tx.Append(stream, event.ExpectAny, append(historyEvent(r, again, kind, at, data), attributes...))
 	}
 	if err != nil {
 		return err

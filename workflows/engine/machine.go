@@ -90,6 +90,7 @@ type work struct {
 	queues []*permitQueue
 	// ended are chains of runs that have, by the numbers of their first.
 	ended []uint64
+	trace trace // of the advance in execution
 }
 
 // run returns a run, nil if there is none of the number.

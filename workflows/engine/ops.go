@@ -25,6 +25,7 @@ type startOp struct {
 	correlation             []byte
 	signal                  *signal
 	priority                uint32
+	trace                   trace
 }
 
 // signal is an edri.v1.RunSignal.
@@ -109,6 +110,10 @@ func decodeStart(b []byte) (startOp, error) {
 			}
 		case 13:
 			f.SetUint32(&o.priority)
+		case 14:
+			f.SetBytes(&o.trace.parent)
+		case 15:
+			f.SetBytes(&o.trace.state)
 		default:
 			f.Unknown()
 		}

@@ -21,6 +21,7 @@ type advanceOp struct {
 	rules                       uint32   // by which the code is called; 0: as before
 	version                     uint32   // of the code, with rules
 	strict                      bool     // see strict.go
+	trace                       trace
 }
 
 // block is an edri.v1.RunBlock.
@@ -97,6 +98,10 @@ func decodeAdvance(b []byte) (advanceOp, error) {
 			f.SetUint32(&o.rules)
 		case f.Number == 14:
 			f.SetBool(&o.strict)
+		case f.Number == 16:
+			f.SetBytes(&o.trace.parent)
+		case f.Number == 17:
+			f.SetBytes(&o.trace.state)
 		case f.Number == 30:
 			f.SetUint32(&o.version)
 		default:

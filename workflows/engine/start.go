@@ -218,7 +218,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	if d.scheduled != 0 {
 		data.Text("scheduled_for", time.Unix(0, d.scheduled).UTC().AppendFormat(nil, time.RFC3339Nano))
 	}
-	if err := w.record(r, workflows.KindStarted, w.now(), data.Done()); err != nil {
+	if err := w.recordWith(r, workflows.KindStarted, w.now(), data.Done(), w.traceOf(o, from)); err != nil {
 		return nil, err
 	}
 	if d.timeout != 0 || len(d.attributes) > 0 || d.memo != nil || d.parent != nil || d.scheduled != 0 || d.priority != 0 {

@@ -87,6 +87,9 @@ func levelOfDefinition(d definition) uint32 {
 }
 
 func levelOfStart(o startOp) uint32 {
+	if o.trace.given() {
+		return feature.Traces
+	}
 	if o.priority != 0 {
 		return feature.Queues
 	}
@@ -94,6 +97,9 @@ func levelOfStart(o startOp) uint32 {
 }
 
 func levelOfAdvance(o advanceOp) uint32 {
+	if o.trace.given() {
+		return feature.Traces
+	}
 	level := uint32(feature.First)
 	if len(o.signals) > 0 || o.rules != 0 || o.strict {
 		level = max(feature.AwaitedSignals, feature.ReplayRules)

@@ -14,7 +14,7 @@ import (
 func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
 	m := &edriv1.AdvanceRun{Id: a.Run, Number: a.Number, Advance: a.Advance, Nonce: a.Nonce, Busy: a.Busy,
 		CarryFrom: uint64(a.CarryFrom), Unreceived: uint64(a.Unreceived), UnreceivedBytes: uint64(a.UnreceivedBytes),
-		AwaitedSignals: a.Signals, Rules: a.Rules, Version: a.Version, Strict: a.Strict,
+		AwaitedSignals: a.Signals, Rules: a.Rules, Version: a.Version, Strict: a.Strict, Traceparent: a.TraceParent, Tracestate: a.TraceState,
 		Records: make([]*edriv1.RunRecord, len(a.Records))}
 	if a.Block != nil {
 		m.Block = &edriv1.RunBlock{Reason: a.Block.Reason, Details: string(a.Block.Details)}

@@ -6,6 +6,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -82,7 +83,7 @@ func EncodeAdvance(a *workflows.Advance) ([]byte, error) {
 	}
 	for _, op := range effects {
 		// An operation is encoded as Commit.ops; here it is Advancing.effects.
-		f := wire.Walk(op)
+		f := wire.Walk(spans.Carry(op, spans.Context{Parent: a.TraceParent, State: a.TraceState}, "", func() bool { return true }))
 		for f.Next() {
 			if b, ok := f.Bytes(7); ok {
 				body = wire.AppendMessage(body, 2, b)

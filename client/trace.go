@@ -1,0 +1,122 @@
+package client
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/managers"
+)
+
+// A start with a trace waits levelPatience for the cluster's feature level. A lower level is believed for lowLevelTime.
+const (
+	levelPatience = 5 * time.Second
+	lowLevelTime  = time.Second
+)
+
+// tracesRuns reports whether the cluster takes a start with a trace. An older node would refuse it.
+func (c *Client) tracesRuns(ctx context.Context) bool {
+	s := c.servers
+	if asked := s.levelAsked.Load(); s.level.Load() < feature.Traces && (asked == nil || time.Since(*asked) > lowLevelTime) {
+		brief, cancel := context.WithTimeout(ctx, levelPatience)
+		defer cancel()
+		if status, err := c.Status(brief); err == nil {
+			s.level.Store(status.FeatureLevel)
+		}
+		if ctx.Err() == nil {
+			s.levelAsked.Store(new(time.Now()))
+		}
+	}
+	return s.level.Load() >= feature.Traces
+}
+
+// carry gives a trace to the events and starts among encoded operations; see spans.Carry.
+func (c *Client) carry(ctx context.Context, encoded []byte, trace spans.Context, inherited string) []byte {
+	return spans.Carry(encoded, trace, inherited, func() bool { return c.tracesRuns(ctx) })
+}
+
+// commitInSpan executes a commit in a span, which is named after its first event or start.
+func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Result, error) {
+	current := spans.Current(ctx)
+	var first spans.Item
+	count := 0
+	for item := range spans.Items(encoded) {
+		if count++; count == 1 {
+			first = item
+		}
+	}
+	o := spans.Options{Name: "write", Kind: spans.Client}
+	switch typ, id := string(first.Type), string(first.ID); {
+	case count == 0 && current.IsZero():
+		return c.pool.do(ctx, newCall(encoded, n)) // a trace of one span tells nothing
+	case count == 0:
+	case first.Op == ops.StartRun:
+		o = spans.Options{Name: "start " + typ, Kind: spans.Producer, Attributes: []slog.Attr{slog.String(spans.Workflow, typ), slog.String(spans.Run, id)}}
+	case count == 1:
+		o = spans.Options{Name: "send " + typ, Kind: spans.Producer, Attributes: spans.Messaging("send", "send", typ, id)}
+	default:
+		o = spans.Options{Name: "send", Kind: spans.Producer, Attributes: spans.Messaging("send", "send", "", "", slog.Int("messaging.batch.message_count", count))}
+	}
+	if current.IsZero() {
+		o.Parent = first.Trace
+	}
+	_, span := spans.Start(ctx, o)
+	result, err := c.pool.do(ctx, newCall(c.carry(ctx, encoded, span.Context(), ""), n))
+	span.End(spans.Failure(err))
+	return result, err
+}
+
+// startSending begins the span of an event that is sent outside a commit, and gives the event its trace.
+func startSending(ctx context.Context, operation string, kind spans.Kind, e *event.Event) (end func(error)) {
+	o := spans.Options{Name: operation + " " + e.Type, Kind: kind, Attributes: spans.Messaging(operation, "send", e.Type, e.ID)}
+	if spans.Current(ctx).IsZero() {
+		o.Parent = spans.OfEvent(e)
+	}
+	_, span := spans.Start(ctx, o)
+	span.Context().Fill(e)
+	return func(err error) { span.End(spans.Failure(err)) }
+}
+
+// failure returns the error of a call, or else the error of a request that had no response.
+func (o *Outcome) failure(err error) error {
+	if err == nil && len(o.Responses) == 0 {
+		_, err = o.response()
+	}
+	return err
+}
+
+// handleInSpan calls the handler in a span, which becomes the trace of the delivery's effects.
+func (m *member) handleInSpan(ctx context.Context, d *delivery) managers.Settlement {
+	ctx, span := spans.Start(ctx, spans.Options{
+		Name: "process " + m.subscription, Kind: spans.Consumer, Parent: spans.OfEvent(&d.Event), Root: true,
+		Attributes: spans.Messaging("process", "process", d.Type, d.ID, spans.Delivery(m.subscription, d.Position, d.Attempt)...),
+	})
+	s := m.consumer.Handle(ctx, d.Delivery)
+	d.span = span
+	switch s.Verb {
+	case managers.Nak:
+		span.End("nak")
+	case managers.Park:
+		span.End("park")
+	default:
+		span.End("")
+	}
+	return s
+}
+
+// traceEffects gives the encoded effects of a delivery the handler's span as their trace. Without a span, starts
+// still get the event's trace, as events do.
+func (m *member) traceEffects(d *delivery, effects []byte, mayStart bool) []byte {
+	if len(effects) == 0 || d.span == nil && !mayStart {
+		return effects
+	}
+	cause := spans.OfEvent(&d.Event)
+	if d.span == nil {
+		return m.client.carry(d.ctx, effects, cause, "")
+	}
+	return m.client.carry(d.ctx, effects, d.span.Context(), cause.Parent)
+}

@@ -1,0 +1,15 @@
+// Package spans is the seam between edri's work and a tracing library. Package traces puts OpenTelemetry behind it.
+// Other packages import only this one, so a program without traces links no OpenTelemetry.
+//
+// # How a trace travels
+//
+// A [Context] goes with the work: in an event's attributes traceparent and tracestate, and in the fields of these
+// names in the start and the advances of a run. [Carry] writes it into an encoded commit, and [Items] reads it there.
+//
+// # Invariants
+//
+//  1. Without a [Recorder], a place that could make a span costs one call of [On].
+//  2. Apply never calls the Recorder, and neither does the replay of a run.
+//  3. A trace never fails the work. An invalid Context is ignored, and a commit without room for it stays as it is.
+//  4. A span has names, ids, numbers and error codes. It has no data, stream, key, URL or error message.
+package spans

@@ -1,0 +1,127 @@
+package workflows
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/spans"
+)
+
+// A run may wait for a month and move between workers, but a span is exported only when it ends. So a run has a
+// span for each period in which one worker works on it. The period begins with a new advance or attempt, which a
+// replay never makes. It ends when no step is under way.
+
+// runTrace is the trace of a run in a worker.
+type runTrace struct {
+	// origin is the trace of the history's first event.
+	origin spans.Context
+	// first is the worker's first span of a run that began a trace. Its later spans stay in that trace.
+	first spans.Context
+	span  spans.Span // nil: no period has begun
+}
+
+// traceNow returns the trace for new work of the run, and begins a period if none has begun.
+// Without a recorder it passes on the trace of the start.
+func (r *live) traceNow() spans.Context {
+	t := r.trace
+	if t == nil {
+		return spans.Context{}
+	}
+	if t.span != nil {
+		return t.span.Context()
+	}
+	if !spans.On() {
+		return t.origin
+	}
+	o := spans.Options{Name: "run " + r.run.Type, Kind: spans.Consumer, Parent: t.origin, Root: true, Attributes: r.spanAttributes()}
+	if r.m != nil && r.m.begun.Continues != "" { // else a chain's trace would never end
+		o.Parent, o.Link = spans.Context{}, t.origin
+	}
+	if o.Parent.IsZero() {
+		o.Parent = t.first
+	}
+	_, t.span = spans.Start(r.h.base, o)
+	if t.first.IsZero() {
+		t.first = t.span.Context()
+	}
+	return t.span.Context()
+}
+
+// learnTrace takes the trace from the first event of the history.
+func (r *live) learnTrace(e *event.Event) {
+	if r.trace != nil || e.Type != HistoryPrefix+KindStarted {
+		return
+	}
+	if origin := spans.OfEvent(e); spans.On() || !origin.IsZero() {
+		r.trace = &runTrace{origin: origin}
+	}
+}
+
+func (r *live) spanAttributes(more ...slog.Attr) []slog.Attr {
+	return append(more, slog.String(spans.Workflow, r.run.Type), slog.Int("edri.workflow.version", int(r.run.Version)), slog.String(spans.Run, r.run.ID))
+}
+
+// endPeriod ends the run's span, if it has one. committed is the advance that has ended or blocked the run, or nil.
+func (r *live) endPeriod(committed *Advance) {
+	if r.trace == nil || r.trace.span == nil {
+		return
+	}
+	status, failure := Running, ""
+	switch {
+	case committed == nil:
+	case endOf(committed) == nil:
+		failure = committed.Block.Reason
+	default:
+		end := endOf(committed)
+		if status = end.Status; status == Failed && end.Err != nil {
+			failure = end.Err.Type
+		}
+	}
+	r.trace.span.End(failure, slog.String("edri.run.status", string(status)))
+	r.trace.span = nil
+}
+
+// traceAdvance gives the run's trace to a new advance, and to the events that its code sends.
+func (r *live) traceAdvance(a *Advance) {
+	trace := r.traceNow()
+	if trace.IsZero() {
+		return
+	}
+	if r.run.Feature >= feature.Traces {
+		a.TraceParent, a.TraceState = trace.Parent, trace.State
+	}
+	for i := range a.Records {
+		switch c := a.Records[i].Do.(type) {
+		case SendRequest:
+			trace.Fill(&c.Event)
+			a.Records[i].Do = c
+		case Send:
+			if c.Later != nil {
+				trace.Fill(&c.Later.Event)
+			}
+		}
+	}
+}
+
+// startSpan begins the span of an attempt, which becomes the trace of its effects.
+func (t *task) startSpan(ctx context.Context) (context.Context, spans.Span) {
+	ctx, span := spans.Start(ctx, spans.Options{
+		Name: "step " + t.step.name, Kind: spans.Internal, Parent: t.trace, Root: true, Age: t.age,
+		Attributes: t.r.spanAttributes(slog.String("edri.step.name", t.step.name), slog.Int(spans.Attempt, t.attempt)),
+	})
+	t.trace = span.Context()
+	return ctx, span
+}
+
+// endSpan ends the span of an attempt.
+func (t *task) endSpan(span spans.Span, err error) {
+	if err == nil {
+		span.End("")
+	} else if failure := t.failure(err); failure != nil {
+		span.End(failure.Type)
+	} else {
+		span.End("interrupted")
+	}
+}
