@@ -5,5 +5,5 @@
 //	edri-server switch   a node of a cluster to which other clusters link
 //
 // Configuration, start and stop are in package server; here are the flags, the
-// signals, and the tuning of the process: its garbage collector, threads and timers.
+// signals, the reports to systemd, and the tuning of the process: its garbage collector, threads and timers.
 package main

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"runtime"
 	"slices"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -55,6 +56,8 @@ type program struct {
 	exit      func(code int)
 	stdout    io.Writer
 	stderr    io.Writer
+	// notifySocket is where systemd listens, or empty.
+	notifySocket string
 	// began says that the command line was understood.
 	began bool
 }
@@ -62,6 +65,7 @@ type program struct {
 // run executes the command line until ctx ends, and returns the exit code.
 func run(ctx context.Context, args []string, lookupEnv func(string) (string, bool), exit func(int), stdout, stderr io.Writer) int {
 	p := &program{lookupEnv: lookupEnv, exit: exit, stdout: stdout, stderr: stderr}
+	p.notifySocket, _ = lookupEnv(notifyVariable)
 	root := p.root()
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
@@ -108,6 +112,8 @@ func (p *program) root() *cobra.Command {
 func (p *program) serve(ctx context.Context, cfg server.Config, opened func(*server.Server) error) error {
 	logger := server.NewLogger(p.stderr, cfg.LogLevel, cfg.LogFormat)
 	defer traces.Start("edri-server", logger)()
+	var node atomic.Pointer[server.Server]
+	defer p.notifySystemd(ctx, &node, logger)()
 	s, err := server.New(cfg, server.Options{Logger: logger, Exit: p.exit, Restart: p.restart, Services: p.services(cfg, logger)})
 	if err != nil {
 		return err
@@ -115,5 +121,6 @@ func (p *program) serve(ctx context.Context, cfg server.Config, opened func(*ser
 	if err := opened(s); err != nil {
 		return errors.Join(err, s.Close())
 	}
+	node.Store(s)
 	return s.Run(ctx)
 }

@@ -34,6 +34,10 @@ func (p *program) restart() error {
 	if err := os.Setenv(restartedVariable, strconv.FormatInt(time.Now().Unix(), 10)); err != nil {
 		return fmt.Errorf("set %s: %w", restartedVariable, err)
 	}
+	environment := os.Environ()
+	if p.notifySocket != "" {
+		environment = append(environment, notifyVariable+"="+p.notifySocket)
+	}
 	managers.KillProcesses()
-	return syscall.Exec(path, os.Args, os.Environ())
+	return syscall.Exec(path, os.Args, environment)
 }
