@@ -1,4 +1,7 @@
-"""Builds a wheel with the command edri (PEP 517). It packs the file EDRI_BINARY, or else builds the checkout with Go."""
+"""Builds a wheel with edri and edri-server (PEP 517).
+
+It packs the file EDRI_BINARY and any edri-server beside it, or else builds the checkout with Go.
+"""
 
 from __future__ import annotations
 
@@ -18,9 +21,9 @@ _SDK = Path(__file__).resolve().parent.parent
 def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
     version = re.findall(r'^version = "(.+)"', (_SDK / "pyproject.toml").read_text(), re.MULTILINE)[0]
     stem, tag = f"edri_bin-{version}", "py3-none-" + re.sub("[-.]", "_", sysconfig.get_platform())
-    metadata = f"Metadata-Version: 2.1\nName: edri-bin\nVersion: {version}\nSummary: The command edri\n"
+    metadata = f"Metadata-Version: 2.1\nName: edri-bin\nVersion: {version}\nSummary: The programs of edri\n"
     files = {
-        f"{stem}.data/scripts/edri{sysconfig.get_config_var('EXE') or ''}": _binary(),
+        **{f"{stem}.data/scripts/{name}": data for name, data in _binaries().items()},
         f"{stem}.dist-info/METADATA": metadata.encode(),
         f"{stem}.dist-info/WHEEL": f"Wheel-Version: 1.0\nGenerator: edri\nRoot-Is-Purelib: false\nTag: {tag}\n".encode(),
     }
@@ -34,13 +37,16 @@ def build_wheel(wheel_directory: str, config_settings: object = None, metadata_d
     return f"{stem}-{tag}.whl"
 
 
-def _binary() -> bytes:
+def _binaries() -> dict[str, bytes]:
+    suffix = sysconfig.get_config_var("EXE") or ""
     if built := os.environ.get("EDRI_BINARY"):
-        return Path(built).read_bytes()
+        server = Path(built).with_name("edri-server" + suffix)
+        found = {"edri" + suffix: Path(built), server.name: server}
+        return {name: path.read_bytes() for name, path in found.items() if path != server or server.exists()}
     with tempfile.TemporaryDirectory() as folder:
-        binary, environment = Path(folder, "edri"), {**os.environ, "CGO_ENABLED": "0"}
-        subprocess.run(["go", "build", "-o", binary, "./cmd/edri"], cwd=_SDK.parent.parent, env=environment, check=True)
-        return binary.read_bytes()
+        command = ["go", "build", "-o", folder + os.sep, "./cmd/edri", "./cmd/edri-server"]
+        subprocess.run(command, cwd=_SDK.parent.parent, env={**os.environ, "CGO_ENABLED": "0"}, check=True)
+        return {path.name: path.read_bytes() for path in sorted(Path(folder).iterdir())}
 
 
 def _digest(data: bytes) -> str:

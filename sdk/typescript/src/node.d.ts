@@ -70,6 +70,8 @@ declare module "node:util" {
 
 declare module "node:process" {
   export const env: Record<string, string | undefined>;
+  export const platform: string;
+  export const arch: string;
   const process: {
     pid: number;
     cwd(): string;
@@ -159,6 +161,7 @@ declare module "node:events" {
 
 declare module "node:module" {
   export function syncBuiltinESMExports(): void;
+  export function createRequire(from: string): { resolve(name: string): string };
 }
 
 declare module "node:os" {

@@ -1,7 +1,8 @@
 // Tests of workflows and handlers on virtual time. The cluster is a real node that `edri workflow test-server` starts.
 
 import { spawn } from "node:child_process";
-import { env } from "node:process";
+import { createRequire } from "node:module";
+import { arch, env, platform } from "node:process";
 import { Client } from "./client.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { EdriError } from "./errors.js";
@@ -10,7 +11,7 @@ import type { Message } from "./wire.js";
 import { type WorkOptions, work } from "./work.js";
 
 export interface TestOptions extends Pick<WorkOptions, "workflows" | "steps" | "handlers" | "concurrency" | "warn"> {
-  /** The program edri. Default: EDRI_BINARY, else edri on the PATH. */
+  /** The program edri. Default: EDRI_BINARY, else the package edri-bin-PLATFORM-ARCH, else edri on the PATH. */
   binary?: string;
 }
 
@@ -28,7 +29,7 @@ export interface TestCluster {
 
 /** Starts a cluster and a worker for one test. */
 export async function testCluster(options: TestOptions): Promise<TestCluster> {
-  const { url, end } = await startServer(options.binary ?? (env.EDRI_BINARY || "edri"));
+  const { url, end } = await startServer(options.binary ?? (env.EDRI_BINARY || findBinary()));
   const client = new Client({ servers: url, hosts: url, token: null, tls: {}, warn: options.warn });
   const stop = new AbortController();
   let working: Promise<void> = Promise.resolve();
@@ -82,4 +83,13 @@ function startServer(binary: string): Promise<{ url: string; end(): Promise<void
         resolve({ url: JSON.parse(line).url, end: () => (server.stdin.end(), ended) });
     });
   });
+}
+
+/** Only npm's own scripts have node_modules/.bin on the PATH, so the package is looked up by its name. */
+function findBinary(): string {
+  try {
+    return createRequire(import.meta.url).resolve(`edri-bin-${platform}-${arch}/bin/edri`);
+  } catch {
+    return "edri";
+  }
 }
