@@ -10,6 +10,8 @@ export CGO_ENABLED ?= 0
 FUZZTIME ?= 20s
 # What `make demo`, `make bench` and `make soak` pass on, such as ARGS='-rounds 5'.
 ARGS    ?=
+# The platforms of `make dist`, such as TARGETS=linux/amd64. Default: Linux and macOS, amd64 and arm64.
+TARGETS ?=
 
 BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
@@ -26,11 +28,19 @@ NESTED := $(patsubst %/go.mod,%,$(wildcard */*/go.mod))
 
 .PHONY: help
 help: ## List what can be made
-	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## Build ./bin/edri and ./bin/edri-server, static
 	$(GO) build -o $(BIN)/ ./cmd/edri ./cmd/edri-server
+
+.PHONY: dist
+dist: ## Write archives, Linux packages, images, wheels and npm packages to ./dist (needs git and npm)
+	cd packaging && $(GO) run . -targets '$(TARGETS)'
+
+.PHONY: dist-check
+dist-check: dist ## Install, use, upgrade and remove what make dist writes (needs root on Debian; see CONTRIBUTING.md)
+	cd packaging && $(GO) vet . && $(GO) test -count=1 -timeout 2h -v . $(ARGS)
 
 # A file system in memory, if it has 6 GiB free and may hold programs.
 MEMORY = $(shell grep -qs ' /dev/shm .*noexec' /proc/mounts || df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 6291456 { print $$6 }')

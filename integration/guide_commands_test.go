@@ -14,8 +14,7 @@ import (
 )
 
 // The test of the guide runs blocks that say "sh" and uses files that have a name. The
-// guide has no other blocks, which the test would pass over, except those for a service
-// manager.
+// guide has no other blocks, which the test would pass over.
 func TestGuideHasNoBlockThatIsPassedOver(t *testing.T) {
 	t.Parallel()
 	chapters, err := guide.Read(operationsGuide)
@@ -25,7 +24,7 @@ func TestGuideHasNoBlockThatIsPassedOver(t *testing.T) {
 		named := 0
 		for _, b := range chapter.Blocks {
 			switch b.Language {
-			case "sh", "ini":
+			case "sh":
 			case "yaml":
 				named++
 			default:
@@ -104,6 +103,8 @@ func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 	}
 }
 
+const systemdUnit = "../packaging/files/edri.service"
+
 // The unit's command line is valid, and systemd, if it is installed, has no objection to the unit.
 func TestSystemdUnitOfTheGuideIsValid(t *testing.T) {
 	t.Parallel()
@@ -111,18 +112,16 @@ func TestSystemdUnitOfTheGuideIsValid(t *testing.T) {
 	must(t, err)
 	deploy, err := guide.Find(chapters, "Deploy")
 	must(t, err)
-	at := slices.IndexFunc(deploy.Blocks, func(b guide.Block) bool { return b.Language == "ini" })
-	if at < 0 {
-		t.Fatal("the guide has no unit")
-	}
+	unit, err := os.ReadFile(systemdUnit)
+	must(t, err)
 	s := newShell(t)
-	here := strings.NewReplacer("/usr/local/bin", binaries, "/etc/edri", s.dir)
-	s.write(t, "edri.service", here.Replace(strings.Join(deploy.Blocks[at].Lines, "\n")+"\n"))
+	here := strings.NewReplacer("/usr/bin", binaries, "/etc/edri", s.dir)
+	s.write(t, "edri.service", here.Replace(string(unit)))
 	s.write(t, "edri.yaml", deploy.Files()["n1.yaml"])
 	commands := []string{"edri certs create n1=127.0.0.1", `$(sed -n 's/^ExecStart=//p' edri.service) --print-config`}
 	if _, err := exec.LookPath("systemd-analyze"); err == nil {
 		// An unknown key is only a warning.
-		commands = append(commands, "systemd-analyze verify ./edri.service 2>warnings", "! grep edri.service warnings")
+		commands = append(commands, "systemd-analyze verify --man=no ./edri.service 2>warnings", "! grep edri.service warnings")
 	}
 	s.run(t, commands)
 }

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -14,7 +13,7 @@ import (
 
 const installPage = "../docs/install.md"
 
-// The page runs from top to bottom in one shell, on other ports and without the network.
+// The page runs in one shell, on other ports and without the network.
 func TestInstallPageLeadsToAWorkflowAndASubscription(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
@@ -24,38 +23,27 @@ func TestInstallPageLeadsToAWorkflowAndASubscription(t *testing.T) {
 	must(t, err)
 	commands, outputs := readInstallPage(t)
 	free := freeAddressesFor(t, commands...)
-	fromCheckout := strings.NewReplacer(
-		"go install github.com/edri-io/edri/cmd/...@latest", "go list ./cmd/...", // TestMain has built the programs
-		"go get github.com/edri-io/edri", getFromCheckout(t),
-	)
-	for i, command := range commands {
-		commands[i] = free.Replace(fromCheckout.Replace(command))
+	if commands[0] != "make build" {
+		t.Fatalf("the page begins with %q", commands[0])
 	}
-	commands[0] = `(cd "$CHECKOUT" && ` + commands[0] + ")"
+	commands = commands[1:] // TestMain has built the programs
+	for i, command := range commands {
+		commands[i] = free.Replace(strings.Replace(command, `CHECKOUT="$PWD"`, "CHECKOUT='"+root+"'", 1))
+	}
 	s := newShell(t)
-	s.env = append(s.env, "CHECKOUT="+root, "GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "CGO_ENABLED=0", "PYTHONDONTWRITEBYTECODE=1")
+	api, raft := free.Replace("127.0.0.1:7420"), free.Replace("127.0.0.1:7421")
+	s.env = append(s.env, "EDRI_LISTEN="+api, "EDRI_RAFT_LISTEN="+raft, "EDRI_URL=http://"+api,
+		"GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "CGO_ENABLED=0", "PYTHONDONTWRITEBYTECODE=1")
 	s.run(t, commands)
 
 	printed, err := os.ReadFile(filepath.Join(s.dir, "commands.log"))
 	must(t, err)
 	rest, found := string(printed), false
-	for _, want := range append([]string{"/cmd/edri", "/cmd/edri-server"}, outputs...) {
+	for _, want := range outputs {
 		if _, rest, found = strings.Cut(rest, want+"\n"); !found {
 			t.Fatalf("%s is missing or out of order in:\n%s", want, printed)
 		}
 	}
-}
-
-// getFromCheckout returns the page's command that adds a checkout to a module.
-func getFromCheckout(t *testing.T) string {
-	t.Helper()
-	page, err := os.ReadFile(installPage)
-	must(t, err)
-	found := regexp.MustCompile("`(go mod edit -replace .*)`").FindSubmatch(page)
-	if found == nil {
-		t.Fatal("the page does not say how to use a checkout")
-	}
-	return strings.Replace(string(found[1]), "/path/to/checkout", `"$CHECKOUT"`, 1)
 }
 
 // readInstallPage returns the page's commands and the ends of lines that it says they print.
@@ -65,6 +53,9 @@ func readInstallPage(t *testing.T) (commands, outputs []string) {
 	chapters, err := guide.Read(installPage)
 	must(t, err)
 	for _, chapter := range chapters {
+		if chapter.Title == "Archives" {
+			break // make dist-check runs the rest
+		}
 		for _, b := range chapter.Blocks {
 			switch b.Language {
 			case "sh":

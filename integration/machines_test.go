@@ -144,10 +144,9 @@ func newMachines(t *testing.T, config string) *shell {
 	if out, err := exec.CommandContext(t.Context(), s.under[0], append(s.under[1:], "sh", "-c", probe)...).CombinedOutput(); err != nil {
 		t.Skipf("hosts need Linux with user namespaces, unshare and iproute2: %v: %s", err, out)
 	}
-	deploy := chapterOf(t, operationsGuide, "Deploy")
-	unit := deploy.Blocks[slices.IndexFunc(deploy.Blocks, func(b guide.Block) bool { return b.Language == "ini" })]
-	s.write(t, "edri.service", strings.Join(unit.Lines, "\n"))
-	s.setenv("UNIT", filepath.Join(s.dir, "edri.service"))
+	unit, err := filepath.Abs(systemdUnit)
+	must(t, err)
+	s.setenv("UNIT", unit)
 	s.setenv("NO_PROXY", "*")
 	s.setenv("no_proxy", "*")
 	for _, host := range machines {

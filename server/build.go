@@ -17,10 +17,18 @@ type Build struct {
 	Platform string `json:"platform"` // such as "linux/amd64"
 }
 
-// ReadBuild reads the build information that the go command put into the binary.
+// make dist sets these with the linker. The go command would take the version from a tag, and it
+// finds no commit in some kinds of checkout.
+var distVersion, distRevision, distTime string
+
+// ReadBuild reads the build information that the go command or make dist put into the binary.
 func ReadBuild() Build {
 	info, _ := debug.ReadBuildInfo() // nil where there is none
-	return buildFrom(info)
+	b := buildFrom(info)
+	if distVersion != "" {
+		b.Version, b.Revision, b.Time = distVersion, distRevision, distTime
+	}
+	return b
 }
 
 func buildFrom(info *debug.BuildInfo) Build {

@@ -42,7 +42,6 @@ var runBy = map[blocks]string{
 	{"links.md", "mermaid"}:             "TestCommandsOfTheLinksPageRun",
 	{"links.md", "sh"}:                  "TestCommandsOfTheLinksPageRun",
 	{"links.md", "yaml"}:                "TestCommandsOfTheLinksPageRun",
-	{"operations.md", "ini"}:            "TestSystemdUnitOfTheGuideIsValid",
 	{"operations.md", "sh"}:             "TestCommandsOfTheOperationsGuideRun",
 	{"operations.md", "yaml"}:           "TestCommandsOfTheOperationsGuideRun",
 	{"push.md", "sh"}:                   "TestCommandsOfTheUsersPagesRun",
