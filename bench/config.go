@@ -66,6 +66,9 @@ type DeliverConfig struct {
 	Credits []int
 	// EventBytes is the size of each event's data. Default 256, at most 1 MiB.
 	EventBytes int
+	// HandlerAppends is how many events of that size the handler appends with each acknowledgement
+	// while it drains a backlog. Default 0, at most 100.
+	HandlerAppends int
 	// Rounds is how often each k is measured. Default 1.
 	Rounds int
 	// Duration is how long a backlog is drained at most. Default 20 s.
@@ -90,6 +93,7 @@ const (
 	defaultDuration   = 3 * time.Second
 	defaultWarmup     = 500 * time.Millisecond
 	defaultGiveUp     = 10 * time.Second
+	maxHandlerAppends = 100
 	maxProducers      = 1 << 16
 )
 
@@ -149,6 +153,9 @@ func (c DeliverConfig) normalize() (DeliverConfig, error) {
 	setDefault(&c.EventBytes, defaultEventBytes)
 	if maxBytes := event.DefaultLimits().EventData; c.EventBytes < 0 || c.EventBytes > maxBytes {
 		return c, fmt.Errorf("%d bytes of event data: must be 1 to %d", c.EventBytes, maxBytes)
+	}
+	if c.HandlerAppends < 0 || c.HandlerAppends > maxHandlerAppends {
+		return c, fmt.Errorf("%d appends of the handler: must be 0 to %d", c.HandlerAppends, maxHandlerAppends)
 	}
 	setDefault(&c.Rounds, 1)
 	setDefault(&c.Duration, 20*time.Second)

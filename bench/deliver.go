@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -160,6 +161,16 @@ func (d *deliverRun) fill(ctx context.Context, n int) (int, error) {
 	return int(filled.Load()), failed
 }
 
+// effects returns the appends of a delivery's handler. Their type is no subscription's.
+func (d *deliverRun) effects(delivery *managers.Delivery) (effects managers.Effects) {
+	for i := range d.cfg.HandlerAppends {
+		e := d.load.event(delivery.ID + "/" + strconv.Itoa(i))
+		e.Type = "bench.handled"
+		effects.Appends = append(effects.Appends, managers.Append{Stream: delivery.Stream, Expected: event.ExpectAny, Event: e})
+	}
+	return effects
+}
+
 // consume drains for Duration, or until n deliveries. It counts those that were
 // acknowledged: Consume returns when it has the results of all settlements.
 func (d *deliverRun) consume(ctx context.Context, subscription string, k, n int) (Drain, error) {
@@ -182,7 +193,7 @@ func (d *deliverRun) consume(ctx context.Context, subscription string, k, n int)
 			if handled.Add(1) == int64(n) {
 				stop()
 			}
-			return managers.Settlement{}
+			return managers.Settlement{Effects: d.effects(&delivery)}
 		},
 		Refused: func(managers.Delivery, error) { refused.Add(1) },
 	})

@@ -16,6 +16,7 @@ func TestDeliverySettingsOutOfBoundsAreRefused(t *testing.T) {
 		"no server":       {},
 		"no credit":       {Cluster: client.Config{Servers: []string{"s"}}, Credits: []int{0}},
 		"event too large": {Cluster: client.Config{Servers: []string{"s"}}, EventBytes: 1<<20 + 1},
+		"many appends":    {Cluster: client.Config{Servers: []string{"s"}}, HandlerAppends: 101},
 		"negative time":   {Cluster: client.Config{Servers: []string{"s"}}, Duration: -1},
 		"negative rate":   {Cluster: client.Config{Servers: []string{"s"}}, LiveRate: -1},
 	} {

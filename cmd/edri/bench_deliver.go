@@ -38,6 +38,7 @@ The events stay in the history. The subscriptions are deleted.`,
 	flags := cmd.Flags()
 	flags.IntSliceVar(&cfg.Credits, "credits", []int{1, 64, 256}, "numbers of credits (deliveries in flight) to measure")
 	flags.IntVar(&cfg.EventBytes, "event-bytes", 256, "bytes of each event's data")
+	flags.IntVar(&cfg.HandlerAppends, "handler-appends", 0, "events that the handler appends with each acknowledgement")
 	flags.IntVar(&cfg.Rounds, "rounds", 1, "number of rounds; the median is reported")
 	durationVar(flags, &cfg.Duration, "duration", 20*time.Second, "maximum time to drain a backlog")
 	durationVar(flags, &cfg.AppendDuration, "append-duration", 5*time.Second, "length of each measurement of appends and requests")

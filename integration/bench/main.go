@@ -45,7 +45,7 @@ type settings struct {
 
 func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
-	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions")
+	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and deliveries")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
 	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "parts to measure, separated by commas")
@@ -164,6 +164,7 @@ var all = []struct {
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
 	{"scattered", (*bench).scattered, "time for -full puts of random keys, divided by the time for a tenth"},
+	{"deliveries", (*bench).deliveries, "256 deliveries under way beside NATS; with a handler that appends, beside -old"},
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
 	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},

@@ -83,9 +83,9 @@ func (b *bench) ratesOf(ctx context.Context, c contender) (rates, error) {
 	var deliveries report.DeliverReport
 	var runs report.WorkflowReport
 	for command, into := range map[string]any{
-		"append --producers 1,64,256 --duration " + b.duration.String():                                                              &appends,
-		"deliver --credits 1,64 --max-backlog 50000 --append-duration 500ms --live-duration 500ms --duration " + b.duration.String(): &deliveries,
-		"workflow --in-flight 1,16 --duration " + b.duration.String():                                                                &runs,
+		"append --producers 1,64,256 --duration " + b.duration.String():                                                                  &appends,
+		"deliver --credits 1,64,256 --max-backlog 50000 --append-duration 500ms --live-duration 500ms --duration " + b.duration.String(): &deliveries,
+		"workflow --in-flight 1,16 --duration " + b.duration.String():                                                                    &runs,
 	} {
 		var out bytes.Buffer
 		args := append([]string{"bench", "--output", "json", "--rounds", "1"}, strings.Fields(command)...)
