@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// keptDone is how far behind the cursor rows of events that are done stay, to tell
+	// keptDone is how far behind the cursor done events stay, to tell
 	// who settles again which commit was first.
 	keptDone = 10_000
-	// trimStep is how many positions are trimmed at a time, and how many rows beyond
+	// trimStep is how many positions are trimmed at a time, and how many events beyond
 	// twice those that come in.
 	trimStep = 1000
 )
@@ -28,35 +28,40 @@ func (m *Machine) advance(tx *core.Tx, o advanceOp) ([]byte, error) {
 	if err := g.buryRelics(tx, &o); err != nil {
 		return nil, err
 	}
-	key := eventKey(kindPending, o.generation, 0)
-	row := (&pending{}).append(make([]byte, 0, 16))
-	keys, added := o.keys, 0
-	err = unpackPositions(o.positions, o.from, o.to, func(p event.Position) error {
-		binary.BigEndian.PutUint64(key[9:], uint64(p))
-		if len(o.keys) > 0 {
-			if len(keys) < 8 {
-				return fmt.Errorf("%w: fewer keys than positions", wire.ErrMalformed)
-			}
-			copy(row[1:9], keys)
-			keys = keys[8:]
-		}
-		tx.Put(key, row)
-		added++
-		return nil
-	})
-	if err == nil && len(keys) > 0 {
-		err = fmt.Errorf("%w: more keys than positions", wire.ErrMalformed)
-	}
+	list, err := o.events()
 	if err != nil {
 		return nil, proposed("advance", err)
 	}
+	if err := addPending(tx, o.generation, g.cursor, list); err != nil {
+		return nil, err
+	}
 	g.cursor = o.to
-	if err := trim(tx, o.generation, &g, 2*added+trimStep); err != nil {
+	if err := trim(tx, o.generation, &g, 2*len(list)+trimStep); err != nil {
 		return nil, err
 	}
 	putProgress(tx, o.generation, &g)
 	tx.Note(noteAdvanced{o.generation, o.to})
 	return nil, nil
+}
+
+// events returns the events of an advance, with the hashes of their keys.
+func (o *advanceOp) events() ([]matched, error) {
+	list, keys := make([]matched, 0, len(o.positions)), o.keys
+	err := unpackPositions(o.positions, o.from, o.to, func(p event.Position) error {
+		e := matched{position: p}
+		if len(o.keys) > 0 {
+			if len(keys) < 8 {
+				return fmt.Errorf("%w: fewer keys than positions", wire.ErrMalformed)
+			}
+			e.key, keys = binary.BigEndian.Uint64(keys), keys[8:]
+		}
+		list = append(list, e)
+		return nil
+	})
+	if err == nil && len(keys) > 0 {
+		err = fmt.Errorf("%w: more keys than positions", wire.ErrMalformed)
+	}
+	return list, err
 }
 
 // buryRelics deletes the dead letters of earlier generations that are pending again by
@@ -89,25 +94,29 @@ func (g *progress) buryRelics(tx *core.Tx, o *advanceOp) error {
 	return nil
 }
 
-// trim deletes rows of events that have been done for long. It looks at no more than the
-// given number of rows; the next call trims the rest.
-func trim(tx *core.Tx, generation uint64, g *progress, rows int) error {
+// trim deletes events that have been done for long. It looks at no more than limit
+// events; the next call trims the rest.
+func trim(tx *core.Tx, generation uint64, g *progress, limit int) error {
 	if g.cursor < g.trimmed+keptDone+trimStep {
 		return nil
 	}
 	end := g.cursor - keptDone
-	it := tx.Scan(eventKey(kindPending, generation, g.trimmed), eventKey(kindPending, generation, end), false)
+	it := scanEvents(tx, generation, g.trimmed, end)
 	defer it.Close()
-	for ; rows > 0 && it.Next(); rows-- {
-		if p := positionOf(it.Key()); !isPending(it.Value()) {
-			tx.Delete(eventKey(kindPending, generation, p))
+	var done []event.Position
+	for ; limit > 0 && it.Next(); limit-- {
+		if it.done {
+			done = append(done, it.position)
 		}
-		g.trimmed = positionOf(it.Key()) + 1
+		g.trimmed = it.position + 1
 	}
-	if rows > 0 {
+	if err := it.Err(); err != nil {
+		return err
+	}
+	if limit > 0 {
 		g.trimmed = end
 	}
-	return it.Err()
+	return deletePending(tx, generation, done...)
 }
 
 // checkpoint executes checkpoint: cursors that met no match move, and so do pins.

@@ -16,6 +16,7 @@ import (
 func BenchmarkSettle(b *testing.B) {
 	const batch = 100
 	h := newHall(b)
+	h.useBlocks()
 	h.publish(1)
 	g := h.subscribe("s", nil)
 	cursor := event.Position(0)

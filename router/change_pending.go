@@ -79,7 +79,9 @@ func (m *Machine) changePending(tx *core.Tx, o changePendingOp) ([]byte, error) 
 		return nil, event.Errorf(event.CodeNotFound, "position %d is not pending in subscription %q: it is done, a dead letter, or not selected", o.position, o.name)
 	case o.skip:
 		tx.Note(noteSkipped{s.generation, o.position})
-		c.done(g.trimmed)
+		if err := c.done(g.trimmed); err != nil {
+			return nil, err
+		}
 		tx.Settles(o.position)
 		if err := announce(tx, &config, skippedType, dismissedData(config.Name, []event.Position{o.position}, o.reason)); err != nil {
 			return nil, fmt.Errorf("append what was skipped: %w", err)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -204,10 +205,17 @@ func TestUnreadableOperationOfTheLeaderEndsTheNode(t *testing.T) {
 
 func TestKeysAreKept(t *testing.T) {
 	t.Parallel()
+	keysAreKept(t, newHall(t))
 	h := newHall(t)
+	h.useBlocks()
+	keysAreKept(t, h)
+}
+
+func keysAreKept(t *testing.T, h *hall) {
+	t.Helper()
 	h.publish(3)
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{OrderingKey: "subject"})
-	h.lead(ops.Advance, encodeAdvance(g, 0, 3, []event.Position{1, 3}, []uint64{1<<63 + 1, 0}))
+	h.lead(ops.Advance, encodeAdvance(g, 0, 3, []event.Position{1, 2, 3}, []uint64{1<<63 + 1, 5, 0}))
 	h.must(nak("s", g, 1, ""))
 	v := h.core.View()
 	defer v.Close()
@@ -218,7 +226,7 @@ func TestKeysAreKept(t *testing.T) {
 		}
 		keys = append(keys, p.Key)
 	}
-	if len(keys) != 2 || keys[0] != 1<<63+1 || keys[1] != 0 {
+	if !slices.Equal(keys, []uint64{1<<63 + 1, 5, 0}) {
 		t.Errorf("keys %x", keys)
 	}
 }
@@ -314,6 +322,7 @@ func FuzzRows(f *testing.F) {
 		(&progress{name: []byte("s"), cursor: 1, trimmed: 2, pin: 3, relics: 4}).append(nil),
 		(&pending{done: true, settled: 7}).append(nil),
 		(&pending{key: 1, due: 2, timer: 3, failures: failures{}.with(5, []byte("r"))}).append(nil),
+		(&block{has: 5, done: 4, values: [blockPositions]uint64{7, 0, 9}}).append(nil),
 		(&dead{generation: 1, stamp: 2, failures: failures{}.with(5, []byte("r"))}).append(nil),
 		(&request{deadline: 5, gather: 2, responses: []event.Position{4}}).append(nil),
 		usedRow{first: 5, digest: []byte("d")}.append(nil),
@@ -331,6 +340,9 @@ func FuzzRows(f *testing.F) {
 		if p, err := parsePending(row); err == nil {
 			again["pending"] = p.append(nil)
 			_ = joinFailures(p.failures.all())
+		}
+		if b := new(block); len(row) > 0 && b.parse(0, row) == nil {
+			again["block"] = b.append(nil)
 		}
 		if d, err := parseDead(row); err == nil {
 			again["dead"] = d.append(nil)

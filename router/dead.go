@@ -44,7 +44,9 @@ func (c *claim) giveUp(config *event.Subscription, id uint64, linked bool) error
 	if err := putDead(c.tx, id, c.position, &d); err != nil {
 		return fmt.Errorf("keep a dead letter: %w", unforeseen{err})
 	}
-	c.tx.Delete(eventKey(kindPending, c.generation, c.position))
+	if err := deletePending(c.tx, c.generation, c.position); err != nil {
+		return err
+	}
 	c.tx.Note(noteDone{c.generation, c.position, c.verb, true, c.bar(config)})
 	if err := givenUp(c.tx, id, c.position, linked && c.verb != verbPark); err != nil {
 		return fmt.Errorf("keep that a request was given up: %w", unforeseen{err})
@@ -114,7 +116,9 @@ func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		putPending(tx, s.generation, p, &pending{key: key})
+		if err := putPending(tx, s.generation, p, &pending{key: key}); err != nil {
+			return nil, err
+		}
 		if err := lowerPin(tx, s.generation, &g, p); err != nil {
 			return nil, err
 		}

@@ -63,7 +63,12 @@ func TestWhateverHappensEachEventIsSettledOnce(t *testing.T) {
 		defer func() { _ = s.core.Close() }()
 		w := &world{T: t, s: s, skipped: map[string]bool{}, handed: map[string]int{}}
 		w.begin()
-		for range rapid.IntRange(20, 200).Draw(t, "steps") {
+		steps := rapid.IntRange(20, 200).Draw(t, "steps")
+		upgrade := drawUpgrade(t, steps)
+		for step := range steps {
+			if step == upgrade {
+				s.useBlocks()
+			}
 			w.step()
 			w.check()
 		}

@@ -40,6 +40,8 @@
 //	'g' BE8 generation                   progress: cursor, trimmed, pin, relics, name
 //	'p' BE8 generation, BE8 position     pending: key's hash, due, timer, failed attempts;
 //	                                     or done: position of the commit that settled it
+//	'q' BE8 generation, BE8 position     block: takes the place of 'p' for up to 32 events that have
+//	                                     no failed attempts, see events.go
 //	'd' BE8 id, BE8 position             dead letter: generation, stamp, failed attempts
 //	'r' BE8 position                     request: state, deadline, gather, responses, claims
 //	'x' BE8 generation or id             garbage: rows to be swept, see garbage.go
@@ -54,7 +56,8 @@
 //
 // Invariants after every operation:
 //
-//   - An event of a generation has at most one of 'p' and, of its subscription, 'd'.
+//   - An event of a generation has at most one of 'p', a place in 'q' and, of its subscription, 'd'.
+//     Below, the row of an event is its 'p' or its place in 'q'.
 //   - At or below the cursor, an event that matched is pending, dead or done. Beyond it
 //     there are only dead letters, of generations before a seek.
 //   - Rows of done events stand from `trimmed` on, at least 10,000 positions back from

@@ -37,11 +37,9 @@ func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 		case attempts >= config.MaxDeliver:
 			return c.giveUp(&config, id, s.linked)
 		case o.how == failLost && attempts > 1:
-			c.wait(backoff(&config, attempts))
-		default:
-			c.wait(0)
+			return c.wait(backoff(&config, attempts))
 		}
-		return nil
+		return c.wait(0)
 	})
 	if err != nil {
 		return nil, proposed("fail", err)

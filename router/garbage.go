@@ -40,7 +40,7 @@ func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	}
 	what, left := row[0], min(o.limit, maxSweep)
 	if what&garbagePending != 0 {
-		left, err = sweepRows(tx, kindPending, o.number, left, func(key, row []byte) error { return m.sweepPending(tx, row) })
+		left, err = m.sweepEvents(tx, o.number, left)
 	}
 	if err == nil && what&garbagePending != 0 {
 		left, err = sweepRows(tx, kindBarrier, o.number, left, func(_, _ []byte) error { return nil })

@@ -15,6 +15,7 @@ const (
 	kindSubscription = 's'
 	kindProgress     = 'g'
 	kindPending      = 'p'
+	kindBlock        = 'q'
 	kindDead         = 'd'
 	kindRequest      = 'r'
 	kindGarbage      = 'x'
@@ -42,7 +43,7 @@ func numberKey(kind byte, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), kind), n)
 }
 
-// eventKey is the key of a pending row or a barrier, by generation, or a dead letter's, by the
+// eventKey is the key of a pending row, a block or a barrier, by generation, or a dead letter's, by the
 // subscription's id.
 func eventKey(kind byte, n uint64, p event.Position) []byte {
 	key := binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), kind), n)

@@ -86,18 +86,14 @@ func selects(s *Subscription, rec log.Record) (bool, error) {
 
 // firstPending returns the first pending events of a generation.
 func firstPending(v *core.View, generation uint64, limit int) (list []PendingEvent, err error) {
-	it := v.Scan(machineName, eventKey(kindPending, generation, 0), eventsEnd(kindPending, generation), false)
+	it := viewEvents(v, generation, 0, noEnd)
 	defer it.Close()
 	for len(list) < limit && it.Next() {
-		if !isPending(it.Value()) {
+		if it.done {
 			continue
 		}
-		p, err := parsePending(it.Value())
-		if err != nil {
-			return nil, err
-		}
-		e := PendingEvent{Position: positionOf(it.Key()), Attempts: p.failures.count, Due: p.due}
-		if all := p.failures.all(); len(all) > 0 {
+		e := PendingEvent{Position: it.position, Attempts: it.failures.count, Due: it.due}
+		if all := it.failures.all(); len(all) > 0 {
 			last := all[len(all)-1]
 			e.Last = Attempt{Stamp: last.stamp, Reason: last.reason}
 		}

@@ -90,20 +90,16 @@ func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 }
 
 func (i *Info) addPending(v *core.View) error {
-	it := v.Scan(machineName, eventKey(kindPending, i.Generation, 0), eventsEnd(kindPending, i.Generation), false)
+	it := viewEvents(v, i.Generation, 0, noEnd)
 	defer it.Close()
 	for it.Next() {
-		if !isPending(it.Value()) {
+		if it.done {
 			continue
 		}
-		p, err := parsePending(it.Value())
-		if err != nil {
-			return err
-		}
 		if i.Pending++; i.Pending == 1 {
-			i.Oldest = positionOf(it.Key())
+			i.Oldest = it.position
 		}
-		i.addFailures(positionOf(it.Key()), p.failures)
+		i.addFailures(it.position, it.failures)
 	}
 	return it.Err()
 }

@@ -53,16 +53,16 @@ func firstSelected(v *core.View, q log.Query, positions ...event.Position) (even
 // firstUnsettled returns the first pending event of a generation that q selects, else 0. It does not go by
 // the filter, which may have been another when the event matched.
 func firstUnsettled(v *core.View, generation uint64, q log.Query) (event.Position, error) {
-	it := v.Scan(machineName, eventKey(kindPending, generation, q.From), eventKey(kindPending, generation, q.To+1), false)
+	it := viewEvents(v, generation, q.From, q.To+1)
 	defer it.Close()
 	for looked := 0; it.Next(); looked++ {
 		if looked == core.MaxNeedsLooked {
-			return positionOf(it.Key()), nil
+			return it.position, nil
 		}
-		if !isPending(it.Value()) {
+		if it.done {
 			continue
 		}
-		if p, err := firstSelected(v, q, positionOf(it.Key())); p != 0 || err != nil {
+		if p, err := firstSelected(v, q, it.position); p != 0 || err != nil {
 			return p, err
 		}
 	}

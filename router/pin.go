@@ -78,36 +78,36 @@ func oldestNeeded(tx *core.Tx, generation uint64, g *progress) (event.Position, 
 	first := tx.First()
 	// Rows below trimmed are all pending, those from there to the pin all done.
 	begin := max(g.trimmed, g.pin, first)
-	it := tx.Scan(eventKey(kindPending, generation, first), eventKey(kindPending, generation, begin), false)
-	if it.Next() && positionOf(it.Key()) < g.trimmed {
+	it := scanEvents(tx, generation, first, begin)
+	if it.Next() && it.position < g.trimmed {
 		defer it.Close()
-		return positionOf(it.Key()), nil
+		return it.position, nil
 	}
 	err := it.Err()
 	it.Close()
 	if err != nil {
 		return 0, err
 	}
-	it = tx.Scan(eventKey(kindPending, generation, begin), eventsEnd(kindPending, generation), false)
+	it = scanEvents(tx, generation, begin, noEnd)
 	defer it.Close()
 	for range maxPinSteps {
 		if !it.Next() {
 			return max(g.cursor+1, first), it.Err()
 		}
-		if isPending(it.Value()) {
-			return positionOf(it.Key()), nil
+		if !it.done {
+			return it.position, nil
 		}
-		begin = positionOf(it.Key()) + 1
+		begin = it.position + 1
 	}
 	return begin, nil
 }
 
 // anyPending reports whether an event of a generation is pending.
 func anyPending(tx *core.Tx, generation uint64) (bool, error) {
-	it := tx.Scan(eventKey(kindPending, generation, 0), eventsEnd(kindPending, generation), false)
+	it := scanEvents(tx, generation, 0, noEnd)
 	defer it.Close()
 	for it.Next() {
-		if isPending(it.Value()) {
+		if !it.done {
 			return true, nil
 		}
 	}

@@ -41,12 +41,22 @@ func TestMachineDoesWhatTheModelSays(t *testing.T) {
 		defer func() { _ = h.core.Close() }()
 		p := &play{T: t, h: h, m: newModel(h.now)}
 		p.publish()
-		for range rapid.IntRange(20, 120).Draw(t, "steps") {
+		steps := rapid.IntRange(20, 120).Draw(t, "steps")
+		upgrade := drawUpgrade(t, steps)
+		for step := range steps {
+			if step == upgrade {
+				h.useBlocks()
+			}
 			p.step()
 			p.compare()
 		}
 		p.finish()
 	})
+}
+
+// drawUpgrade returns the step before which a cluster begins to use blocks: the first, one between, or none.
+func drawUpgrade(t *rapid.T, steps int) int {
+	return rapid.OneOf(rapid.Just(0), rapid.IntRange(1, steps/2), rapid.Just(steps)).Draw(t, "upgrade")
 }
 
 func (p *play) compare() {
@@ -55,6 +65,18 @@ func (p *play) compare() {
 		if got, want := p.h.state(name), p.m.state(name); got != want {
 			p.Fatalf("%s is\n%s, want\n%s", name, got, want)
 		}
+		if s := p.m.subs[name]; s != nil {
+			p.checkStoredOnce(s)
+		}
+	}
+}
+
+// checkStoredOnce checks that no event is both in a block and in a row of its own.
+func (p *play) checkStoredOnce(s *modelSub) {
+	open, done := p.h.scanned(s.generation, 0, noEnd)
+	all := slices.Sorted(slices.Values(slices.Concat(open, done)))
+	if n := len(all); len(slices.Compact(all)) != n {
+		p.Fatalf("%s has an event twice: pending %v, done %v", s.name, open, done)
 	}
 }
 
@@ -183,7 +205,7 @@ func (p *play) advance(s *modelSub) {
 		from += event.Position(rapid.IntRange(0, 3).Draw(p.T, "off"))
 	}
 	// Steps of thousands, so that rows are trimmed. Nothing reads the events.
-	step := rapid.SampledFrom([]int{1, 3, 3, 4000, 9000}).Draw(p.T, "size")
+	step := rapid.SampledFrom([]int{1, 3, 3, 20, 4000, 9000}).Draw(p.T, "size")
 	to, positions := from, []event.Position{}
 	for range rapid.IntRange(0, 5).Draw(p.T, "matches") {
 		to += event.Position(rapid.IntRange(1, step).Draw(p.T, "gap"))
@@ -292,6 +314,11 @@ func (p *play) finish() {
 	if n := p.h.rows(kindGarbage); n != 0 {
 		p.Fatalf("%d garbage rows are left", n)
 	}
+	for _, number := range p.generations {
+		if open, done := p.h.scanned(number, 0, noEnd); p.m.of(number) == nil && len(open)+len(done) > 0 {
+			p.Fatalf("generation %d is swept and still has %v and %v", number, open, done)
+		}
+	}
 	if got, want := p.h.timers(), p.m.waits(); got != want {
 		p.Fatalf("%d timers, %d events wait", got, want)
 	}
@@ -324,13 +351,9 @@ func (p *play) checkTrimmed() {
 		if err != nil {
 			p.Fatalf("read: %v", err)
 		}
-		it := v.Scan(machineName, eventKey(kindPending, s.generation, 0), eventKey(kindPending, s.generation, g.trimmed), false)
-		for it.Next() {
-			if !isPending(it.Value()) {
-				p.Fatalf("%d of %s has row %x below %d", positionOf(it.Key()), s.name, it.Value(), g.trimmed)
-			}
+		if _, done := p.h.scanned(s.generation, 0, g.trimmed); len(done) > 0 {
+			p.Fatalf("%s keeps the done events %v below %d", s.name, done, g.trimmed)
 		}
-		it.Close()
 	}
 }
 
@@ -361,20 +384,16 @@ func (p *play) finishSubscription(s *modelSub) {
 func (p *play) fate(s *modelSub, at event.Position) string {
 	v := p.h.core.View()
 	defer v.Close()
-	get := func(key []byte) []byte {
-		row, err := v.Get(machineName, key)
-		if err != nil {
-			p.Fatalf("read: %v", err)
-		}
-		return row
-	}
-	row, dead := get(eventKey(kindPending, s.generation, at)), get(eventKey(kindDead, s.id, at))
+	e, stored, err := viewPending(v, s.generation, at)
+	dead, failed := v.Get(machineName, eventKey(kindDead, s.id, at))
 	switch {
-	case row != nil && dead != nil:
-		return fmt.Sprintf("dead and %x", row)
+	case err != nil || failed != nil:
+		return fmt.Sprint("unreadable: ", err, failed)
+	case stored && dead != nil:
+		return fmt.Sprintf("dead and %+v", e)
 	case dead != nil:
 		return "dead"
-	case isPending(row):
+	case stored && !e.done:
 		return "pending"
 	}
 	return "done"

@@ -77,14 +77,14 @@ func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event
 // pendingBetween returns the events in [from, before) that are pending, looking at no
 // more rows than it is told, and where it stopped.
 func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position, rows int) (list []event.Position, end event.Position, err error) {
-	it := tx.Scan(eventKey(kindPending, generation, from), eventKey(kindPending, generation, before), false)
+	it := scanEvents(tx, generation, from, before)
 	defer it.Close()
 	for end = from; rows > 0; rows-- {
 		if !it.Next() {
 			return list, before, it.Err()
 		}
-		end = positionOf(it.Key()) + 1
-		if isPending(it.Value()) {
+		end = it.position + 1
+		if !it.done {
 			list = append(list, end-1)
 		}
 	}
@@ -98,8 +98,7 @@ func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position 
 		return err
 	}
 	c := &claim{Machine: m, tx: tx, generation: generation, position: position, pending: p}
-	c.end(g.trimmed)
-	return nil
+	return c.end(g.trimmed)
 }
 
 // announceLost appends the event that announces the lost events of a subscription, from its

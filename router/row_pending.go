@@ -3,7 +3,6 @@ package router
 import (
 	"encoding/binary"
 
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -14,8 +13,8 @@ const (
 	stateDone    = 2
 )
 
-// pending is the row of a matching event at or below the cursor, until it is dead or
-// trimmed:
+// pending is a matching event at or below the cursor, until it is dead or trimmed. Outside
+// a block, its row is:
 //
 //	done     stateDone | uvarint position of the commit that settled it
 //	pending  statePending | BE8 key | uvarint due | uvarint timer | failures
@@ -56,21 +55,4 @@ func parsePending(row []byte) (pending, error) {
 		r.Fail()
 	}
 	return p, r.Done(errRow, "event of a generation")
-}
-
-// isPending looks at the state alone.
-func isPending(row []byte) bool { return len(row) > 0 && row[0] == statePending }
-
-// getPending reads the row of an event, false if there is none.
-func getPending(tx *core.Tx, generation uint64, position event.Position) (pending, bool, error) {
-	row, err := tx.Get(eventKey(kindPending, generation, position))
-	if row == nil || err != nil {
-		return pending{}, false, err
-	}
-	p, err := parsePending(row)
-	return p, err == nil, err
-}
-
-func putPending(tx *core.Tx, generation uint64, position event.Position, p *pending) {
-	tx.Put(eventKey(kindPending, generation, position), p.append(make([]byte, 0, 24)))
 }

@@ -47,7 +47,7 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	gone := false
 	switch o.verb {
 	case verbAck, verbSkip:
-		c.done(g.trimmed)
+		err = c.done(g.trimmed)
 	case verbNak:
 		gone, err = c.nak(&o)
 	case verbPark:
@@ -78,19 +78,18 @@ type claim struct {
 }
 
 // done ends an event and says so.
-func (c *claim) done(trimmed event.Position) {
-	c.end(trimmed)
+func (c *claim) done(trimmed event.Position) error {
 	c.tx.Note(noteDone{c.generation, c.position, c.verb, false, 0})
+	return c.end(trimmed)
 }
 
-// end ends an event. Below trimmed no row stays behind.
-func (c *claim) end(trimmed event.Position) {
+// end ends an event. Below trimmed nothing stays behind.
+func (c *claim) end(trimmed event.Position) error {
 	c.cancel()
 	if c.position < trimmed {
-		c.tx.Delete(eventKey(kindPending, c.generation, c.position))
-	} else {
-		putPending(c.tx, c.generation, c.position, &pending{done: true, settled: c.tx.Position()})
+		return deletePending(c.tx, c.generation, c.position)
 	}
+	return putPending(c.tx, c.generation, c.position, &pending{done: true, settled: c.tx.Position()})
 }
 
 // nak counts an attempt. It lets the event wait, or gives it up and returns true. An event
@@ -115,8 +114,7 @@ func (c *claim) nak(o *settleOp) (gone bool, err error) {
 	if !o.delayed {
 		delay = backoff(&config, c.pending.failures.count)
 	}
-	c.wait(delay)
-	return false, nil
+	return false, c.wait(delay)
 }
 
 // backoff is how long to wait after so many failed attempts.
@@ -130,15 +128,15 @@ func (c *claim) addFailure(reason []byte) {
 }
 
 // wait writes the event back, to be ready after a delay.
-func (c *claim) wait(delay time.Duration) {
+func (c *claim) wait(delay time.Duration) error {
 	c.pending.due, c.pending.timer = 0, 0
 	if delay > 0 {
 		payload := eventKey(timerWait, c.generation, c.position)
 		t := c.timers.Set(c.tx, c.Machine, max(c.tx.Now(), 0)+int64(delay), payload)
 		c.pending.due, c.pending.timer = t.Due, t.Number
 	}
-	putPending(c.tx, c.generation, c.position, &c.pending)
 	c.tx.Note(noteWaiting{c.generation, c.position, c.pending.failures.count, c.pending.due, c.verb})
+	return putPending(c.tx, c.generation, c.position, &c.pending)
 }
 
 // cancel takes back the timer of an event that waits.
@@ -160,9 +158,8 @@ func (m *Machine) endWait(tx *core.Tx, t timers.Timer, generation uint64, positi
 		return err
 	}
 	p.due, p.timer = 0, 0
-	putPending(tx, generation, position, &p)
 	tx.Note(noteReady{generation, position, 0})
-	return nil
+	return putPending(tx, generation, position, &p)
 }
 
 // settled is the result of settle.

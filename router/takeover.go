@@ -73,7 +73,9 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 	}
 	putProgress(tx, generation, &g)
 	c := &claim{Machine: m, tx: tx, generation: generation, position: position, pending: pending{failures: failed}, verb: verbNak}
-	putPending(tx, generation, position, &c.pending)
+	if err := putPending(tx, generation, position, &c.pending); err != nil {
+		return false, err
+	}
 	tx.Note(noteReturned{generation, position, failed.count})
 	o := settleOp{name: g.name, reason: []byte(reason), delay: int64(delay), delayed: delay > 0}
 	switch why {
@@ -99,6 +101,6 @@ func (t Taken) Pending(v *core.View) (bool, error) {
 	if row, err := v.Get(machineName, generationPin(generation)); row == nil || err != nil {
 		return false, err
 	}
-	row, err := v.Get(machineName, eventKey(kindPending, generation, position))
-	return isPending(row), err
+	p, ok, err := viewPending(v, generation, position)
+	return ok && !p.done, err
 }

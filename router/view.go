@@ -99,14 +99,13 @@ type Pending struct {
 // with an error.
 func PendingOf(v *core.View, generation uint64) iter.Seq2[Pending, error] {
 	return func(yield func(Pending, error) bool) {
-		it := v.Scan(machineName, eventKey(kindPending, generation, 0), eventsEnd(kindPending, generation), false)
+		it := viewEvents(v, generation, 0, noEnd)
 		defer it.Close()
 		for it.Next() {
-			if !isPending(it.Value()) {
+			if it.done {
 				continue
 			}
-			p, err := parsePending(it.Value())
-			if !yield(Pending{Position: positionOf(it.Key()), Attempts: p.failures.count, Due: p.due, Key: p.key}, err) || err != nil {
+			if !yield(Pending{Position: it.position, Attempts: it.failures.count, Due: it.due, Key: it.key}, nil) {
 				return
 			}
 		}

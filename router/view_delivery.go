@@ -39,15 +39,11 @@ func Standings(v *core.View, subscriptions []Subscription, r *log.Record) (list 
 func standingOf(v *core.View, s *Subscription, p event.Position) (Standing, error) {
 	standing := Standing{Subscription: s, Owed: p > s.Cursor}
 	var failed failures
-	if row, err := v.Get(machineName, eventKey(kindPending, s.Generation, p)); err != nil {
+	if pending, ok, err := viewPending(v, s.Generation, p); err != nil {
 		return standing, err
-	} else if row != nil {
-		pending, err := parsePending(row)
-		if err != nil {
-			return standing, err
-		}
+	} else if ok {
 		standing.Owed, standing.Settled, failed = !pending.done, pending.settled, pending.failures
-	} else if row, err = v.Get(machineName, eventKey(kindDead, s.ID, p)); err != nil {
+	} else if row, err := v.Get(machineName, eventKey(kindDead, s.ID, p)); err != nil {
 		return standing, err
 	} else if row != nil && !standing.Owed { // after a seek, the event comes again
 		d, err := parseDead(row)

@@ -147,6 +147,8 @@ const (
 	// RetryNow adds the operations that end the backoff of an event or a step, and that skip a pending
 	// event. It makes a run keep the last error of each failing step.
 	RetryNow = 4
+	// EventBlocks makes the pending and done events of a subscription share rows.
+	EventBlocks = 4
 	// Tunnels adds the operations on tunnels.
 	Tunnels = 4
 	// Queues adds the operations on queues, the queues of workflows and steps, and priorities.

@@ -1,0 +1,130 @@
+package router
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+)
+
+// The pending and done events of a generation are one table, by position. Only this file and events_scan.go
+// know where an event is stored: in a block, or in a row of its own, never in both.
+//
+// An advance puts its events into blocks. An event leaves its block when an attempt fails, and never
+// returns. Below feature.EventBlocks there are no blocks.
+
+// getPending reads an event, false if the generation does not have it.
+func getPending(tx *core.Tx, generation uint64, position event.Position) (pending, bool, error) {
+	var b block
+	if err := b.load(tx, generation, position); err != nil {
+		return pending{}, false, err
+	}
+	if p, ok := b.get(position); ok {
+		return p, true, nil
+	}
+	return ownRow(tx.Get(eventKey(kindPending, generation, position)))
+}
+
+// viewPending is getPending for a view.
+func viewPending(v *core.View, generation uint64, position event.Position) (pending, bool, error) {
+	var b block
+	row, err := v.Get(machineName, eventKey(kindBlock, generation, blockOf(position)))
+	if err == nil {
+		err = b.parse(blockOf(position), row)
+	}
+	if err != nil {
+		return pending{}, false, err
+	}
+	if p, ok := b.get(position); ok {
+		return p, true, nil
+	}
+	return ownRow(v.Get(machineName, eventKey(kindPending, generation, position)))
+}
+
+// ownRow parses the result of a Get of an event's own row.
+func ownRow(row []byte, err error) (pending, bool, error) {
+	if row == nil || err != nil {
+		return pending{}, false, err
+	}
+	p, err := parsePending(row)
+	return p, err == nil, err
+}
+
+// putPending adds or replaces an event.
+func putPending(tx *core.Tx, generation uint64, position event.Position, p *pending) error {
+	var b block
+	if err := b.load(tx, generation, position); err != nil {
+		return err
+	}
+	if b.remove(position) {
+		if p.fitsBlock() {
+			b.set(position, p)
+			b.store(tx, generation)
+			return nil
+		}
+		b.store(tx, generation)
+	}
+	putOwnRow(tx, generation, position, p)
+	return nil
+}
+
+func putOwnRow(tx *core.Tx, generation uint64, position event.Position, p *pending) {
+	tx.Put(eventKey(kindPending, generation, position), p.append(make([]byte, 0, 24)))
+}
+
+// matched is an event of an advance.
+type matched struct {
+	position event.Position
+	key      uint64
+}
+
+// addPending adds events beyond the cursor, in ascending order.
+func addPending(tx *core.Tx, generation uint64, cursor event.Position, list []matched) error {
+	if tx.Feature() < feature.EventBlocks {
+		for _, e := range list {
+			putOwnRow(tx, generation, e.position, &pending{key: e.key})
+		}
+		return nil
+	}
+	for len(list) > 0 {
+		b := block{first: blockOf(list[0].position)}
+		if b.first <= cursor { // later blocks have no rows yet
+			if err := b.load(tx, generation, b.first); err != nil {
+				return err
+			}
+		}
+		for ; len(list) > 0 && blockOf(list[0].position) == b.first; list = list[1:] {
+			b.set(list[0].position, &pending{key: list[0].key})
+		}
+		b.store(tx, generation)
+	}
+	return nil
+}
+
+// deletePending deletes events, in ascending order.
+func deletePending(tx *core.Tx, generation uint64, positions ...event.Position) error {
+	for len(positions) > 0 {
+		var b block
+		if err := b.load(tx, generation, positions[0]); err != nil {
+			return err
+		}
+		had := b.has
+		for ; len(positions) > 0 && blockOf(positions[0]) == b.first; positions = positions[1:] {
+			if !b.remove(positions[0]) {
+				tx.Delete(eventKey(kindPending, generation, positions[0]))
+			}
+		}
+		if b.has != had {
+			b.store(tx, generation)
+		}
+	}
+	return nil
+}
+
+// sweepEvents deletes the events of a generation that is over. limit and left count rows, as in sweepRows.
+func (m *Machine) sweepEvents(tx *core.Tx, generation uint64, limit int) (left int, err error) {
+	left, err = sweepRows(tx, kindPending, generation, limit, func(_, row []byte) error { return m.sweepPending(tx, row) })
+	if err != nil {
+		return 0, err
+	}
+	return sweepRows(tx, kindBlock, generation, left, func(_, _ []byte) error { return nil })
+}

@@ -1,0 +1,115 @@
+package router
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/store"
+)
+
+// useBlocks raises the cluster's level.
+func (h *hall) useBlocks() { h.raw(core.FeatureCommit(feature.EventBlocks, 0)) }
+
+// scanned returns the positions of the pending and done events in [from, end).
+func (h *hall) scanned(generation uint64, from, end event.Position) (open, done []event.Position) {
+	h.Helper()
+	v := h.core.View()
+	defer v.Close()
+	it := viewEvents(v, generation, from, end)
+	defer it.Close()
+	for it.Next() {
+		if it.done {
+			done = append(done, it.position)
+		} else {
+			open = append(open, it.position)
+		}
+	}
+	if err := it.Err(); err != nil {
+		h.Fatalf("scan: %v", err)
+	}
+	return open, done
+}
+
+func TestEventsShareRowsUntilAnAttemptFails(t *testing.T) {
+	t.Parallel()
+	h := newHall(t)
+	h.useBlocks()
+	h.publish(1)
+	g := h.subscribe("s", nil)
+	expectRows := func(blocks, own int) {
+		t.Helper()
+		if b, o := h.rows(kindBlock), h.rows(kindPending); b != blocks || o != own {
+			t.Errorf("%d blocks and %d other rows, want %d and %d", b, o, blocks, own)
+		}
+	}
+	const last = 3*blockPositions - 1
+	h.advance(g, 0, 40, positionsUpTo(0, 40)...)
+	h.advance(g, 40, last, positionsUpTo(40, last)...)
+	expectRows(3, 0)
+	h.must(nakFor("s", g, 7, time.Second))
+	expectRows(3, 1)
+	for p := uint64(1); p <= last; p++ {
+		if r := h.do(ack("s", g, p), add(fmt.Sprint("effect ", p))); r.Error != nil {
+			t.Fatalf("ack of %d: %v", p, r.Error)
+		}
+	}
+	expectRows(3, 1)
+	h.reopen()
+	for p := uint64(1); p <= last; p++ { // the effect of p stands at p+1
+		if got, want := code(h.do(ack("s", g, p))), fmt.Sprint("already_acked by ", p); got != want {
+			t.Errorf("second ack of %d: %q, want %q", p, got, want)
+		}
+	}
+	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, last, last + 2*keptDone}}))
+	expectRows(0, 0)
+}
+
+func TestAScanMergesRowsAndBlocksWithinItsBounds(t *testing.T) {
+	t.Parallel()
+	h := newHall(t)
+	h.publish(1)
+	g, other := h.subscribe("s", nil), h.subscribe("t", nil)
+	h.advance(g, 0, 5, 2, 5)
+	h.useBlocks()
+	h.advance(g, 5, 200, 6, 31, 32, 33, 63, 64, 130)
+	h.advance(other, 0, 200, 1, 34, 199)
+	h.must(nak("s", g, 32, ""))
+	h.must(nak("s", g, 130, "")) // its block is empty now
+	h.must(ack("s", g, 2))
+	h.must(ack("s", g, 33))
+	bounds := []event.Position{0, 2, 3, 6, 7, 31, 32, 33, 34, 64, 65, 130, 131, noEnd}
+	for _, from := range bounds {
+		for _, end := range bounds {
+			within := func(list ...event.Position) []event.Position {
+				return slices.DeleteFunc(list, func(p event.Position) bool { return p < from || p >= end })
+			}
+			open, done := h.scanned(g, from, end)
+			if !slices.Equal(open, within(5, 6, 31, 32, 63, 64, 130)) || !slices.Equal(done, within(2, 33)) {
+				t.Errorf("[%d, %d) has the pending events %v and the done events %v", from, end, open, done)
+			}
+		}
+	}
+}
+
+func TestAMalformedBlockIsCorrupt(t *testing.T) {
+	t.Parallel()
+	const value = "12345678"
+	for name, row := range map[string]string{
+		"empty":                "",
+		"no events":            "\x00\x00\x00\x00\x00\x00\x00\x00",
+		"a missing value":      "\x00\x00\x00\x03\x00\x00\x00\x00" + value,
+		"a value too many":     "\x00\x00\x00\x01\x00\x00\x00\x00" + value + value,
+		"a done event missing": "\x00\x00\x00\x01\x00\x00\x00\x02" + value,
+	} {
+		if err := new(block).parse(0, []byte(row)); !errors.Is(err, store.ErrCorrupt) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package router
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/bits"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+)
+
+const (
+	// blockPositions is how many consecutive positions share a block.
+	blockPositions = 32
+	blockHeader    = 8
+	maxBlockBytes  = blockHeader + 8*blockPositions
+)
+
+// block is one row for the events of a generation at blockPositions positions. Bit i stands for
+// position first+i:
+//
+//	BE4 bits of the events that it has | BE4 bits of the done events | BE8 value of each event, ascending
+//
+// The value of a pending event is the hash of its key. The value of a done event is the position of the
+// commit that settled it. A block without events has no row.
+type block struct {
+	first     event.Position // a multiple of blockPositions
+	has, done uint32
+	values    [blockPositions]uint64
+}
+
+// blockOf returns the first position of the block that covers p.
+func blockOf(p event.Position) event.Position { return p - p%blockPositions }
+
+func bitOf(p event.Position) uint32 { return 1 << (p % blockPositions) }
+
+// get returns an event, false if the block does not have it.
+func (b *block) get(p event.Position) (pending, bool) {
+	value := b.values[p%blockPositions]
+	switch {
+	case b.has&bitOf(p) == 0:
+		return pending{}, false
+	case b.done&bitOf(p) != 0:
+		return pending{done: true, settled: event.Position(value)}, true
+	}
+	return pending{key: value}, true
+}
+
+// oldest returns the position of the block's first event, noEnd if it has none.
+func (b *block) oldest() event.Position {
+	if b.has == 0 {
+		return noEnd
+	}
+	return b.first + event.Position(bits.TrailingZeros32(b.has))
+}
+
+// set adds or replaces an event that fits a block.
+func (b *block) set(p event.Position, e *pending) {
+	b.has |= bitOf(p)
+	if e.done {
+		b.done |= bitOf(p)
+		b.values[p%blockPositions] = uint64(e.settled)
+	} else {
+		b.done &^= bitOf(p)
+		b.values[p%blockPositions] = e.key
+	}
+}
+
+// remove reports whether the block had the event.
+func (b *block) remove(p event.Position) bool {
+	had := b.has&bitOf(p) != 0
+	b.has &^= bitOf(p)
+	b.done &^= bitOf(p)
+	return had
+}
+
+// fitsBlock reports whether a block has room for all that is known about the event.
+func (p *pending) fitsBlock() bool { return p.done || p.failures.count == 0 && p.due == 0 }
+
+func (b *block) append(dst []byte) []byte {
+	dst = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(dst, b.has), b.done)
+	for rest := b.has; rest != 0; rest &= rest - 1 {
+		dst = binary.BigEndian.AppendUint64(dst, b.values[bits.TrailingZeros32(rest)%blockPositions])
+	}
+	return dst
+}
+
+// parse reads the row of the block that begins at first. A nil row is a block without events.
+func (b *block) parse(first event.Position, row []byte) error {
+	b.first, b.has, b.done = first, 0, 0
+	if row == nil {
+		return nil
+	}
+	if len(row) >= blockHeader {
+		b.has, b.done = binary.BigEndian.Uint32(row), binary.BigEndian.Uint32(row[4:])
+	}
+	if b.has == 0 || b.done&^b.has != 0 || len(row) != blockHeader+8*bits.OnesCount32(b.has) {
+		return fmt.Errorf("%w: block of %d bytes at position %d", errRow, len(row), first)
+	}
+	row = row[blockHeader:]
+	for rest := b.has; rest != 0; rest &= rest - 1 {
+		b.values[bits.TrailingZeros32(rest)%blockPositions] = binary.BigEndian.Uint64(row)
+		row = row[8:]
+	}
+	return nil
+}
+
+// load reads the block that covers p.
+func (b *block) load(tx *core.Tx, generation uint64, p event.Position) error {
+	if tx.Feature() < feature.EventBlocks {
+		return b.parse(blockOf(p), nil)
+	}
+	row, err := tx.Get(eventKey(kindBlock, generation, blockOf(p)))
+	if err != nil {
+		return err
+	}
+	return b.parse(blockOf(p), row)
+}
+
+// store writes the block's row, or deletes it after the last event.
+func (b *block) store(tx *core.Tx, generation uint64) {
+	if key := eventKey(kindBlock, generation, b.first); b.has == 0 {
+		tx.Delete(key)
+	} else {
+		tx.Put(key, b.append(make([]byte, 0, maxBlockBytes)))
+	}
+}
