@@ -22,7 +22,7 @@ func (m *member) beginLocked(d *delivery, now time.Time) {
 		m.goneLocked(old, event.Errorf(event.CodeStaleToken, "position %d was delivered again", d.Position))
 	}
 	d.renewed = now
-	d.ctx, d.cancel = context.WithCancelCause(m.base)
+	d.ctx.parent = m.base
 	m.held[d.Position] = d
 	switch {
 	case m.endingLocked():
@@ -31,27 +31,64 @@ func (m *member) beginLocked(d *delivery, now time.Time) {
 		m.waiting = append(m.waiting, d)
 	default:
 		m.busy++
-		m.handles.Add(1)
-		go m.work(d)
+		m.workerLocked() <- d
 	}
 }
 
-// work handles a delivery, and then the waiting ones.
-func (m *member) work(d *delivery) {
+// A worker is a goroutine that handles one delivery after another, until its channel is closed. The
+// channel has room for one delivery. A new goroutine for each delivery would have to grow its stack
+// each time, which costs more than a small handler.
+type worker chan *delivery
+
+// workerLocked takes the worker that became idle last, or starts a worker.
+func (m *member) workerLocked() worker {
+	if last := len(m.idle) - 1; last >= 0 {
+		w := m.idle[last]
+		m.idle = m.idle[:last]
+		return w
+	}
+	w := make(worker, 1)
+	m.handles.Add(1)
+	go m.work(w)
+	return w
+}
+
+// releaseLocked gives a worker the next waiting delivery, or makes the worker idle.
+func (m *member) releaseLocked(w worker) {
+	if len(m.waiting) > 0 {
+		w <- m.waiting[0]
+		m.waiting = m.waiting[1:]
+		return
+	}
+	m.busy--
+	if m.idle = append(m.idle, w); m.ending {
+		m.endIdleLocked()
+	}
+}
+
+// endIdleLocked ends the idle workers.
+func (m *member) endIdleLocked() {
+	for _, w := range m.idle {
+		close(w)
+	}
+	m.idle = nil
+}
+
+func (m *member) work(w worker) {
 	defer m.handles.Done()
-	for d != nil {
+	for d := range w {
 		s := m.handle(d)
 		effects, err := encodeEffects(d, s)
 		ops, isHosted := hosted.Ops(s)
 		if isHosted {
 			s, effects = managers.Settlement{Verb: managers.Ack}, ops
 		}
-		d = m.settle(d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
+		m.settle(w, d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
 	}
 }
 
 func (m *member) handle(d *delivery) managers.Settlement {
-	base := d.ctx
+	base := context.Context(&d.ctx)
 	if m.consumer.Await != nil {
 		base = m.consumer.Await(base, d.Delivery)
 	}

@@ -17,7 +17,8 @@ type progressKey struct{}
 func (m *member) limitTime(base context.Context, d *delivery) (context.Context, context.CancelFunc) {
 	timeout := m.consumer.Timeout
 	if _, hasFiles := d.Extensions[managers.FilesAttribute]; !hasFiles {
-		return context.WithDeadlineCause(base, m.setOverdue(d, timeout), errTimeout)
+		d.limited.parent, d.limited.deadline = base, m.setOverdue(d, timeout)
+		return &d.limited, func() { d.limited.cancel(nil) }
 	}
 	ctx, cancel := context.WithCancelCause(base)
 	idle := time.AfterFunc(timeout, func() {

@@ -16,7 +16,7 @@ func TestEachReadOfAFileStartsTheTimeoutAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout, size = 30 * time.Second, 100
 		m := newMember(&Client{}, t.Context(), t.Context(), "sub", managers.Consumer{Concurrency: 1, Timeout: timeout})
-		d := &delivery{ctx: t.Context(), lease: time.Second, renewed: time.Now()}
+		d := &delivery{ctx: lazyContext{parent: t.Context()}, lease: time.Second, renewed: time.Now()}
 		d.Extensions = map[string]event.Value{managers.FilesAttribute: event.String("key")}
 		m.held[1] = d
 		keepsLease := func() bool {

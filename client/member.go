@@ -47,7 +47,8 @@ type member struct {
 	// waiting has the deliveries that are held and not begun, oldest first. It is empty unless
 	// a handle goes on although its delivery is gone.
 	waiting []*delivery
-	busy    int // goroutines in handles
+	busy    int      // workers that have a delivery
+	idle    []worker // the other workers; renew ends them
 	// unanswered are the settlements without a result, by id. Of these, out are to be written
 	// now, again after a pause.
 	unanswered map[uint64]*delivery
@@ -64,9 +65,8 @@ type member struct {
 // delivery is one that the member has or had. The member's mu guards the fields, unless
 // a field says otherwise.
 type delivery struct {
-	managers.Delivery // not under mu; Lease alone changes, and not once it is handed out
-	ctx               context.Context
-	cancel            context.CancelCauseFunc
+	managers.Delivery             // not under mu; Lease alone changes, and not once it is handed out
+	ctx, limited      lazyContext // not under mu; limited is the handle's, with its deadline
 	token             []byte
 	space             [32]byte   // of token
 	span              spans.Span // of its handle; nil: none
@@ -112,6 +112,7 @@ func (m *member) end() {
 	for len(m.waiting) > 0 {
 		m.giveBackLocked(m.waiting[0])
 	}
+	m.endIdleLocked()
 	m.signal()
 }
 
@@ -133,7 +134,7 @@ func (m *member) goneLocked(d *delivery, cause error) {
 		m.waiting = slices.Delete(m.waiting, i, i+1)
 	}
 	d.gone = true
-	d.cancel(cause)
+	d.ctx.cancel(cause)
 }
 
 // left reports whether the member has ended and owes nothing.
@@ -232,10 +233,11 @@ func (m *member) writeAgain() {
 const minLook = 10 * time.Millisecond
 
 // renew makes the leases last that have used up half of their time. It returns when
-// to look again; 0: when there is something.
+// to look again; 0: when there is something. It also ends the idle workers.
 func (m *member) renew(now time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.endIdleLocked()
 	look := time.Duration(0)
 	for _, d := range m.held {
 		if quarter := max(d.lease/4, minLook); look == 0 || quarter < look {

@@ -15,9 +15,9 @@ import (
 // maxReason is where the cluster cuts a reason.
 const maxReason = 8 << 10
 
-// settle takes the result of a handle, and returns the next delivery to handle, nil if
-// none waits. If err prevents the settlement, the delivery is to come again.
-func (m *member) settle(d *delivery, s managers.Settlement, effects []byte, err error) (next *delivery) {
+// settle takes the result of a handle, and releases its worker. If err prevents the settlement, the
+// delivery is to come again.
+func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []byte, err error) {
 	m.mu.Lock()
 	switch {
 	case d.taken:
@@ -34,19 +34,18 @@ func (m *member) settle(d *delivery, s managers.Settlement, effects []byte, err 
 	default:
 		m.queueLocked(d, s, effects)
 	}
-	if len(m.waiting) > 0 {
-		next = m.waiting[0]
-		m.waiting = m.waiting[1:]
-	} else {
-		m.busy--
-	}
-	m.mu.Unlock()
-	d.cancel(nil)
-	m.signal()
 	if err != nil {
+		// Refused may take long, and the worker cannot begin another delivery meanwhile.
+		m.mu.Unlock()
+		d.ctx.cancel(nil)
+		m.signal()
 		m.consumer.Refused(d.Delivery, err)
+		m.mu.Lock()
 	}
-	return next
+	m.releaseLocked(w)
+	m.mu.Unlock()
+	d.ctx.cancel(nil)
+	m.signal()
 }
 
 // queueLocked makes the settlement be written.

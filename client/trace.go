@@ -116,7 +116,7 @@ func (m *member) traceEffects(d *delivery, effects []byte, mayStart bool) []byte
 	}
 	cause := spans.OfEvent(&d.Event)
 	if d.span == nil {
-		return m.client.carry(d.ctx, effects, cause, "")
+		return m.client.carry(&d.ctx, effects, cause, "")
 	}
-	return m.client.carry(d.ctx, effects, d.span.Context(), cause.Parent)
+	return m.client.carry(&d.ctx, effects, d.span.Context(), cause.Parent)
 }

@@ -1,0 +1,78 @@
+package client
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// lazyContext is a child of parent that ends when it is canceled, or with errTimeout at its deadline.
+// A child from package context costs a timer, a channel and an entry in its parent. Many handlers never
+// wait for anything, so lazyContext makes that child only when somebody needs it.
+type lazyContext struct {
+	parent   context.Context
+	deadline time.Time // zero: none
+
+	mu       sync.Mutex
+	child    context.Context // nil: nobody has needed it
+	stop     context.CancelCauseFunc
+	finished bool // canceled without a cause
+}
+
+var _ context.Context = (*lazyContext)(nil)
+
+// Deadline implements context.Context.
+func (c *lazyContext) Deadline() (time.Time, bool) {
+	if outer, ok := c.parent.Deadline(); c.deadline.IsZero() || ok && outer.Before(c.deadline) {
+		return outer, ok
+	}
+	return c.deadline, true
+}
+
+// Done implements context.Context.
+func (c *lazyContext) Done() <-chan struct{} { return c.made().Done() }
+
+// Value implements context.Context. Package context asks it for the cause, and for the child itself.
+func (c *lazyContext) Value(key any) any { return c.made().Value(key) }
+
+// Err implements context.Context.
+func (c *lazyContext) Err() error {
+	c.mu.Lock()
+	untouched := c.child == nil && !c.finished
+	c.mu.Unlock()
+	if untouched && c.parent.Err() == nil && (c.deadline.IsZero() || time.Now().Before(c.deadline)) {
+		return nil
+	}
+	return c.made().Err()
+}
+
+// cancel ends the context. Only a context without a deadline reports the cause.
+func (c *lazyContext) cancel(cause error) {
+	if cause != nil {
+		c.made()
+	}
+	c.mu.Lock()
+	stop := c.stop
+	c.finished = true
+	c.mu.Unlock()
+	if stop != nil {
+		stop(cause)
+	}
+}
+
+// made returns the child.
+func (c *lazyContext) made() context.Context {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.child != nil:
+	case c.finished || c.deadline.IsZero():
+		if c.child, c.stop = context.WithCancelCause(c.parent); c.finished {
+			c.stop(nil)
+		}
+	default:
+		child, stop := context.WithDeadlineCause(c.parent, c.deadline, errTimeout)
+		c.child, c.stop = child, func(error) { stop() }
+	}
+	return c.child
+}
