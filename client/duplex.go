@@ -27,8 +27,8 @@ type duplexUser struct {
 	idle func() (done bool)
 	// accept takes a frame from the node. An error aborts the stream.
 	accept func(frame []byte) error
-	// borrows says that accept does not keep a frame, so that the next frame may use its memory.
-	borrows bool
+	// reuse, if set, says that accept does not keep a frame. The next frame then uses its memory, up to so many bytes.
+	reuse int
 	// silence says when to give up a stream that brings no frames.
 	silence silenceWatch
 }
@@ -46,7 +46,7 @@ func runDuplex[Req, Res any](ctx context.Context, abort context.CancelCauseFunc,
 		stream, err := conn.Conn()
 		var frame wire.Frame[Res]
 		for err == nil {
-			if frame.Bytes = frame.Bytes[:0]; !u.borrows {
+			if frame.Bytes = frame.Bytes[:0]; cap(frame.Bytes) > u.reuse {
 				frame.Bytes = nil
 			}
 			if err = stream.Receive(&frame); err == nil {

@@ -18,6 +18,8 @@ const (
 	farewell = 1 * time.Second
 	// A stream that lasted longEnough was no failure, even if nothing came.
 	longEnough = 1 * time.Second
+	// spareFrame bounds the memory that an idle member keeps for its next frame.
+	spareFrame = 256 << 10
 )
 
 // memberStream is one Deliver stream of a member.
@@ -57,7 +59,7 @@ func (m *member) serve() (progress bool, f failure) {
 		conn.RequestHeader().Set(foreign.JoinHeader, "true")
 	}
 	f = streamFailure(n, runDuplex(ctx, abort, conn, duplexUser{
-		take: s.take, wake: m.wake, idle: s.idle, accept: s.accept,
+		take: s.take, wake: m.wake, idle: s.idle, accept: s.accept, reuse: spareFrame,
 		silence: silenceWatch{n, m.client.silenceAfter, m.owed, &m.patience},
 	}))
 	if !m.left() {

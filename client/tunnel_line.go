@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"crypto/rand"
+	"math"
 	"sync"
 	"time"
 
@@ -153,7 +154,7 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 			return false
 		},
 		accept:  func(message []byte) error { heard = true; return line.Accept(message) },
-		borrows: true,
+		reuse:   math.MaxInt,
 		silence: silenceWatch{n, c.silenceAfter, func() bool { return false }, nil},
 	}))
 	if line.Len() > 0 {

@@ -1,7 +1,6 @@
 package event
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 )
@@ -34,11 +33,11 @@ type Filter struct {
 func (f *Filter) Matches(h *Header) bool {
 	switch {
 	case f.Exact != nil:
-		return h.matches(f.Exact, bytes.Equal)
+		return h.matches(f.Exact, partWhole)
 	case f.Prefix != nil:
-		return h.matches(f.Prefix, bytes.HasPrefix)
+		return h.matches(f.Prefix, partStart)
 	case f.Suffix != nil:
-		return h.matches(f.Suffix, bytes.HasSuffix)
+		return h.matches(f.Suffix, partEnd)
 	case f.All != nil:
 		for i := range f.All {
 			if !f.All[i].Matches(h) {
@@ -60,12 +59,30 @@ func (f *Filter) Matches(h *Header) bool {
 	}
 }
 
-// matches reports whether compare holds for every pair of an attribute and a text.
-func (h *Header) matches(pairs map[string]string, compare func(value, want []byte) bool) bool {
+// valuePart is the part of an attribute's value that a filter compares.
+type valuePart int
+
+const (
+	partWhole valuePart = iota
+	partStart
+	partEnd
+)
+
+// matches reports whether a part of each attribute equals the text that pairs has for it.
+func (h *Header) matches(pairs map[string]string, part valuePart) bool {
 	var space [64]byte
 	for name, want := range pairs {
 		value, ok := h.lookup(name, space[:0])
-		if !ok || !compare(value, []byte(want)) {
+		if !ok || len(value) < len(want) {
+			return false
+		}
+		switch part {
+		case partStart:
+			value = value[:len(want)]
+		case partEnd:
+			value = value[len(value)-len(want):]
+		}
+		if string(value) != want {
 			return false
 		}
 	}

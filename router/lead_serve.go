@@ -153,13 +153,13 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 		}
 	}
 	for len(q.ahead) > 0 && !q.full() && (q.free() > 0 && q.handsOut() || q.ahead[0].Position <= q.claimsTo) {
-		rec := q.ahead[0]
+		rec := &q.ahead[0]
 		q.ahead = q.ahead[1:]
 		h, err := event.ScanHeader(rec.Event)
 		if err != nil {
 			return err
 		}
-		if err := d.take(v, q, &rec, &h); err != nil {
+		if err := d.take(v, q, rec, &h); err != nil {
 			return err
 		}
 		q.matched = rec.Position
@@ -167,7 +167,7 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	if len(q.ahead) > 0 {
 		q.matched = q.ahead[0].Position - 1
 	} else {
-		q.matched = max(q.matched, q.aheadTo)
+		q.ahead, q.matched = nil, max(q.matched, q.aheadTo)
 		d.setLive(q, q.matched >= d.live && !q.more)
 	}
 	if q.claimsTo <= q.matched {
@@ -219,6 +219,9 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 		if len(q.ahead) >= want {
 			q.more, q.aheadTo = true, rec.Position-1
 			return nil
+		}
+		if len(q.ahead) == 0 {
+			q.ahead = make([]log.Record, 0, min(want, int(query.To-rec.Position)+1))
 		}
 		q.ahead = append(q.ahead, rec.Clone())
 	}

@@ -2,12 +2,13 @@ package router
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/edri-io/edri/event"
 )
 
 func (t token) appendTo(dst []byte) []byte {
-	dst = binary.BigEndian.AppendUint64(dst, t.generation)
+	dst = binary.BigEndian.AppendUint64(slices.Grow(dst, tokenBytes), t.generation)
 	attempt := uint64(0)
 	if t.attempt <= maxAttempt {
 		attempt = uint64(t.attempt)

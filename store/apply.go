@@ -7,7 +7,7 @@ type applyState struct {
 	db     *DB
 	active layer // changes since the last Freeze
 	arena  arena
-	spare  []scratchRow // capacity for the next scratch
+	spare  [][]scratchRow // capacity for the next scratches
 
 	// The layers below the active one, as of the last Publish or Freeze. They may be
 	// behind db.current by a finished flush, which moves rows from the frozen layer to
@@ -65,18 +65,21 @@ func (a *applyState) below(t Table, key []byte) bool {
 	return value != nil || err != nil // a row that cannot be read is there
 }
 
-// takeRows and giveRows keep the rows' slice of one finished scratch for the
-// next. Two scratches at a time, one above the other, are rare: the inner one
-// then allocates.
+// takeRows and giveRows keep the rows' slices of finished scratches for the next ones. There
+// are as many slices as scratches were open at one time.
 func (a *applyState) takeRows() []scratchRow {
-	rows := a.spare
-	a.spare = nil
+	last := len(a.spare) - 1
+	if last < 0 {
+		return nil
+	}
+	rows := a.spare[last]
+	a.spare = a.spare[:last]
 	return rows
 }
 
 func (a *applyState) giveRows(rows []scratchRow) {
 	clear(rows) // frees the memory that the rows refer to
-	a.spare = rows[:0]
+	a.spare = append(a.spare, rows[:0])
 }
 
 // repinLocked moves on to the current layers below the active one. The caller holds

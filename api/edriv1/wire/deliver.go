@@ -19,6 +19,9 @@ type Settling struct {
 	Effects []byte // nil: none
 }
 
+// usualSettlements is the most settlements for which Decode makes room in advance.
+const usualSettlements = 256
+
 // Decode fills r from an encoded DeliverRequest.
 func (r *DeliverRequest) Decode(b []byte) error {
 	*r = DeliverRequest{}
@@ -38,6 +41,9 @@ func (r *DeliverRequest) Decode(b []byte) error {
 		} else if m, ok := f.Bytes(memberHeld); ok {
 			r.Held, err = decodeHeld(r.Held, m)
 		} else if m, ok := f.Bytes(memberSettlements); ok {
+			if r.Settlements == nil { // the settlements of a frame are much alike
+				r.Settlements = make([]Settling, 0, min(len(b)/(len(m)+2), usualSettlements))
+			}
 			r.Settlements = append(r.Settlements, Settling{})
 			err = r.Settlements[len(r.Settlements)-1].decode(m)
 		} else if m, ok := f.Bytes(memberExtend); ok {
