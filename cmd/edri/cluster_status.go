@@ -19,7 +19,7 @@ import (
 func (a *app) clusterCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "Show the status of the cluster and change its members"}
 	a.group(cmd)
-	cmd.AddCommand(a.clusterStatusCommand(), a.clusterRemoveCommand(), a.clusterReplaceCommand(), a.clusterResumeCommand())
+	cmd.AddCommand(a.clusterStatusCommand(), a.clusterReadyCommand(), a.clusterRemoveCommand(), a.clusterReplaceCommand(), a.clusterResumeCommand())
 	return cmd
 }
 
