@@ -130,6 +130,12 @@ soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hou
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
 
+.PHONY: deploy-check
+deploy-check: dist ## Run the compose file and the Helm chart on the image of make dist (needs root and micromamba)
+	integration/deploy/tools $(BIN)/.deploy
+	EDRI_DEPLOY_TOOLS=$(BIN)/.deploy EDRI_DEPLOY_IMAGE=$$(ls $(CURDIR)/dist/edri_*_image_$$($(GO) env GOARCH).tar) \
+	  $(GO) test -count=1 -timeout 1h -v ./integration/deploy $(ARGS)
+
 .PHONY: generate
 generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto
 	$(GENERATE)

@@ -15,6 +15,8 @@ type blocks struct{ page, kind string }
 var runBy = map[blocks]string{
 	{"README.md", "sh"}:                 "TestWebPageOfTheReadmeIsServed",
 	{"delivery.md", "sh"}:               "TestCommandsOfTheUsersPagesRun",
+	{"deploy.md", "sh"}:                 "TestKubernetesChaptersRun",
+	{"deploy.md", "yaml"}:               "TestKubernetesChaptersRun",
 	{"event-sourcing.md", "sh"}:         "TestCommandsOfTheUsersPagesRun",
 	{"gateway.md", "html"}:              "TestFragmentsOfTheGuideWork",
 	{"gateway.md", "js"}:                "TestFragmentsOfTheGuideWork",

@@ -1,0 +1,59 @@
+{{/* Kubernetes adds 11 characters to a StatefulSet's name in a label, which may have 63. */}}
+{{- define "edri.name" -}}
+{{- $name := .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-edri") (contains "edri" .Release.Name)) -}}
+{{- if gt (len $name) 52 -}}
+{{- fail (printf "the name %s has more than 52 characters: set a shorter fullnameOverride" $name) -}}
+{{- end -}}
+{{- $name -}}
+{{- end -}}
+
+{{/* A pod's host name is POD.DOMAIN. */}}
+{{- define "edri.domain" -}}
+{{ include "edri.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end -}}
+
+{{- define "edri.service" -}}
+{{ include "edri.name" . }}.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{/* The names of the pods, which are the nodes' names too, separated by spaces. */}}
+{{- define "edri.pods" -}}
+{{- range $i := until (int .Values.nodes) }}{{ if $i }} {{ end }}{{ include "edri.name" $ }}-{{ $i }}{{ end -}}
+{{- end -}}
+
+{{/* These labels must never change: Kubernetes refuses an upgrade that changes a selector. */}}
+{{- define "edri.selector" -}}
+app.kubernetes.io/name: edri
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "edri.labels" -}}
+{{ include "edri.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end -}}
+
+{{/* Takes the list of the chart's context and a suffix for the name. */}}
+{{- define "edri.metadata" -}}
+{{- $chart := first . -}}
+name: {{ include "edri.name" $chart }}{{ last . }}
+namespace: {{ $chart.Release.Namespace | quote }}
+labels:
+  {{- include "edri.labels" $chart | nindent 2 }}
+{{- end -}}
+
+{{/* The nodes' configuration file. */}}
+{{- define "edri.settings" -}}
+{{- $peers := list -}}
+{{- range splitList " " (include "edri.pods" .) -}}
+{{- $peers = append $peers (printf "%s=%s.%s:7421" . . (include "edri.domain" $)) -}}
+{{- end -}}
+{{- $own := dict "data-dir" "/var/lib/edri" "listen" ":7420" "raft-listen" ":7421" "peers" $peers -}}
+{{- if .Values.join }}{{ $_ := set $own "join" (list (printf "https://%s:7420" (include "edri.service" .))) }}{{ end -}}
+{{- if .Values.secrets }}{{ $_ := set $own "secrets" "/etc/edri/secrets" }}{{ end -}}
+{{- range concat (keys $own) (list "node-id" "advertise" "raft-advertise" "tls" "join" "replace") -}}
+{{- if hasKey $.Values.settings . }}{{ fail (printf "the chart decides settings.%s: remove it" .) }}{{ end -}}
+{{- end -}}
+{{- toYaml (merge $own .Values.settings) -}}
+{{- end -}}

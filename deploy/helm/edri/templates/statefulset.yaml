@@ -1,0 +1,138 @@
+{{- $name := include "edri.name" . -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "edri.metadata" (list . "") | nindent 2 }}
+spec:
+  replicas: {{ .Values.nodes }}
+  serviceName: {{ $name }}-nodes
+  # No node is ready without a majority, so all start together. An upgrade still takes one pod at a time.
+  podManagementPolicy: Parallel
+  updateStrategy: {type: RollingUpdate}
+  selector:
+    matchLabels: {{- include "edri.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- toYaml (merge (include "edri.selector" . | fromYaml) .Values.podLabels) | nindent 8 }}
+      annotations:
+        # Each pod carries its configuration file. A shared ConfigMap would give a wrong setting to old pods too.
+        edri/settings: |
+          {{- include "edri.settings" . | nindent 10 }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 30
+      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      {{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+      {{- with get $.Values $field }}
+      {{ $field }}: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {{- include "edri.selector" . | nindent 14 }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "edri.selector" . | nindent 14 }}
+      containers:
+        - name: edri
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args:
+            - run
+            - --config=/etc/edri/config/edri.yaml
+            - --node-id=$(POD_NAME)
+            - --advertise=$(POD_NAME).{{ include "edri.domain" . }}:7420
+            - --raft-advertise=$(POD_NAME).{{ include "edri.domain" . }}:7421
+            - --tls=/etc/edri/tls/$(POD_NAME)
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: EDRI_URL # for "kubectl exec POD -- edri ..."
+              value: unix:/var/lib/edri/admin.sock
+            {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - {name: api, containerPort: 7420}
+            - {name: raft, containerPort: 7421}
+          # A node answers once it has opened its files. That may take long on a cold disk.
+          startupProbe:
+            httpGet: {path: /livez, port: api, scheme: HTTPS}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 900
+          # /livez needs no leader: a restart would not bring a lost majority back.
+          livenessProbe:
+            httpGet: {path: /livez, port: api, scheme: HTTPS}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # An election is over before three probes have failed.
+          readinessProbe:
+            httpGet: {path: /readyz, port: api, scheme: HTTPS}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 3
+          lifecycle:
+            preStop: {sleep: {seconds: 3}} # until the service sends no more new connections
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/edri}
+            - {name: config, mountPath: /etc/edri/config, readOnly: true}
+            - {name: tls, mountPath: /etc/edri/tls, readOnly: true}
+            {{- if .Values.secrets }}
+            - {name: secrets, mountPath: /etc/edri/secrets, readOnly: true}
+            {{- end }}
+            {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      volumes:
+        - name: config
+          downwardAPI:
+            items:
+              - {path: edri.yaml, fieldRef: {fieldPath: "metadata.annotations['edri/settings']"}}
+        # All pods share one template, so each mounts all nodes' folders. A subPath would never see a renewal.
+        - name: tls
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- $file := ternary "tls" "node" .Values.certManager.enabled }}
+              {{- range splitList " " (include "edri.pods" .) }}
+              - secret:
+                  name: {{ . }}-tls
+                  items:
+                    - {key: ca.crt, path: {{ . }}/ca.crt}
+                    - {key: {{ $file }}.crt, path: {{ . }}/node.crt}
+                    - {key: {{ $file }}.key, path: {{ . }}/node.key}
+              {{- end }}
+        {{- with .Values.secrets }}
+        - name: secrets
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
+        {{- with .Values.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.storage.size }}}

@@ -1,0 +1,74 @@
+# docs/deploy.md is the guide.
+
+# The number of nodes: 1, 3 or 5. To change it later, follow the guide.
+nodes: 3
+# With true, a node with an empty volume joins the running cluster and never makes a new cluster.
+# Set it to add nodes, and after a restore.
+join: false
+
+image:
+  repository: edri
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: [] # names
+
+# Each node's volume. Kubernetes refuses to change these values in an upgrade.
+storage:
+  size: 20Gi
+  className: "" # default: the cluster's default class
+
+# Without cert-manager, the secret POD-tls holds each node's folder from "edri certs create".
+certManager:
+  enabled: false
+  # An issuer that signs only for this cluster, such as {kind: Issuer, name: vault}. It must fill ca.crt.
+  # Default: the chart makes an authority.
+  issuerRef: {}
+  # Further names at which clients reach the nodes, such as a load balancer's name.
+  dnsNames: []
+  # Each name gets the principal client/NAME, and the secret edri-client-NAME, if the release is edri.
+  clients: [admin]
+
+# For the Prometheus operator. Prometheus shows the certificate in the secret edri-client-prometheus.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+# The nodes' configuration file, such as {log-format: json, retention-age: 30d}.
+# The chart sets names, addresses, folders and certificates itself.
+settings: {}
+# The name of a secret with the files that links, pushes and logins name as secrets.
+secrets: ""
+# Further variables of the nodes, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector:4318"}].
+env: []
+# Further volumes, such as the folder of a site.
+volumes: []
+volumeMounts: []
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# Set no limit for the processor: a throttled leader misses heartbeats.
+resources:
+  requests: {cpu: 500m, memory: 512Mi}
+
+# On OpenShift, set the user and both groups to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+podLabels: {}
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+
+clusterDomain: cluster.local
+# Replaces the release's name in the names of all objects.
+fullnameOverride: ""
