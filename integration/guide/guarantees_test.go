@@ -1,0 +1,67 @@
+package guide
+
+import (
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	testName = regexp.MustCompile(`\bTest[A-Z]\w+`)
+	soakRule = regexp.MustCompile(`\nsoak:.*((?:\n\t.*)+)`)
+)
+
+// soakTests returns the names of the tests that the commands of make soak select.
+func soakTests(t *testing.T) (names []string) {
+	t.Helper()
+	makefile, err := fs.ReadFile(repository, "Makefile")
+	rule := soakRule.FindSubmatch(makefile)
+	if rule == nil {
+		t.Fatalf("found no target soak: %v", err)
+	}
+	sources := readFiles(t, repository, ".go")
+	for command := range strings.Lines(string(rule[1])) {
+		words, selected := strings.Fields(command), regexp.MustCompile("")
+		if at := slices.Index(words, "-run"); at >= 0 {
+			selected = regexp.MustCompile(words[at+1])
+		}
+		for file, text := range sources {
+			if !slices.Contains(words, "./"+path.Dir(file)) {
+				continue
+			}
+			for line := range strings.Lines(text) {
+				if strings.HasPrefix(line, "func Test") && selected.MatchString(testName.FindString(line)) {
+					names = append(names, testName.FindString(line))
+				}
+			}
+		}
+	}
+	return names
+}
+
+func TestEveryGuaranteeNamesATestOfMakeSoak(t *testing.T) {
+	t.Parallel()
+	chapters, err := Read("../../docs/guarantees.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	promises, err := Find(chapters, "What edri promises")
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests := soakTests(t)
+	for _, row := range promises.Tables[0].Rows {
+		named := testName.FindAllString(row[len(row)-1], -1)
+		if len(named) == 0 {
+			t.Errorf("%q names no test", row[0])
+		}
+		for _, name := range named {
+			if !slices.Contains(tests, name) {
+				t.Errorf("make soak does not run %s", name)
+			}
+		}
+	}
+}
