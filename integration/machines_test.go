@@ -16,27 +16,24 @@ const threeMachines = "Three machines"
 var machines = []string{"n1", "n2", "n3"}
 
 // The deployment commands of each page are typed as they stand, on hosts with their own addresses.
-// Then the cluster does the README's work, loses a node, and is repaired and restored by the commands of
+// Then the cluster does some work, loses a node, and is repaired and restored by the commands of
 // the operator's guide. The test only does what the pages say in words: it copies files and destroys nodes.
 func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
 	t.Parallel()
-	readme := chapterOf(t, "../README.md", "Three nodes")
 	security := chapterOf(t, securityPage, threeSecureNodes)
 	operations := chapterOf(t, operationsGuide, threeMachines)
-	work := slices.IndexFunc(readme.Commands(), startsWith("export "))
-	repair := slices.IndexFunc(onMachines(operations), startsWith("edri cluster replace "))
-	if work < 0 || repair < 0 {
+	work := slices.IndexFunc(onMachines(operations), startsWith("export "))
+	if work < 0 {
 		t.Fatal("the pages have other commands than this test expects")
 	}
 	for page, deploy := range map[string][]string{
-		"README":     readme.Commands()[:work],
 		"security":   security.Commands(),
-		"operations": onMachines(operations)[:repair],
+		"operations": onMachines(operations)[:work],
 	} {
 		t.Run(page, func(t *testing.T) {
 			s := newMachines(t, operations.Files()["/etc/edri/edri.yaml"])
 			var commands []string
-			for _, command := range slices.Concat(deploy, readme.Commands()[work:], onMachines(operations)[repair:]) {
+			for _, command := range slices.Concat(deploy, onMachines(operations)[work:]) {
 				commands = append(commands, withItsActs(command)...)
 			}
 			s.runOnMachines(t, append(commands,

@@ -47,10 +47,38 @@ func TestCommandsOfTheTourRun(t *testing.T) {
 	s.run(t, strings.Split(free.Replace(strings.Join(commands, "\x00")), "\x00"))
 }
 
-// Five commands serve a page, whose order is packed in the end.
-func TestWebPageOfTheReadmeIsServed(t *testing.T) {
+func TestWorkflowOfTheReadmeRuns(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read("../README.md")
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skipf("the workflow cannot run here: %v", err)
+	}
+	try, workflow := chapterOf(t, "../README.md", "Try it"), chapterOf(t, "../README.md", "A workflow in ten lines")
+	program := workflow.Blocks[0].Lines
+	if n := len(slices.DeleteFunc(slices.Clone(program), func(line string) bool { return line == "" })); n != 10 {
+		t.Errorf("the workflow has %d lines, want 10", n)
+	}
+	const api, raft = "127.0.0.1:7420", "127.0.0.1:7421"
+	free := freeAddressesFor(t, api, raft)
+	commands := slices.DeleteFunc(slices.Concat(try.Commands(), workflow.Commands()), startsWith("make build ")) // TestMain did
+	wait := slices.IndexFunc(commands, startsWith("./bin/edri workflow wait "))
+	command, result, _ := strings.Cut(commands[wait], "# ")
+	commands[wait] = command + "| grep -x '" + result + "' && curl -fso /dev/null http://" + free.Replace(api) + "/console/"
+	s := newShell(t)
+	sdk, err := filepath.Abs("../sdk")
+	must(t, err)
+	must(t, os.Symlink(sdk, filepath.Join(s.dir, "sdk")))
+	s.write(t, "shop.py", strings.Join(program, "\n")+"\n")
+	s.setenv("PYTHONDONTWRITEBYTECODE", "1")
+	s.setenv("EDRI_LISTEN", free.Replace(api))
+	s.setenv("EDRI_RAFT_LISTEN", free.Replace(raft))
+	s.setenv("EDRI_URL", "http://"+free.Replace(api))
+	s.run(t, commands)
+}
+
+// Five commands serve a page, whose order is packed in the end.
+func TestWebPageOfTheShopIsServed(t *testing.T) {
+	t.Parallel()
+	chapters, err := guide.Read("../examples/shop/README.md")
 	must(t, err)
 	page, err := guide.Find(chapters, "A web page")
 	must(t, err)

@@ -50,27 +50,20 @@ const threeSecureNodes = "Three secure nodes"
 // cannot make these, the commands run as far as they can: certificates are made, settings are checked, and the flags of others are read.
 func TestCommandsForRealMachinesAreValid(t *testing.T) {
 	t.Parallel()
-	for page, title := range map[string]string{securityPage: threeSecureNodes, "../README.md": "Three nodes"} {
-		chapters, err := guide.Read(page)
-		must(t, err)
-		chapter, err := guide.Find(chapters, title)
-		must(t, err)
-		commands := chapter.Commands()
-		if len(commands) < 3 {
-			t.Fatalf("%s has only %d commands: are they found?", page, len(commands))
-		}
-		commands = commands[:3]
-		for i, command := range commands {
-			switch {
-			case strings.HasPrefix(strings.TrimPrefix(command, "./bin/"), "edri certs "):
-			case strings.HasPrefix(command, "edri-server run "):
-				commands[i] += " --print-config"
-			default:
-				commands[i] += " --help"
-			}
-		}
-		newShell(t).run(t, commands)
+	commands := chapterOf(t, securityPage, threeSecureNodes).Commands()
+	if len(commands) < 3 {
+		t.Fatalf("%s has only %d commands: are they found?", securityPage, len(commands))
 	}
+	for i, command := range commands {
+		switch {
+		case strings.HasPrefix(command, "edri certs "):
+		case strings.HasPrefix(command, "edri-server run "):
+			commands[i] += " --print-config"
+		default:
+			commands[i] += " --help"
+		}
+	}
+	newShell(t).run(t, commands)
 }
 
 // The settings name a real issuer, so a node only reads them.

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// shop is examples/shop as the README starts it.
+// shop is examples/shop as its README starts it.
 type shop struct {
 	api, url string
 	worker   *os.Process // handles the orders

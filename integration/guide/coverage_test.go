@@ -13,7 +13,8 @@ type blocks struct{ page, kind string }
 
 // runBy names the test that reads such blocks from their page and runs them.
 var runBy = map[blocks]string{
-	{"README.md", "sh"}:                 "TestWebPageOfTheReadmeIsServed",
+	{"README.md", "sh"}:                 "TestWorkflowOfTheReadmeRuns",
+	{"README.md", "python"}:             "TestWorkflowOfTheReadmeRuns",
 	{"delivery.md", "sh"}:               "TestCommandsOfTheUsersPagesRun",
 	{"deploy.md", "sh"}:                 "TestKubernetesChaptersRun",
 	{"deploy.md", "yaml"}:               "TestKubernetesChaptersRun",
