@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wake"
 )
 
 // Frames that several files use.
@@ -36,6 +37,7 @@ type service struct {
 	trunks   trunks
 	progress time.Duration // progressInterval, but in tests
 	files    fileRelay
+	sleepers *wake.Watcher // has the tails and watches that have read everything
 }
 
 // Handler returns the handler of a node's whole HTTP interface.
@@ -57,6 +59,7 @@ func newService(cfg Config) (*service, error) {
 		failures: failures{logger: cfg.Logger, corrupt: cfg.Corrupt},
 		leader:   newLeaderClient(cfg.Node),
 		progress: progressInterval,
+		sleepers: wake.New(cfg.Node),
 	}
 	s.metrics, err = newMetrics(cfg.Registerer)
 	return s, err

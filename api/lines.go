@@ -125,7 +125,7 @@ func (s *service) writeText(ctx context.Context, w http.ResponseWriter, scan *sc
 			return begun, err
 		}
 		if caughtUp {
-			err = s.follow(ctx, scan, func([]byte) error { return send(nil) })
+			err = s.follow(ctx, scan, func() error { return send(nil) })
 		}
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)

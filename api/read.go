@@ -18,10 +18,6 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// progressInterval is how often a tail without matches says how far it looked,
-// and looks whether its node still belongs to a working cluster.
-const progressInterval = 5 * time.Second
-
 func init() {
 	serverStream(edriv1connect.EventsReadProcedure, (*service).read, filtered)
 	serverStream(edriv1connect.EventsTailProcedure, (*service).tail, filtered)
@@ -153,7 +149,7 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 			return err
 		}
 		s.metrics.eventsRead.Add(float64(events))
-		// Where other streams are busy, follow does not come to say how far it is.
+		// A tail that is often woken for nothing never waits long enough in follow to say how far it is.
 		due := scan.tail && time.Since(last) >= scan.patience(s.progress)
 		if events > 0 || sent == 0 || scan.over() || !caughtUp || !scan.tail || due {
 			response = scan.appendProgress(response)
@@ -171,7 +167,7 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 			return s.whyEnded(err)
 		}
 		if caughtUp {
-			if err := s.follow(ctx, scan, send); err != nil {
+			if err := s.follow(ctx, scan, func() error { return send(scan.appendProgress(nil)) }); err != nil {
 				return err
 			}
 		}
@@ -185,32 +181,6 @@ func traces(r *log.Record) []byte {
 		return fields
 	}
 	return wire.AppendOrigin(fields, origins.Text(r.Origin), origins.Route(r.Origin))
-}
-
-// follow waits for events beyond the last position that the tail has looked at. From
-// time to time it sends that position.
-func (s *service) follow(ctx context.Context, scan *scan, send func(response []byte) error) error {
-	var cutOff cutOff
-	for {
-		wait, cancel := context.WithTimeout(ctx, scan.patience(s.progress))
-		err := s.cfg.Node.WaitBeyond(wait, scan.looked)
-		expired := wait.Err() != nil
-		cancel()
-		switch {
-		case err == nil:
-			return nil
-		case ctx.Err() != nil:
-			return s.whyEnded(ctx.Err())
-		case !expired:
-			return err
-		}
-		if err := cutOff.check(s.cfg.Node); err != nil {
-			return err
-		}
-		if err := send(scan.appendProgress(nil)); err != nil {
-			return err
-		}
-	}
 }
 
 // whyEnded is the error of a stream whose context has ended.

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wake"
 	"github.com/edri-io/edri/log"
 )
 
@@ -38,6 +39,8 @@ type scan struct {
 	whole []string
 	// reader may not see all events; the zero caller may.
 	reader caller
+	// wakes selects the events that end a tail's sleep.
+	wakes wake.Filter
 
 	// lo and hi bound the positions left to look at, both included; hi < lo: none.
 	lo, hi event.Position
@@ -65,7 +68,7 @@ func newScan(node Reader, r *edriv1.ReadRequest, tail bool) (*scan, error) {
 	}
 	s.lo, s.hi = q.From, v.Journal().Last()
 	if tail {
-		s.hi = math.MaxUint64
+		s.hi, s.wakes = math.MaxUint64, wake.OfQuery(&q)
 	}
 	if q.To != 0 {
 		s.hi = min(s.hi, q.To)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/wake"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/managers/kv"
 )
@@ -45,8 +47,7 @@ func (s *service) watchKeys(ctx context.Context, r *connect.Request[watchFrame],
 		if caughtUp {
 			w.whole(w.scan.looked)
 		}
-		// While only other streams get events, follow does not tell the caller how far
-		// the watch is.
+		// A watch that is often woken for nothing never waits long enough in follow to say how far it is.
 		if len(w.ready) > 0 || time.Since(w.sent) >= s.progress {
 			if err := w.progress(); err != nil {
 				return err
@@ -58,7 +59,10 @@ func (s *service) watchKeys(ctx context.Context, r *connect.Request[watchFrame],
 		if !caughtUp {
 			continue
 		}
-		err = s.follow(ctx, w.scan, func([]byte) error { return w.progress() })
+		err = s.follow(ctx, w.scan, func() error {
+			w.whole(w.scan.looked)
+			return w.progress()
+		})
 		if err != nil {
 			return err
 		}
@@ -116,6 +120,8 @@ func (s *service) beginWatch(ctx context.Context, f *watchFrame) (*watch, error)
 		return nil, err
 	}
 	w.scan.whole = w.watched.Types()
+	// A change has its key as its subject. Changes of long keys and of the bucket have no subject.
+	w.scan.wakes = wake.OfSubject(w.watched.Stream(), cmp.Or(request.Key, request.Prefix), request.Key == "")
 	v := s.cfg.Node.View()
 	defer v.Close()
 	if err := w.scan.checkWhole(v, w.scan.lo); err != nil {
