@@ -56,6 +56,7 @@ type caller struct {
 
 	path     string    // of the request
 	refusals *Refusals // may be nil
+	rechecks *rechecks // set if rights is set
 }
 
 // refused counts and logs an error if it says that the caller lacks a right.
@@ -182,10 +183,10 @@ func errToken() *event.Error {
 // Identify finds out who sends each request, for the handlers behind it. The first credential
 // decides; a wrong one is refused, and not taken for none.
 func Identify(rights Rights, refusals *Refusals, next http.Handler) http.Handler {
-	refuse := refusal()
+	refuse, rechecks := refusal(), &rechecks{}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c, err := admit(rights, r)
-		c.path, c.refusals = r.URL.Path, refusals
+		c.path, c.refusals, c.rechecks = r.URL.Path, refusals, rechecks
 		if err != nil && c.principal == "" { // a wrong credential
 			err = refusals.slow(r, err)
 		}

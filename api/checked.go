@@ -114,18 +114,16 @@ func while(ctx context.Context, allowed func() error) (_ context.Context, stop f
 		return ctx, func() {}
 	}
 	ctx, end := context.WithCancelCause(ctx)
-	var again func()
-	again = func() {
+	first := callerOf(ctx).rechecks.start(func() bool {
 		if ctx.Err() != nil {
-			return
+			return false
 		}
-		if err := allowed(); err != nil {
+		err := allowed()
+		if err != nil {
 			end(cut{event.AsError(err)})
-		} else {
-			time.AfterFunc(recheckInterval, again)
 		}
-	}
-	first := time.AfterFunc(recheckInterval, again)
+		return err == nil
+	})
 	return ctx, func() { first.Stop(); end(nil) }
 }
 
@@ -188,7 +186,7 @@ func (c *checkedConn) beginLocked(message any) (err error) {
 		return errReopen()
 	}
 	if c.rights, err = c.need.check(c.ctx, c.caller, message); err == nil {
-		c.timer = time.AfterFunc(recheckInterval, c.again)
+		c.timer = c.caller.rechecks.start(c.again)
 	}
 	return err
 }
@@ -204,13 +202,11 @@ func (c *checkedConn) Send(message any) error {
 	return c.StreamingHandlerConn.Send(message)
 }
 
-// again looks at a stream that sends nothing.
-func (c *checkedConn) again() {
+// again looks at a stream that sends nothing, and reports whether it goes on.
+func (c *checkedConn) again() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.over && c.checkLocked() == nil {
-		c.timer.Reset(recheckInterval)
-	}
+	return !c.over && c.checkLocked() == nil
 }
 
 // checkLocked ends the stream if its caller is no longer known, or lacks a right by now.
