@@ -41,6 +41,12 @@
 // together from the journal's own bytes, a batch at a time, with one view of the
 // journal for each batch and none while the network is waited for.
 //
+// # Tails
+//
+// A tail or watch that has read everything sleeps until an event concerns it (follow.go, package wake).
+// Over HTTP/1, a stream of server-sent events is parked meanwhile: it has its socket, but no goroutine
+// (parked.go). One goroutine checks the rights and sockets of all parked streams, and sends their progress.
+//
 // # Two-way streams
 //
 // One loop, serveDuplex, runs every two-way stream. It receives, applies backpressure, batches results,

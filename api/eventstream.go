@@ -55,8 +55,8 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 		first = sse.AppendReset(nil, at(scan.looked), reset) // before any message that moves the id past the gap
 	}
 	sse.SetHeader(w.Header())
-	_, _ = w.Write(sse.AppendGreeting(first, at(scan.looked))) // else the next write fails too
-	_, err = s.writeText(ctx, w, scan, textFormat{
+	first = sse.AppendGreeting(first, at(scan.looked))
+	format := textFormat{
 		record: func(dst []byte, r *log.Record) ([]byte, error) {
 			e, err := decodeRecord(r)
 			if err != nil {
@@ -65,8 +65,12 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 			return sse.AppendEvent(dst, at(r.Position), &e), nil
 		},
 		progress: func(dst []byte) []byte { return sse.AppendID(dst, at(scan.looked)) },
-	})
-	if err != nil {
+	}
+	if s.park(w, r, scan, format, first) {
+		return nil
+	}
+	_, _ = w.Write(first) // else the next write fails too
+	if _, err := s.writeText(ctx, w, scan, format); err != nil {
 		s.failures.public(ctx, err) // logged there if it is internal
 	}
 	return nil

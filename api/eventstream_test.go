@@ -76,7 +76,11 @@ func idOf(p event.Position) string { return fmt.Sprintf("%s-%d", testEpoch, p) }
 
 func TestServerSentEventsResumeAfterTheLastID(t *testing.T) {
 	t.Parallel()
-	f := serve(t, Config{})
+	t.Run("by the handler", func(t *testing.T) { resumeAfterTheLastID(t, serve(t, Config{})) })
+	t.Run("parked", func(t *testing.T) { resumeAfterTheLastID(t, serve(t, Config{Lifetime: t.Context()})) })
+}
+
+func resumeAfterTheLastID(t *testing.T, f *fixture) {
 	f.fill(5)
 	f.node.retain(3)
 	cases := []struct{ query, last, want string }{

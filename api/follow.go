@@ -32,7 +32,7 @@ func (s *service) follow(ctx context.Context, scan *scan, progress func() error)
 		if err := scan.skipQuiet(sleeper); err != nil || !roused {
 			return err
 		}
-		if err := cutOff.check(s.cfg.Node); err != nil {
+		if err := cutOff.check(s.recentlyReady()); err != nil {
 			return err
 		}
 		if err := progress(); err != nil {
@@ -41,6 +41,22 @@ func (s *service) follow(ctx context.Context, scan *scan, progress func() error)
 		timer.Reset(scan.patience(s.progress))
 	}
 	return nil
+}
+
+// readiness is an answer of the node's Ready.
+type readiness struct {
+	err error
+	at  time.Time
+}
+
+// recentlyReady is the node's Ready, which tails share for a tenth of their interval.
+func (s *service) recentlyReady() error {
+	r := s.readiness.Load()
+	if r == nil || time.Since(r.at) > s.progress/10 {
+		r = &readiness{s.cfg.Node.Ready(), time.Now()}
+		s.readiness.Store(r)
+	}
+	return r.err
 }
 
 // sleep lets a tail sleep that has read everything. False: it must read again.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -30,24 +31,38 @@ type (
 
 // service is the handlers' common state.
 type service struct {
-	cfg      Config
-	failures failures
-	metrics  *metrics
-	leader   *http.Client // for calls that only the leader can answer
-	trunks   trunks
-	progress time.Duration // progressInterval, but in tests
-	files    fileRelay
-	sleepers *wake.Watcher // has the tails and watches that have read everything
+	cfg       Config
+	failures  failures
+	metrics   *metrics
+	leader    *http.Client // for calls that only the leader can answer
+	trunks    trunks
+	progress  time.Duration // progressInterval, but in tests
+	files     fileRelay
+	sleepers  *wake.Watcher // has the tails and watches that have read everything
+	parking   parking
+	readiness atomic.Pointer[readiness]
 }
 
 // Handler returns the handler of a node's whole HTTP interface.
+//
+// If cfg has a Lifetime, the handler takes the connections of server-sent events over from a server of
+// NewServer. Its method Wait() returns when the lifetime is over and these streams have ended.
 func Handler(cfg Config) (http.Handler, error) {
 	s, err := newService(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return s.handler(), nil
+	return awaitedHandler{s.handler(), &s.parking}, nil
 }
+
+// awaitedHandler is a handler whose streams the HTTP server does not wait for.
+type awaitedHandler struct {
+	http.Handler
+	parking *parking
+}
+
+// Wait returns when all parked streams have ended.
+func (h awaitedHandler) Wait() { h.parking.wait() }
 
 func newService(cfg Config) (*service, error) {
 	cfg, err := cfg.normalised()

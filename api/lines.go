@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -95,43 +96,70 @@ func (w *openLineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter 
 func (s *service) writeText(ctx context.Context, w http.ResponseWriter, scan *scan, format textFormat) (begun bool, err error) {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	var last time.Time // that something was sent
-	send := func(text []byte) error {
-		if begun {
-			flowOf(ctx).await(ctx)
-		}
-		if err := callerOf(ctx).stillNeeds(); err != nil {
-			return err
-		}
-		begun, last = true, time.Now()
-		if _, err := w.Write(format.progress(text)); err != nil {
+	t := &textRead{service: s, scan: scan, format: format, write: func(text []byte) error {
+		if _, err := w.Write(text); err != nil {
 			return err
 		}
 		return http.NewResponseController(w).Flush()
-	}
-	var text []byte
-	for {
-		text = text[:0]
-		events, caughtUp, err := scan.batch(func(r *log.Record) (n int, err error) {
-			before := len(text)
-			text, err = format.record(text, r)
-			return len(text) - before, err
-		})
-		if err == nil && (events > 0 || scan.over() || time.Since(last) >= s.progress) {
-			s.metrics.eventsRead.Add(float64(events))
-			err = send(text)
+	}}
+	for err == nil {
+		if err = t.catchUp(ctx); err != nil || scan.over() {
+			break
 		}
-		if err != nil || scan.over() {
-			return begun, err
-		}
-		if caughtUp {
-			err = s.follow(ctx, scan, func() error { return send(nil) })
-		}
-		if ctx.Err() != nil {
+		if err = s.follow(ctx, scan, func() error { return t.send(ctx, nil) }); ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
-		if err != nil {
-			return begun, err
+	}
+	return !t.sent.IsZero(), err
+}
+
+// textBuffers spare a tail that sleeps the memory of its largest batch.
+var textBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// textRead is a read that is written as text.
+type textRead struct {
+	service *service
+	scan    *scan
+	format  textFormat
+	write   func(text []byte) error
+	sent    time.Time // the last text; zero: none
+}
+
+// catchUp writes until the scan is over, or a tail has looked at all events.
+func (t *textRead) catchUp(ctx context.Context) error {
+	buffer := textBuffers.Get().(*[]byte)
+	defer textBuffers.Put(buffer)
+	for {
+		text := (*buffer)[:0]
+		events, caughtUp, err := t.scan.batch(func(r *log.Record) (n int, err error) {
+			before := len(text)
+			text, err = t.format.record(text, r)
+			return len(text) - before, err
+		})
+		*buffer = text
+		if err == nil && (events > 0 || t.scan.over() || time.Since(t.sent) >= t.service.progress) {
+			t.service.metrics.eventsRead.Add(float64(events))
+			err = t.send(ctx, text)
+		}
+		switch {
+		case err != nil || t.scan.over():
+			return err
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case caughtUp:
+			return nil
 		}
 	}
+}
+
+// send writes a text and the progress, if the caller may still read.
+func (t *textRead) send(ctx context.Context, text []byte) error {
+	if !t.sent.IsZero() {
+		flowOf(ctx).await(ctx)
+	}
+	if err := callerOf(ctx).stillNeeds(); err != nil {
+		return err
+	}
+	t.sent = time.Now()
+	return t.write(t.format.progress(text))
 }

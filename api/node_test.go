@@ -306,6 +306,7 @@ func serveSaying(t *testing.T, cfg Config, progress time.Duration) *fixture {
 		_ = server.Close() // it does not wait for answers that it has begun
 		<-done
 		calls.end()
+		f.service.parking.wait()
 	})
 	f.url = "http://" + listener.Addr().String()
 	f.client, err = client.New(client.Config{Servers: []string{f.url}, GiveUpAfter: 5 * time.Second})

@@ -19,7 +19,10 @@ const (
 // MemberConn is a connection over which another member passes calls on.
 type MemberConn struct{ net.Conn }
 
-type originKey struct{}
+type (
+	originKey struct{}
+	connKey   struct{}
+)
 
 func withOrigin(ctx context.Context, conn net.Conn) context.Context {
 	from := overNetwork
@@ -29,7 +32,13 @@ func withOrigin(ctx context.Context, conn net.Conn) context.Context {
 	case *net.UnixConn:
 		from = overSocket
 	}
-	return context.WithValue(ctx, originKey{}, from)
+	return context.WithValue(context.WithValue(ctx, connKey{}, conn), originKey{}, from)
+}
+
+// connOf returns the connection of a request, nil if the server is not from NewServer.
+func connOf(ctx context.Context) net.Conn {
+	conn, _ := ctx.Value(connKey{}).(net.Conn)
+	return conn
 }
 
 func originOf(r *http.Request) origin {

@@ -69,7 +69,7 @@ func (s *service) watchCutOff(giveUp context.CancelCauseFunc) (stop func() bool)
 	var cutOff cutOff
 	var timer *time.Timer
 	timer = time.AfterFunc(time.Hour, func() {
-		if err := cutOff.check(s.cfg.Node); err != nil {
+		if err := cutOff.check(s.cfg.Node.Ready()); err != nil {
 			giveUp(err)
 			return
 		}
@@ -86,9 +86,9 @@ const maxNotReady = 2
 // cutOff counts how many times in a row a node was out of touch with its cluster.
 type cutOff int
 
-// check looks at the node, and says so when that was too often.
-func (c *cutOff) check(node Reporter) error {
-	if err := node.Ready(); err == nil || errors.Is(err, consensus.ErrNoVote) {
+// check counts an answer of the node's Ready, and fails when the node was out of touch too often.
+func (c *cutOff) check(notReady error) error {
+	if notReady == nil || errors.Is(notReady, consensus.ErrNoVote) {
 		*c = 0
 		return nil
 	}

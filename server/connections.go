@@ -164,6 +164,9 @@ type countedConn struct {
 	closed func()
 }
 
+// NetConn returns the connection underneath.
+func (c *countedConn) NetConn() net.Conn { return c.Conn }
+
 // Close implements net.Conn.
 func (c *countedConn) Close() error {
 	err := c.Conn.Close()

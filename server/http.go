@@ -54,7 +54,7 @@ func (s *Server) openHTTP(hosts []string) error {
 		endStreams()
 		return err
 	}
-	s.endStreams = endStreams
+	s.endStreams, s.awaitStreams = endStreams, handler.(interface{ Wait() }).Wait
 	if s.virtual != nil {
 		handler = s.virtual.Handler(handler)
 	}

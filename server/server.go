@@ -69,25 +69,26 @@ type Server struct {
 	logger *slog.Logger
 	opened time.Time
 
-	node       *consensus.Node
-	machines   *machines.Set
-	virtual    *virtual.Clock // nil: time is real
-	connector  *connector.Connector
-	connected  chan struct{} // closed when connector is set
-	latencies  []prometheus.Collector
-	managers   []*managers.Manager
-	services   []Service
-	port       net.Listener
-	socket     net.Listener // nil: it could not be opened
-	members    fromMembers
-	certs      *certificates // nil: the node speaks no TLS
-	clients    *connections
-	rights     *rights
-	targets    *targets
-	http       *http.Server
-	serving    atomic.Pointer[http.Server] // http, once it serves
-	host       *host.Host                  // of workers in other languages
-	endStreams context.CancelFunc          // also makes the node say that it is not ready
+	node         *consensus.Node
+	machines     *machines.Set
+	virtual      *virtual.Clock // nil: time is real
+	connector    *connector.Connector
+	connected    chan struct{} // closed when connector is set
+	latencies    []prometheus.Collector
+	managers     []*managers.Manager
+	services     []Service
+	port         net.Listener
+	socket       net.Listener // nil: it could not be opened
+	members      fromMembers
+	certs        *certificates // nil: the node speaks no TLS
+	clients      *connections
+	rights       *rights
+	targets      *targets
+	http         *http.Server
+	serving      atomic.Pointer[http.Server] // http, once it serves
+	host         *host.Host                  // of workers in other languages
+	endStreams   context.CancelFunc          // also makes the node say that it is not ready
+	awaitStreams func()                      // that have left the HTTP server
 
 	started atomic.Bool
 	failed  sync.Once
@@ -324,7 +325,8 @@ func (s *Server) stopParts(running *runningManagers) error {
 		s.logger.Warn("requests are cut off", "error", err)
 		err = ignoreClosed(s.http.Close())
 	}
-	s.host.Wait() // the HTTP server does not wait for WebSockets
+	s.host.Wait()    // the HTTP server does not wait for WebSockets,
+	s.awaitStreams() // nor for server-sent events
 	s.tasks.Wait()
 	ctx, cancel = context.WithTimeout(context.Background(), handOver)
 	defer cancel()

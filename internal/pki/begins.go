@@ -25,6 +25,9 @@ type begunConn struct {
 	given bool
 }
 
+// NetConn returns the connection underneath.
+func (c *begunConn) NetConn() net.Conn { return c.Conn }
+
 // Read implements net.Conn.
 func (c *begunConn) Read(b []byte) (int, error) {
 	if c.given || len(b) == 0 {
