@@ -20,8 +20,10 @@ type health struct {
 	disk    *disk
 	reports *reports
 
-	stalled  func() time.Duration // for how long a write of the raft log has gone on
-	logHeld  func() bool          // the raft log waits for a snapshot that is on its way
+	stalled  func() time.Duration            // for how long a write of the raft log has gone on
+	logHeld  func() bool                     // the raft log waits for a snapshot that is on its way
+	tailed   func() bool                     // readers wait for new events
+	setEager func(followers []raft.ServerID) // that hear of each commit at once
 	writes   healthWrites
 	handover handover
 
@@ -57,12 +59,14 @@ type handover interface {
 	offerSoon(to []raft.Server)
 }
 
-func newHealth(s shared, cfg Config, peers healthNetwork, files *files, writes healthWrites, handover handover) *health {
+func newHealth(s shared, cfg Config, peers healthNetwork, files *files, reads *reads, writes healthWrites, handover handover) *health {
 	return &health{
 		shared: s, peers: peers, level: cfg.FeatureLevel, reports: newReports(),
 		disk:     newDisk(cfg.DiskSpace, cfg.DiskReserve, s.alarms),
 		stalled:  func() time.Duration { return files.log.Stalled() }, // the log opens later
 		logHeld:  files.logHeld,
+		tailed:   reads.tailed,
+		setEager: func(followers []raft.ServerID) { files.news.SetEager(followers) },
 		writes:   writes,
 		handover: handover,
 		pulseNow: make(chan struct{}, 1),
@@ -123,6 +127,19 @@ func (h *health) check() {
 	h.checkFeatureLevel(servers, reports)
 	h.checkHashes(servers, reports)
 	h.checkReplication(r, servers)
+	h.checkTails(r, reports)
+}
+
+// checkTails has a leader tell each commit at once to the members at which readers wait. The other
+// members hear of it with the next entry, which saves a message.
+func (h *health) checkTails(r *raft.Raft, reports map[raft.ServerID]report) {
+	var eager []raft.ServerID
+	for member, report := range reports {
+		if report.tailed && r.State() == raft.Leader && time.Since(report.at) < pulseFresh {
+			eager = append(eager, member)
+		}
+	}
+	h.setEager(eager)
 }
 
 // askPulse asks one member. Half of the time until the answer is taken as its way
@@ -179,6 +196,7 @@ func (h *health) pulse() pulse {
 
 		checkpoint: state.Meta().Checkpoint,
 		erased:     state.Erased(),
+		tailed:     h.tailed(),
 	}
 }
 

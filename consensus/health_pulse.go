@@ -17,7 +17,7 @@ import (
 //	5 free, 6 total, 7 reserved bytes of the data directory's disk
 //	8 feature level of the binary   9 index, 10 hash of the newest checkpoint
 //	11 the disk's reserve was gone and is not well back
-//	12 the last erasure that the node has carried out
+//	12 the last erasure that the node has carried out   13 readers wait for new events
 type pulse struct {
 	serverID string
 	clock    int64 // its own clock when it answered, nanoseconds since 1970
@@ -27,6 +27,7 @@ type pulse struct {
 
 	checkpoint core.Checkpoint // the newest
 	erased     event.Position  // see Pulse
+	tailed     bool            // readers wait for new events, so the leader tells the node of each commit at once
 }
 
 // pulseVersion goes up when the meaning of a field changes, which it never
@@ -46,7 +47,8 @@ func (p *pulse) append(dst []byte) []byte {
 	dst = wire.AppendUint(dst, 9, p.checkpoint.Index)
 	dst = wire.AppendUint(dst, 10, p.checkpoint.Hash)
 	dst = wire.AppendBool(dst, 11, p.disk.tight)
-	return wire.AppendUint(dst, 12, uint64(p.erased))
+	dst = wire.AppendUint(dst, 12, uint64(p.erased))
+	return wire.AppendBool(dst, 13, p.tailed)
 }
 
 func decodePulse(b []byte) (pulse, error) {
@@ -79,6 +81,8 @@ func decodePulse(b []byte) (pulse, error) {
 			p.disk.tight = f.Value != 0
 		case f.Number == 12 && f.Varint:
 			p.erased = event.Position(f.Value)
+		case f.Number == 13 && f.Varint:
+			p.tailed = f.Value != 0
 		}
 	}
 	if err := f.Err(); err != nil {

@@ -72,7 +72,7 @@ func newNode(cfg Config) *Node {
 	reads := newReads(s, cfg, peers, files)
 	writes.catchUp = func(ctx context.Context) error { return reads.Await(ctx, true, 0) }
 	members := newMembers(s, cfg, peers, files, writes, succession)
-	health := newHealth(s, cfg, peers, files, writes, succession)
+	health := newHealth(s, cfg, peers, files, reads, writes, succession)
 	writes.comingLevel = health.comingLevel
 	repair := newRepair(s, cfg, files, reads, members, health.disk)
 	packing := &packing{s, health.disk.measure, files, writes}

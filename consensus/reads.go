@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -18,6 +19,9 @@ type reads struct {
 	resyncing func() bool  // the state is damaged and not fetched yet
 	joins     bool         // the cluster is older than this node
 	indexes   *readIndexes // set before raft
+
+	tails    atomic.Int64              // calls of WaitBeyond under way
+	lastTail atomic.Pointer[time.Time] // when the last call ended
 }
 
 // readsNetwork is the part of the Network that reads use.
@@ -114,9 +118,23 @@ func (r *reads) withoutState() error {
 	return nil
 }
 
-// WaitBeyond returns once this node has applied a position after the given one.
+// WaitBeyond returns once this node has applied a position after the given one. While callers
+// wait at a follower, the leader tells it of each commit at once. That begins within a second.
 func (r *reads) WaitBeyond(ctx context.Context, position event.Position) error {
-	return r.Await(ctx, false, position+1)
+	r.tails.Add(1)
+	defer r.tails.Add(-1)
+	err := r.Await(ctx, false, position+1)
+	r.lastTail.Store(new(time.Now()))
+	return err
+}
+
+// tailed reports whether a reader waits for new events, or has just done so.
+func (r *reads) tailed() bool {
+	if r.tails.Load() > 0 {
+		return true
+	}
+	last := r.lastTail.Load()
+	return last != nil && time.Since(*last) < pulseInterval
 }
 
 // AwaitCluster returns once this node has a state. The nodes of a new cluster wait for its

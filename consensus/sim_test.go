@@ -567,9 +567,14 @@ func simulate(t *testing.T, seed uint64) {
 		s := &simClient{cluster: c, ledger: l, name: fmt.Sprintf("c%d", i), rng: rand.New(rand.NewPCG(seed, uint64(i+1)))}
 		clients.Go(func() { s.run(stop) })
 	}
+	tails, leave := context.WithCancel(t.Context())
+	for _, name := range c.names[:seed/6%4] { // their leader sends notices
+		clients.Go(func() { c.tail(tails, name) })
+	}
 	c.disturb(rng, time.Now().Add(15*time.Second))
 	time.Sleep(3 * time.Second)
 	close(stop)
+	leave()
 	clients.Wait()
 	if t.Failed() {
 		return

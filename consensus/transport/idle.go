@@ -23,17 +23,20 @@ type News struct {
 	making sync.Once
 	rung   chan struct{} // see ring
 
-	mu   sync.Mutex
-	now  progress
-	next chan struct{} // closed by the next news; nil: nobody waits
+	mu          sync.Mutex
+	now         progress
+	next        chan struct{} // closed by the next news; nil: nobody waits
+	committedAt time.Time     // of the last commit, if a follower is eager
 }
 
 // progress is the news at one moment.
 type progress struct {
-	stored    uint64 // end of the log
-	committed uint64 // and durable here
-	term      uint64 // of the entry at committed
-	urged     uint64 // see Urge
+	stored    uint64          // end of the log
+	committed uint64          // and durable here
+	term      uint64          // of the entry at committed
+	urged     uint64          // see Urge
+	eager     []raft.ServerID // see SetEager
+	inRow     int             // the last entries that followed closely on others; see busyGap
 	ended     bool
 }
 
@@ -42,15 +45,23 @@ type progress struct {
 func (p progress) over(term uint64) bool { return p.ended || p.term > term }
 
 // Stored says that the leader's log ends at an entry.
-func (n *News) Stored(index uint64) { n.tell(func() { n.now.stored = index }) }
+func (n *News) Stored(index uint64) {
+	n.tell(func() {
+		n.countLocked()
+		n.now.stored = index
+	})
+}
 
 // Committed says that the entries up to index are committed. term is that of the last one.
 func (n *News) Committed(index, term uint64) {
 	n.tell(func() {
-		if n.now.committed < n.now.urged {
+		if n.now.committed < n.now.urged || n.now.isEager() && index == n.now.stored {
 			n.ring() // the transport looks when mu is free
 		}
 		n.now.committed, n.now.term = index, term
+		if len(n.now.eager) > 0 {
+			n.committedAt = time.Now()
+		}
 	})
 }
 
@@ -159,7 +170,7 @@ func (i *idling) answered(id raft.ServerID, target raft.ServerAddress, args *raf
 	i.mu.Lock()
 	i.told[id] = last
 	i.mu.Unlock()
-	if i.news != nil && last.committed < i.news.current().urged {
+	if i.news != nil && last.committed < i.news.current().owed(id) {
 		i.news.ring()
 	}
 }

@@ -1,6 +1,18 @@
 package transport
 
-import "github.com/hashicorp/raft"
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// A log is busy if each of the last busyEntries entries came within busyGap after the commit before it.
+// The next entry then brings the commit index soon, and notices would only slow the producers down.
+const (
+	busyGap     = time.Millisecond
+	busyEntries = 4
+)
 
 // Urge says that somebody at a follower waits for the entries that are stored by now. Followers then
 // hear of their commit at once, by a notice: a call without entries that raft does not know of.
@@ -9,6 +21,37 @@ import "github.com/hashicorp/raft"
 func (n *News) Urge() {
 	n.tell(func() { n.now.urged = n.now.stored })
 	n.ring()
+}
+
+// SetEager names the followers that hear of each commit at once unless the log is busy, because readers
+// wait there. News keeps the slice.
+func (n *News) SetEager(followers []raft.ServerID) {
+	if n == nil {
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.now.eager = followers
+}
+
+// isEager reports whether some followers should hear of each commit now.
+func (p progress) isEager() bool { return len(p.eager) > 0 && p.inRow < busyEntries }
+
+// countLocked notes whether an entry that is being stored follows closely on the entries before it.
+func (n *News) countLocked() {
+	if len(n.now.eager) > 0 && (n.now.committed < n.now.stored || time.Since(n.committedAt) < busyGap) {
+		n.now.inRow = min(n.now.inRow+1, busyEntries)
+	} else {
+		n.now.inRow = 0
+	}
+}
+
+// owed returns the commit index that a follower should hear of at once.
+func (p progress) owed(id raft.ServerID) uint64 {
+	if p.isEager() && slices.Contains(p.eager, id) {
+		return p.committed
+	}
+	return min(p.urged, p.committed)
 }
 
 // ring has the transport look for notices to send.
@@ -51,7 +94,7 @@ func (t *Raft) send(id raft.ServerID, n notice) bool {
 	return t.Inner.AppendEntries(id, n.target, &call, &resp) == nil && resp.Success && resp.Term == call.Term
 }
 
-// dueNotices returns a notice for each follower that has the whole log and lacks an urged commit.
+// dueNotices returns a notice for each follower that has the whole log and lacks a commit that it is owed.
 // The others get entries soon, and the commit index with them. A follower has one notice under way at most.
 func (i *idling) dueNotices() map[raft.ServerID]notice {
 	now := i.news.current()
@@ -59,7 +102,7 @@ func (i *idling) dueNotices() map[raft.ServerID]notice {
 	defer i.mu.Unlock()
 	due := map[raft.ServerID]notice{}
 	for id, last := range i.told {
-		if i.noticing[id] || now.over(last.term) || last.end != now.stored || last.committed >= min(now.urged, now.committed) {
+		if i.noticing[id] || now.over(last.term) || last.end != now.stored || last.committed >= now.owed(id) {
 			continue
 		}
 		i.noticing[id] = true
@@ -82,7 +125,7 @@ func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
 	i.mu.Unlock()
 	if !taken {
 		i.forget(id)
-	} else if n.call.LeaderCommitIndex < i.news.current().urged {
+	} else if n.call.LeaderCommitIndex < i.news.current().owed(id) {
 		i.news.ring()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -34,16 +35,24 @@ func TestAFollowerHearsOfAnUrgedCommitAtOnce(t *testing.T) {
 		steps []string
 		want  []string
 	}{
-		"nobody waits":            {[]string{"replicate", "commit 9"}, nil},
-		"urged last":              {[]string{"replicate", "commit 9", "urge"}, []string{nine}},
-		"committed last":          {[]string{"replicate", "urge", "commit 9"}, []string{nine}},
-		"replicated last":         {[]string{"commit 9", "urge", "replicate"}, []string{nine}},
-		"urged twice":             {[]string{"replicate", "commit 9", "urge", "urge"}, []string{nine}},
-		"entries are on the way":  {[]string{"replicate", "commit 9", "store 10", "urge"}, nil},
-		"a later leader's commit": {[]string{"replicate", "urge", "commit 9 of term 3"}, nil},
-		"a refusal is final":      {[]string{"refuse", "replicate", "urge", "commit 8", "commit 9"}, []string{eight}},
-		"one at a time":           {[]string{"hang", "replicate", "urge", "commit 8", "commit 9"}, []string{eight}},
-		"one after the other":     {[]string{"hang", "replicate", "urge", "commit 8", "commit 9", "answer"}, []string{eight, nine}},
+		"nobody waits":                  {[]string{"replicate", "commit 9"}, nil},
+		"urged last":                    {[]string{"replicate", "commit 9", "urge"}, []string{nine}},
+		"committed last":                {[]string{"replicate", "urge", "commit 9"}, []string{nine}},
+		"replicated last":               {[]string{"commit 9", "urge", "replicate"}, []string{nine}},
+		"urged twice":                   {[]string{"replicate", "commit 9", "urge", "urge"}, []string{nine}},
+		"entries are on the way":        {[]string{"replicate", "commit 9", "store 10", "urge"}, nil},
+		"a later leader's commit":       {[]string{"replicate", "urge", "commit 9 of term 3"}, nil},
+		"a refusal is final":            {[]string{"refuse", "replicate", "urge", "commit 8", "commit 9"}, []string{eight}},
+		"readers wait":                  {[]string{"eager n2", "replicate", "commit 9"}, []string{nine}},
+		"readers wait, replicated last": {[]string{"eager n2", "commit 9", "replicate"}, []string{nine}},
+		"readers wait elsewhere":        {[]string{"eager n3", "replicate", "commit 9"}, nil},
+		"readers have left":             {[]string{"eager n2", "eager nobody", "replicate", "commit 9"}, nil},
+		"readers and a later leader":    {[]string{"eager n2", "replicate", "commit 9 of term 3"}, nil},
+		"readers and a busy log":        {[]string{"eager n2", "burst", "store 9", "replicate", "commit 9"}, nil},
+		"urged in a busy log":           {[]string{"eager n2", "burst", "store 9", "replicate", "urge", "commit 9"}, []string{eight, nine}},
+		"readers after a burst":         {[]string{"eager n2", "burst", "pause", "store 9", "replicate", "commit 9"}, []string{eight, nine}},
+		"one at a time":                 {[]string{"hang", "replicate", "urge", "commit 8", "commit 9"}, []string{eight}},
+		"one after the other":           {[]string{"hang", "replicate", "urge", "commit 8", "commit 9", "answer"}, []string{eight, nine}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -66,9 +75,20 @@ func TestAFollowerHearsOfAnUrgedCommitAtOnce(t *testing.T) {
 					"commit 8":           func() { news.Committed(8, 2) },
 					"commit 9":           func() { news.Committed(9, 2) },
 					"commit 9 of term 3": func() { news.Committed(9, 3) },
-					"refuse":             func() { inner.refuses = true },
-					"hang":               func() { inner.gate = gate },
-					"answer":             func() { gate <- struct{}{} },
+					"eager n2":           func() { news.SetEager([]raft.ServerID{"n2"}) },
+					"eager n3":           func() { news.SetEager([]raft.ServerID{"n3"}) },
+					"eager nobody":       func() { news.SetEager(nil) },
+					"store 9":            func() { news.Stored(9) },
+					"pause":              func() { time.Sleep(busyGap) },
+					"burst": func() {
+						for i := range uint64(8) {
+							news.Stored(i + 1)
+							news.Committed(i+1, 2)
+						}
+					},
+					"refuse": func() { inner.refuses = true },
+					"hang":   func() { inner.gate = gate },
+					"answer": func() { gate <- struct{}{} },
 				}
 				for _, step := range c.steps {
 					steps[step]()
