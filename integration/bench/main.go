@@ -32,6 +32,7 @@ type settings struct {
 	fullEvents    int
 	steady        time.Duration
 	sleepers      int
+	idleReaders   int
 	consoleRuns   int
 	held          int
 	replayed      int
@@ -55,6 +56,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
+	flags.IntVar(&s.idleReaders, "readers", 10_000, "idle readers for tails; the limit of open files must allow as many")
 	flags.IntVar(&s.consoleRuns, "runs", 1_000_000, "runs for console, which adds ten times as many events; the default takes 5 GB of the disk for each node")
 	flags.IntVar(&s.held, "held", 10_000, "runs that a host holds, for languages")
 	flags.IntVar(&s.replayed, "replayed", 10_000, "steps of the run that languages replays")
@@ -155,6 +157,8 @@ var all = []struct {
 	{"scrub", (*bench).scrub, "appends with and without the scrub"},
 	{"replacement", (*bench).replacement, "a node with an empty disk fetches 2 million events under load"},
 	{"subscriptions", (*bench).subscriptions, "deliveries beside 9,999 idle subscriptions, and beside a stuck one"},
+	{"tails", (*bench).tails, "a commit's processor time and a node's memory beside -readers idle tails, watches and waits for runs"},
+	{"followers", (*bench).followers, "delay of a tail at a follower divided by that at the leader; beside etcd after 'make peers'"},
 	{"push", (*bench).push, "pushes divided by the deliveries of a Go handler that posts to the same receiver"},
 	{"schedules", (*bench).schedules, "lateness of 10,000 schedules"},
 	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},

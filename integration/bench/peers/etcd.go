@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -57,4 +58,48 @@ func etcdLeader(ctx context.Context, servers []string) (leader string, err error
 		return errors.New("no server leads")
 	})
 	return leader, err
+}
+
+// watchPause lies between the puts whose delay is measured, as for edri's tails.
+const watchPause = 5 * time.Millisecond
+
+// etcdWatch measures the time from the call of Put at the leader until a watch has the change.
+func etcdWatch(atLeader bool) load {
+	return func(ctx context.Context, servers []string, _ int, duration time.Duration) (bench.Figure, error) {
+		leader, err := etcdLeader(ctx, servers)
+		if err != nil {
+			return bench.Figure{}, fmt.Errorf("find etcd's leader: %w", err)
+		}
+		var connections [2]*clientv3.Client
+		watched := servers[slices.IndexFunc(servers, func(s string) bool { return (s == leader) == atLeader })]
+		for i, server := range []string{leader, watched} {
+			if connections[i], err = openEtcd(server); err != nil {
+				return bench.Figure{}, err
+			}
+			defer connections[i].Close()
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		key, data := rand.Text(), string(eventData())
+		changes := connections[1].Watch(ctx, key, clientv3.WithCreatedNotify())
+		<-changes
+		var delays []time.Duration
+		put := make(chan error, 1)
+		for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(watchPause) {
+			began := time.Now()
+			go func() {
+				_, err := connections[0].Put(ctx, key, data)
+				if put <- err; err != nil {
+					cancel()
+				}
+			}()
+			change := <-changes
+			delays = append(delays, time.Since(began))
+			if err := errors.Join(<-put, change.Err()); err != nil {
+				return bench.Figure{}, err
+			}
+		}
+		slices.Sort(delays)
+		return bench.Figure{P50: delays[len(delays)/2]}, nil
+	}
 }
