@@ -75,7 +75,7 @@ var layers = map[string][]string{
 	"client/clienttest":            {"event", "managers/managerstest", "workflows", "workflows/workflowstest", "client"},
 	"workflows/workflowstest":      {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":               {"api/edriv1/..."},
-	"api":                          {"event", "internal/host", "internal/...", "internal/story", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
+	"api":                          {"event", "internal/host", "internal/...", "internal/story", "internal/wake", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"client":                       {"event", "internal/abort", "internal/feature", "internal/spans", "internal/foreign", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/internal/...":         {"event"},
 	"gateway/live":                 {"event", "internal/...", "client"},
@@ -112,7 +112,7 @@ var testLayers = map[string][]string{
 	"traces":              {"managers", "workflows", "client", "gateway", "server/servertest", "integration/collector"},
 	"event":               {"api/edriv1/..."},
 	"core":                {"core/coretest", "api/edriv1/...", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine", machineList},
-	"consensus":           {"core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron", machineList},
+	"consensus":           {"internal/wake", "core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron", machineList},
 	"internal/host":       {"integration/nginx", "schema", "client", "workflows/workflowstest", "server/servertest"},
 	"internal/project":    {"event", machineList},
 	"internal/wake":       {"api/edriv1/..."},
@@ -427,7 +427,7 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/host" || dir == "internal/virtual" || dir == "internal/hosted" || strings.HasPrefix(dir, "internal/console") || dir == "internal/story" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
+	if pattern == "internal/..." && (dir == machineList || dir == "internal/host" || dir == "internal/virtual" || dir == "internal/hosted" || strings.HasPrefix(dir, "internal/console") || dir == "internal/story" || dir == "internal/wake" || dir == "internal/linkfields" || dir == "internal/explain") { // they stand above other packages
 		return false
 	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {
