@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// shortWrite bounds a write to a socket that has room for it.
-	shortWrite = time.Second
+	// shortWrite bounds a write to a socket that has room for it. Such a write blocks only if the system lacks memory.
+	shortWrite = 10 * time.Second
 	// endAgain is how often a node that stops looks for streams that have fallen asleep meanwhile.
 	endAgain = 10 * time.Millisecond
 )

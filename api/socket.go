@@ -10,9 +10,6 @@ import (
 	"time"
 )
 
-// pollBatch sockets are looked at in one call of the system.
-const pollBatch = 256
-
 // ownAnswer is an answer in HTTP/1 whose connection was taken over from the server. It ends with its
 // connection.
 type ownAnswer struct {
@@ -40,7 +37,7 @@ func socketOf(conn net.Conn) syscall.RawConn {
 // takeOver answers a request with status 200 and the header of w. False: the server keeps the connection,
 // and nothing was written.
 func takeOver(w http.ResponseWriter, r *http.Request) (a ownAnswer, ok bool) {
-	if !canProbe || r.ProtoMajor != 1 || r.ContentLength != 0 {
+	if r.ProtoMajor != 1 || r.ContentLength != 0 {
 		return a, false
 	}
 	if a.socket = socketOf(connOf(r.Context())); a.socket == nil {

@@ -1,5 +1,3 @@
-//go:build unix
-
 package api
 
 import (
@@ -8,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const canProbe = true
+// pollBatch sockets are looked at in one call of the system.
+const pollBatch = 256
 
 // probe looks at a socket without waiting. gone: the client has closed its side. room: a short write
 // does not block. Clients of an event stream send nothing, so probe discards their bytes.
