@@ -32,7 +32,7 @@ func (r *live) advance() *Advance {
 		r.callEach(a)
 	}
 	var more bool
-	a.Records, more = m.take(&a.Effects)
+	a.Records, more = m.take(r.recordable(), &a.Effects)
 	if m.end != nil && m.end.Status != Continued && r.run.Rules >= replayrules.AllInputs {
 		a.Strict = !r.endedBefore
 	}
@@ -64,6 +64,22 @@ func (r *live) advance() *Advance {
 	}
 	return a
 }
+
+// recordable returns how many of the machine's records may be committed. A draining run stops before the
+// start of a step that runs at most once: the next worker replays the code, records the start and runs
+// the step. If later records must not be lost, this worker records the start and runs the step itself.
+func (r *live) recordable() int {
+	m := r.m
+	if !r.draining || r.announced || len(r.tasks)+len(r.results)+len(r.front)+len(m.blocks) > 0 || m.halted() || m.call.open {
+		return len(m.out)
+	}
+	if start := slices.IndexFunc(m.out, isStart); start >= m.fed {
+		return start
+	}
+	return len(m.out)
+}
+
+func isStart(r Record) bool { return r.Kind == KindStepStarted }
 
 // beginsByWaiting reports whether a run's first advance is needed although it has no records. Until
 // then the cluster takes the run to be busy, and does not know which signals it waits for.
@@ -307,7 +323,7 @@ func (r *live) ended(a *Advance) {
 // act begins and cancels steps. It reports whether that made results.
 func (r *live) act() (again bool) {
 	todo := r.m.todo
-	r.m.todo = nil
+	r.m.todo, r.announced = nil, false
 	if r.m.resolved {
 		r.endResolved()
 	}
@@ -330,7 +346,9 @@ func (r *live) act() (again bool) {
 		case o.canceled:
 			r.results = append(r.results, r.resultOf(o, canceled("the step was not under way")))
 			again = true
-		case r.draining:
+		case o.step.once() && len(r.m.out) > 0: // its start is not recorded, see recordable
+			r.m.todo = append(r.m.todo, o)
+		case r.draining && !o.step.once(): // no other worker may run a step whose start is recorded
 		default:
 			r.begin(o, nil)
 		}

@@ -70,7 +70,8 @@ type live struct {
 	// refusedOnce: the run is blocked in the place of an advance, which the machine that is
 	// made anew may ask for again.
 	refusedOnce bool
-	draining    bool // begin nothing more
+	draining    bool // begin nothing more that another worker can begin
+	announced   bool // the start of a step is committed, and act has not begun the step yet
 	evicted     bool
 	admitted    bool // see fits
 	// replayDue: the worker is forgetful, and the machine has committed an advance. Before that, the
@@ -175,7 +176,7 @@ func (r *live) goOn() {
 		switch atRest := len(r.tasks) == 0; {
 		case r.m.underway == 0 && !r.draining && !r.evicted:
 			r.h.rests(r)
-		case atRest && r.h.isClosing():
+		case atRest && r.h.isClosing() && len(r.m.out) == 0: // else a loss of this worker would count against the step
 			r.drop()
 		case atRest && (r.draining || r.evicted && r.m.underway == 0):
 			r.give("at rest")

@@ -111,15 +111,15 @@ func (m *machine) close() bool {
 // halted says that the machine takes no more inputs.
 func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
 
-// take returns the next records that came out, as many as fit into an advance with these
-// effects, but in any case all inputs. more says that others are left.
-func (m *machine) take(effects *managers.Effects) (records []Record, more bool) {
+// take returns the next records that came out: all inputs, and as many other records as fit into an
+// advance with these effects. most limits their number, and covers the inputs. more says that others are left.
+func (m *machine) take(most int, effects *managers.Effects) (records []Record, more bool) {
 	out, bytes := m.out, effectsSize(effects)
 	if m.halt != nil {
 		out = out[:m.halt.kept]
 	}
 	n := 0
-	for ; n < len(out) && (n < m.fed || n < maxAdvanceRecords && bytes < maxAdvanceBytes); n++ {
+	for ; n < min(len(out), most) && (n < m.fed || n < maxAdvanceRecords && bytes < maxAdvanceBytes); n++ {
 		// A commit executes its effects last. A start or signal of the code must not overtake a step's.
 		if _, sends := out[n].Do.(Send); sends && n >= m.fed && len(effects.Runs) > 0 {
 			break

@@ -86,7 +86,7 @@ func TestTheSameInputsMakeTheSameRecords(t *testing.T) {
 			return nil
 		})
 		m.feed(input{kind: KindTimerFired, time: time.Unix(61, 0), data: mustMarshal(Seq{1})})
-		out, _ := m.take(&new(Advance).Effects)
+		out, _ := m.take(len(m.out), &new(Advance).Effects)
 		data, err := json.Marshal(out)
 		if err != nil || m.end == nil {
 			t.Fatal(err, m.halt)

@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -65,6 +66,7 @@ func (r *live) advanced(a *Advanced) {
 	r.run.Advance, r.replayDue = sent.Advance, r.h.forgetful
 	r.committed.Store(sent.Advance)
 	r.ahead += len(sent.Carry)
+	r.announced = r.announced || slices.ContainsFunc(sent.Records, isStart)
 	r.extend(sent, a.Revision)
 	for _, record := range sent.Records {
 		if record.Entry > 0 {

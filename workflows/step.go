@@ -15,7 +15,7 @@ import (
 // It runs at least once: if a worker is lost before the result was committed, it runs again. Use
 // EffectID to deduplicate its effects outside the cluster. With one attempt (Retry.Attempts 1) it
 // runs at most once. Its start is committed before it runs. If the worker is lost then, it fails
-// with ErrorUnknown.
+// with ErrorUnknown. A worker that stops gracefully either runs the step or leaves it to the next worker.
 type Step[In, Out any] struct{ spec *stepSpec }
 
 // StepOptions are a step's policies. A timeout of 0 means no limit.
