@@ -50,8 +50,11 @@ func TestEventsShareRowsUntilAnAttemptFails(t *testing.T) {
 		}
 	}
 	const last = 3*blockPositions - 1
-	h.advance(g, 0, 40, positionsUpTo(0, 40)...)
-	h.advance(g, 40, last, positionsUpTo(40, last)...)
+	cursor := event.Position(0)
+	for _, to := range []event.Position{blockPositions - 1, blockPositions, blockPositions + 1, last} {
+		h.advance(g, cursor, to, positionsUpTo(cursor, to)...)
+		cursor = to
+	}
 	expectRows(3, 0)
 	h.must(nakFor("s", g, 7, time.Second))
 	expectRows(3, 1)
@@ -69,6 +72,34 @@ func TestEventsShareRowsUntilAnAttemptFails(t *testing.T) {
 	}
 	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, last, last + 2*keptDone}}))
 	expectRows(0, 0)
+}
+
+// Acknowledgements out of order leave holes in blocks. A restart keeps the holes, and retention stops at the first.
+func TestUnsettledEventsWithinBlocksOutliveARestart(t *testing.T) {
+	t.Parallel()
+	h := newHall(t)
+	h.useBlocks()
+	const last = 70
+	h.publish(last)
+	g := h.subscribe("s", nil)
+	h.advance(g, 0, last, positionsUpTo(0, last)...)
+	holes := []uint64{31, 32, 40, 64}
+	for p := uint64(last); p > 0; p-- {
+		if !slices.Contains(holes, p) {
+			h.must(ack("s", g, p))
+		}
+	}
+	h.must(nak("s", g, 40, ""))
+	h.pass(time.Hour)
+	h.reopen()
+	h.expectState("s", "cursor 70; 31 32 40(1) 64;")
+	for _, hole := range append(holes, last+1) {
+		h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, last, last}}))
+		if first := h.retain(last + 1); uint64(first) != hole {
+			t.Errorf("retention stops at %d, want %d", first, hole)
+		}
+		h.do(ack("s", g, hole))
+	}
 }
 
 func TestAScanMergesRowsAndBlocksWithinItsBounds(t *testing.T) {

@@ -211,7 +211,12 @@ func (p *play) advance(s *modelSub) {
 		to += event.Position(rapid.IntRange(1, step).Draw(p.T, "gap"))
 		positions = append(positions, to)
 	}
-	to += event.Position(rapid.IntRange(0, step).Draw(p.T, "gap"))
+	if rapid.IntRange(0, 3).Draw(p.T, "ends with a block's first event") == 0 {
+		to = blockOf(to) + blockPositions
+		positions = append(positions, to)
+	} else {
+		to += event.Position(rapid.IntRange(0, step).Draw(p.T, "gap"))
+	}
 	p.h.advance(generation, from, to, positions...)
 	p.m.advance(generation, from, to, positions)
 }
