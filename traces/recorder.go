@@ -26,6 +26,9 @@ func (r recorder) Start(ctx context.Context, o spans.Options) (context.Context, 
 		ctx = trace.ContextWithRemoteSpanContext(ctx, parent)
 	} else if o.Root {
 		options = append(options, trace.WithNewRoot())
+		if o.Seed != "" {
+			ctx = context.WithValue(ctx, seedKey{}, o.Seed)
+		}
 	}
 	if link := decode(o.Link); link.IsValid() {
 		options = append(options, trace.WithLinks(trace.Link{SpanContext: link}))

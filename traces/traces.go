@@ -55,7 +55,7 @@ func Start(service string, logger *slog.Logger) (stop func()) {
 	if err != nil { // self has the attributes that are valid
 		warn(err)
 	}
-	provider := sdk.NewTracerProvider(sdk.WithResource(self), sdk.WithBatcher(otlptrace.NewUnstarted(newUploader(to))))
+	provider := sdk.NewTracerProvider(sdk.WithResource(self), sdk.WithIDGenerator(ids{}), sdk.WithBatcher(otlptrace.NewUnstarted(newUploader(to))))
 	otel.SetTracerProvider(provider)
 	otel.SetTextMapPropagator(propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}))
 	Use(provider)

@@ -292,19 +292,27 @@ func TestARunKeepsItsTraceOnAnotherWorkerAndAReplayMakesNoSpans(t *testing.T) {
 	}
 }
 
-func TestARunThatContinuesAsNewBeginsALinkedTrace(t *testing.T) {
+func TestARunThatContinuesAsNewBeginsALinkedTraceAndKeepsIt(t *testing.T) {
 	t.Parallel()
 	ctx, c := patient(t), node(t)
+	wake := workflows.NewSignal[int]("wake")
 	loop := workflows.Define("loop", 1, func(ctx workflows.Context, n int) (int, error) {
 		if n == 0 {
 			return 0, workflows.ContinueAsNew(1)
 		}
+		if _, err := wake.Receive(ctx); err != nil {
+			return 0, err
+		}
 		return 0, workflows.NewError("tired", secret, nil)
 	})
-	work(t, c, loop)
-	_, err := loop.Start(ctx, c, 0, workflows.StartOptions{})
+	stop := work(t, c, loop)
+	run, err := loop.Start(ctx, c, 0, workflows.StartOptions{})
 	must(t, err)
-	first, next := await(t, "start loop > run loop"), named(await(t, "run loop"), "run loop")[0]
+	await(t, "run loop")
+	stop()
+	work(t, c, loop)
+	must(t, wake.Send(ctx, c, run.ID(), 0))
+	first, next := await(t, "start loop > run loop"), named(await(t, "run loop", "run loop"), "run loop")[1]
 	if !slices.Equal(next.Links, []string{first[0].Trace}) || next.Attributes["error.type"] != "tired" {
 		t.Errorf("got %+v, want a failure with a link to %s", next, first[0].Trace)
 	}

@@ -36,8 +36,11 @@ func (r *live) traceNow() spans.Context {
 		return t.origin
 	}
 	o := spans.Options{Name: "run " + r.run.Type, Kind: spans.Consumer, Parent: t.origin, Root: true, Attributes: r.spanAttributes()}
-	if r.m != nil && r.m.begun.Continues != "" { // else a chain's trace would never end
-		o.Parent, o.Link = spans.Context{}, t.origin
+	if r.m != nil {
+		o.Seed = r.run.ID + "/" + r.m.begun.Seed
+		if r.m.begun.Continues != "" { // else a chain's trace would never end
+			o.Parent, o.Link = spans.Context{}, t.origin
+		}
 	}
 	if o.Parent.IsZero() {
 		o.Parent = t.first

@@ -1,4 +1,4 @@
-// Package spans is the seam between edri's work and a tracing library. Package traces puts OpenTelemetry behind it.
+// Package spans is the interface between edri's work and a tracing library. Package traces puts OpenTelemetry behind it.
 // Other packages import only this one, so a program without traces links no OpenTelemetry.
 //
 // # How a trace travels

@@ -45,6 +45,8 @@ type Options struct {
 	Parent Context
 	// Root begins a new trace if Parent is zero, even if a span is current.
 	Root bool
+	// Seed lets new traces with the same seed have the same id, if the recorder can choose ids.
+	Seed string
 	// Link names a span of another trace.
 	Link Context
 	// Age is how long ago the work began.
