@@ -23,6 +23,7 @@ import (
 // settings are the command's flags.
 type settings struct {
 	binaries, dir string
+	sample        float64
 	old, postgres string
 	only          string
 	rounds        int
@@ -47,6 +48,7 @@ type settings struct {
 func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
 	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and deliveries")
+	flags.Float64Var(&s.sample, "sample", 1, "share of the traces that are recorded, for traces")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
 	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "parts to measure, separated by commas")
@@ -170,6 +172,7 @@ var all = []struct {
 	{"scattered", (*bench).scattered, "time for -full puts of random keys, divided by the time for a tenth"},
 	{"deliveries", (*bench).deliveries, "256 deliveries under way beside NATS; with a handler that appends, beside -old"},
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
+	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
 	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},
 	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
