@@ -42,6 +42,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"reloader":     sdk.bearsReloader,
 		"nginx":        sdk.worksBehindNginx,
 		"gateway":      sdk.guardsSite,
+		"traces":       sdk.makesSpans,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -13,6 +13,7 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any
 
+from . import _traces
 from ._define import Step
 from ._errors import Failure
 from ._failure import describe, encode_failure
@@ -52,6 +53,7 @@ class Attempt:
         self.canceled = threading.Event()
         """Set when the function should stop. An async function is canceled as a task, too."""
         self._name = step.get("name", "")
+        self._span = _traces.executing(step)
         self._began, self._ended = time.monotonic(), 0.0
         self._task: asyncio.Task[None] | None = None
         self._lock = threading.Lock()
@@ -210,7 +212,8 @@ class Attempts(Part):
     def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message) -> None:
         _current.set(begun)
         try:
-            value = step._call(arguments)
+            with begun._span():
+                value = step._call(arguments)
         except BaseException as error:  # noqa: BLE001
             return begun._fail(error)
         if inspect.isawaitable(value):  # a plain decorator around an async function
@@ -224,7 +227,8 @@ class Attempts(Part):
             try:
                 if begun.canceled.is_set():
                     raise asyncio.CancelledError
-                value = await function()
+                with begun._span():
+                    value = await function()
             except BaseException as error:  # noqa: BLE001
                 return begun._fail(error)
             begun._succeed(value)

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from dataclasses import replace
 from datetime import datetime
 
+from . import _traces
 from ._errors import Error, Problem
 from ._json import to_json
 from ._ops import Append, Appended, AppendLater, CancelLater, Op, digest, encode_op
@@ -46,7 +47,18 @@ class Base:
         return result
 
     async def _execute(self, op: Op | Message) -> Message:
-        return await self._write(encode(op if isinstance(op, dict) else encode_op(op, self._source)))
+        encoded = op if isinstance(op, dict) else encode_op(op, self._source)
+        if _traces.is_on():
+            return await self._in_span([encoded], lambda ops: self._write(ops[0]))
+        return await self._write(encode(encoded))
+
+    async def _in_span(self, ops: list[Message], commit: Callable[[list[bytes]], Awaitable[Message]]) -> Message:
+        """Commits operations, in a span if the program makes any."""
+        if not (span := _traces.is_on() and _traces.sending(ops)):
+            return await commit([*map(encode, ops)])
+        with span.current():
+            ops = await _traces.carry_in_starts(_traces.carry_in_events(ops, span.trace), span.trace, self._transport)
+            return await commit([*map(encode, ops)])
 
     async def _remove(self, op: Op | Message) -> bool:
         """Executes an operation that deletes something, and reports whether it existed."""
@@ -132,6 +144,13 @@ class EventCalls(Base):
         Raises TimeoutError if nobody answered in time. A handler may still act on the request.
         """
         encoded = encode_event(event, self._source)
+        if not _traces.is_on():
+            return await self._call(encoded, stream, timeout, idempotency_key)
+        span = _traces.requesting(encoded)
+        with span.current():
+            return await self._call(_traces.with_trace(encoded, span.trace), stream, timeout, idempotency_key)
+
+    async def _call(self, encoded: Message, stream: str, timeout: float, idempotency_key: str) -> Recorded:
         once = {"key": idempotency_key} if idempotency_key else None
         request = {"stream": stream, "event": encoded, "timeout": nanoseconds(timeout), "once": once}
         outcome = await self._transport.ask("Requests/Call", request, Tries(timeout + self._transport.timeout), timeout)
@@ -158,7 +177,7 @@ class EventCalls(Base):
     async def _commit(self, ops: list[Op], key: str) -> Message:
         once = [{"once": {"key": key, "digest": digest(ops, self._source)}}] if key else []
         try:
-            return await self._sessions.commit([encode(m) for m in (*once, *(encode_op(o, self._source) for o in ops))])
+            return await self._in_span([*once, *(encode_op(o, self._source) for o in ops)], self._sessions.commit)
         except Error as error:
             if key and error.code == "exists":
                 return {"position": error.position}

@@ -16,6 +16,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
+from . import _traces
 from ._batch import Batcher
 from ._effects import Delivery, encode_failure
 from ._errors import Error, NoToken
@@ -150,6 +151,9 @@ class Consumer:
 
     async def _settle(self, lease: _Lease, failure: Message, effects: list[Message]) -> None:
         """Raises Error if the cluster refuses the effects."""
+        if effects:
+            trace = _traces.trace_of(lease.delivery.event.attributes)
+            effects = await _traces.carry_in_starts(effects, trace, self._transport)
         ops = [encode({"settle": {"subscription": self._subscription, **lease.held, **failure}}), *map(encode, effects)]
         while True:
             try:

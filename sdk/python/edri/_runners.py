@@ -11,6 +11,7 @@ from functools import partial
 from queue import SimpleQueue
 from typing import Any
 
+from . import _traces
 from ._asyncio import complete
 from ._effects import Delivery, Effects
 from ._errors import Problem
@@ -34,6 +35,17 @@ class Code:
 
     def begin(self, delivery: Delivery) -> Any:
         """Returns the operations, or something for `end` to await. A plain function may wrap an async one."""
+        if not _traces.is_on():
+            return self._begin(delivery)
+        span = _traces.processing(self.subscription, delivery.event, delivery.attempt)
+        with span.current(ends=False):
+            begun = self._begin(delivery)
+        if not isinstance(begun, list):
+            return span, begun
+        span.end()
+        return _traces.carry_in_events(begun, span.trace, delivery.event.attributes.get("traceparent"))
+
+    def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)
         try:
             returned = self.function(delivery)
@@ -46,6 +58,11 @@ class Code:
     async def end(self, delivery: Delivery, begun: Any) -> list[Message]:
         if isinstance(begun, list):
             return begun
+        if isinstance(begun, tuple):
+            span, begun = begun
+            with span.current():
+                ops = await self.end(delivery, begun)
+            return _traces.carry_in_events(ops, span.trace, delivery.event.attributes.get("traceparent"))
         effects = Effects(self.subscription, delivery, self.returns_data)
         try:
             return effects.encode(iter([e async for e in begun]) if inspect.isasyncgen(begun) else await begun)

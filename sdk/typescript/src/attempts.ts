@@ -6,6 +6,7 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
 import { toJSON } from "./json.js";
 import { type Link, maxLineBytes } from "./link.js";
+import { executing } from "./traces.js";
 import type { Message } from "./wire.js";
 import type { Attempt, Step, Write } from "./workflow.js";
 import { Writes } from "./writes.js";
@@ -98,10 +99,8 @@ export class Attempts {
     for (const key of this.#byKey.keys()) this.forget(key);
   }
 
-  async #run(
-    kept: Kept,
-    { name, input, attempt: number, effectId, run: runId, workflow, heartbeat: details }: Message,
-  ): Promise<void> {
+  async #run(kept: Kept, message: Message): Promise<void> {
+    const { name, input, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
     const writes = new Writes();
     const attempt: Attempt = {
       ...{ number, effectId, runId, workflow, details, client: this.client },
@@ -122,7 +121,7 @@ export class Attempts {
       const step = this.#steps.get(name);
       if (!step)
         throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
-      const value = await step.run(input as never, attempt);
+      const value = await executing(message, () => step.run(input as never, attempt));
       kept.result = succeeded(value, await writes.fields());
     } catch (error) {
       const { aborted, reason } = kept.controller.signal;

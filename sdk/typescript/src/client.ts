@@ -14,6 +14,7 @@ import { setSchedule } from "./schedules.js";
 import { readToken, rereading, Server } from "./server.js";
 import { Sessions } from "./sessions.js";
 import { subscribe, waitHandled } from "./subscribe.js";
+import { sending } from "./traces.js";
 import { Transport } from "./transport.js";
 import type {
   Appended,
@@ -89,8 +90,12 @@ export class Client {
     const checking = definitions.checkOps(ops);
     if (checking) await checking;
     const encoded = ops.map((op) => wire.encodeOp(op, this.#source));
-    if (idempotencyKey === undefined) return Number((await this.#sessions.commit(encoded)).position ?? 0);
-    return Number((await commitOnce(this.#sessions, idempotencyKey, ops, encoded)).position ?? 0);
+    const { position } = await sending(this.#transport, encoded, (traced) =>
+      idempotencyKey === undefined
+        ? this.#sessions.commit(traced)
+        : commitOnce(this.#sessions, idempotencyKey, ops, traced),
+    );
+    return Number(position ?? 0);
   }
 
   /** Appends an event to a stream. */
@@ -354,8 +359,10 @@ export class Client {
     const checking = definitions.checkOps([op]);
     if (checking) await checking;
     const encoded = wire.encodeOp(op, this.#source);
-    if (idempotencyKey === undefined) return this.#batcher.add(encoded);
-    const { results, position } = await commitOnce(this.#sessions, idempotencyKey, [op], [encoded]);
+    if (idempotencyKey === undefined) return sending(this.#transport, [encoded], ([one]) => this.#batcher.add(one));
+    const { results, position } = await sending(this.#transport, [encoded], (traced) =>
+      commitOnce(this.#sessions, idempotencyKey, [op], traced),
+    );
     return results?.[1] ?? { appended: { position, duplicate: true } };
   }
 

@@ -7,6 +7,7 @@ import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/prom
 import { Batcher } from "./batcher.js";
 import { handle, reasonOf } from "./effects.js";
 import { EdriError, hasCode, NoToken, Reject, Retry } from "./errors.js";
+import { carryInStarts, traceOf } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Handler } from "./types.js";
 import { decodeRecorded, type Message, nanoseconds } from "./wire.js";
@@ -84,7 +85,8 @@ export class Consumer<T> {
     });
     try {
       const effects = await handle(this.subscription, this.handler, delivery).finally(() => (handling = false));
-      await this.#settle(held, effects);
+      const traced = carryInStarts(effects, traceOf(delivery.event.attributes), this.transport);
+      await this.#settle(held, Array.isArray(traced) ? traced : await traced);
     } catch (error) {
       this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       // If this fails too, the end of the lease counts the attempt.

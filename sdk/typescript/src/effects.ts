@@ -3,12 +3,17 @@
 import { checkOps } from "./definitions.js";
 import { describe, Problem, Reject } from "./errors.js";
 import { toJSON } from "./json.js";
+import { processing } from "./traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "./types.js";
 import { copyAttributes, encodeEvent, encodeOp, type Message, problemType } from "./wire.js";
 
 const maxReasonLength = 8 << 10;
 
-export async function handle<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>): Promise<Message[]> {
+export function handle<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>): Promise<Message[]> {
+  return processing(subscription, delivery, () => call(subscription, handler, delivery));
+}
+
+async function call<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>): Promise<Message[]> {
   const id = delivery.effectId.slice(subscription.length + 1);
   const effects = new Effects(delivery.event, id, "/subscriptions/" + encodeURIComponent(subscription));
   try {

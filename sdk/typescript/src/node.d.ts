@@ -74,6 +74,7 @@ declare module "node:process" {
   export const arch: string;
   const process: {
     pid: number;
+    argv: string[];
     cwd(): string;
     exit(code: number): never;
     kill(pid: number, signal: string): void;
@@ -161,7 +162,7 @@ declare module "node:events" {
 
 declare module "node:module" {
   export function syncBuiltinESMExports(): void;
-  export function createRequire(from: string): { resolve(name: string): string };
+  export function createRequire(from: string): { (name: string): unknown; resolve(name: string): string };
 }
 
 declare module "node:os" {

@@ -1,5 +1,6 @@
 import { checkOps, parse, type Schema } from "./definitions.js";
 import { OutcomeUnknown, Problem } from "./errors.js";
+import { requesting } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { CallOptions, NewEvent, Recorded } from "./types.js";
 import * as wire from "./wire.js";
@@ -9,13 +10,22 @@ export async function call<T>(
   transport: Transport,
   source: string,
   event: NewEvent & { response?: Schema<unknown, T> },
-  { stream = "", timeoutMs = 30_000, idempotencyKey }: CallOptions,
+  options: CallOptions,
 ): Promise<Recorded<T>> {
   const checking = checkOps([{ event }]);
   if (checking) await checking;
+  return requesting(wire.encodeEvent(event, source), (encoded) => send(transport, encoded, event.response, options));
+}
+
+async function send<T>(
+  transport: Transport,
+  event: wire.Message,
+  schema: Schema<unknown, T> | undefined,
+  { stream = "", timeoutMs = 30_000, idempotencyKey }: CallOptions,
+): Promise<Recorded<T>> {
   const once = idempotencyKey === undefined ? undefined : { key: idempotencyKey };
   // Each attempt has the same event id, so a repeat joins the first request.
-  const request = { stream, event: wire.encodeEvent(event, source), timeout: wire.nanoseconds(timeoutMs) };
+  const request = { stream, event, timeout: wire.nanoseconds(timeoutMs) };
   const tries = new Tries(timeoutMs + transport.timeoutMs);
   let outcome;
   try {
@@ -28,7 +38,7 @@ export async function call<T>(
   }
   const response = wire.decodeRecorded<T>(outcome.responses[0]);
   if (wire.mediaType(response.attributes.datacontenttype) !== wire.problemType) {
-    return { ...response, data: await parse(event.response, response.data, response.type) };
+    return { ...response, data: await parse(schema, response.data, response.type) };
   }
   const { status = 0, title = "", detail, type } = (response.data ?? {}) as wire.Message;
   throw new Problem(status, title, detail, type);
