@@ -19,11 +19,19 @@ import (
 // manyCredits is how many deliveries the member of the part deliveries has at a time.
 const manyCredits = 256
 
-// deliveries measures a member that only acknowledges, beside NATS if that is installed. With -old it
-// also measures a member whose handler appends one event, beside the other version.
-func (b *bench) deliveries(ctx context.Context) (err error) {
-	acknowledging := []system{{name: "edri", deliver: b.drain(b.cluster, b.cluster.Edri(), 0)}}
-	appending := []system{{name: "edri", deliver: b.drain(b.cluster, b.cluster.Edri(), 1)}}
+// deliveries measures a member that only acknowledges, and a member whose handler appends one event.
+func (b *bench) deliveries(ctx context.Context) error {
+	if err := b.acknowledging(ctx); err != nil {
+		return err
+	}
+	return b.appending(ctx)
+}
+
+func deliverOf(s system) measurement { return s.deliver }
+
+// acknowledging compares with NATS if that is installed.
+func (b *bench) acknowledging(ctx context.Context) error {
+	systems := []system{{name: "edri", deliver: b.drain(b.cluster, b.cluster.Edri(), 0)}}
 	if missing := b.needs("nats-server", "peers"); missing != nil {
 		fmt.Printf("without NATS: %v\n", missing)
 	} else {
@@ -32,29 +40,34 @@ func (b *bench) deliveries(ctx context.Context) (err error) {
 			return err
 		}
 		defer nats.end()
-		acknowledging = append(acknowledging, system{name: "NATS", deliver: b.load(nats, "deliver")})
+		systems = append(systems, system{name: "NATS", deliver: b.load(nats, "deliver")})
 	}
-	if b.old != "" {
-		dir := filepath.Join(b.dir, "old")
+	return b.inTurn(ctx, "deliveries with acknowledgement", systems, []int{manyCredits}, deliverOf)
+}
+
+// appending compares with -old if that is set. Each version has a new cluster, so that their histories are alike.
+func (b *bench) appending(ctx context.Context) error {
+	var systems []system
+	for _, version := range []struct{ name, binaries string }{{"edri", b.binaries}, {"old", b.old}} {
+		if version.binaries == "" {
+			continue
+		}
+		dir := filepath.Join(b.dir, "appending-"+version.name)
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			return err
 		}
-		old, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: b.old, Nodes: b.nodes})
+		c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: version.binaries, Nodes: b.nodes})
 		if err != nil {
 			return err
 		}
-		defer old.Close()
-		program, err := b.programThatAppends(ctx, old)
-		if err := errors.Join(err, old.WaitReady(ctx)); err != nil {
+		defer c.Close()
+		program, err := b.programThatAppends(ctx, c)
+		if err := errors.Join(err, c.WaitReady(ctx)); err != nil {
 			return err
 		}
-		appending = append(appending, system{name: "old", deliver: b.drain(old, program, 1)})
+		systems = append(systems, system{name: version.name, deliver: b.drain(c, program, 1)})
 	}
-	of := func(s system) measurement { return s.deliver }
-	if err := b.inTurn(ctx, "deliveries with acknowledgement", acknowledging, []int{manyCredits}, of); err != nil {
-		return err
-	}
-	return b.inTurn(ctx, "deliveries whose handler appends an event", appending, []int{manyCredits}, of)
+	return b.inTurn(ctx, "deliveries whose handler appends an event", systems, []int{manyCredits}, deliverOf)
 }
 
 // programThatAppends returns the cluster's own command line if its benchmark has a handler that
