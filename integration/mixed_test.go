@@ -30,6 +30,7 @@ func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
 		t.Run(version, func(t *testing.T) { upgradeFrom(t, version, itsLevel) })
 	}
 	t.Run("queues", testQueuesWaitForTheUpgrade)
+	t.Run("deliveries", testDeliveriesOutliveTheUpgrade)
 	t.Run("traces", testReleasedNodesTakeTracedWork)
 }
 
