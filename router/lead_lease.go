@@ -8,7 +8,7 @@ import (
 
 // tickQueue ends the leases, and the wait for members, that are over by the cluster's time.
 func (d *dispatcher) tickQueue(q *queue, now int64) {
-	if q.adopting() && now >= q.adoptUntil {
+	if q.adopting() && (now >= q.adoptUntil || q.needsNoAdoption()) {
 		q.adoptUntil = 0
 		d.enqueue(q)
 	}

@@ -68,7 +68,7 @@ type queue struct {
 	// fetchedUntil: before this time another fetch is expected; 0: it has passed.
 	fetchedUntil int64
 
-	// adoptUntil: before this time nothing is handed out; 0: it has passed.
+	// adoptUntil: before this time nothing is handed out; 0: it has passed, or see needsNoAdoption.
 	adoptUntil int64
 	queued     bool // stands in the dispatcher's work
 	pace       pace
@@ -91,6 +91,14 @@ func newQueue(s Subscription) *queue {
 // adopting reports that members are waited for.
 func (q *queue) adopting() bool { return q.adoptUntil != 0 }
 
+// allBack reports that members have shown all open events that the leader before may have handed out.
+func (q *queue) allBack() bool {
+	return q.in[stateSuspect]+q.in[stateReady]+q.in[stateUncovered]+q.in[stateAside] == 0
+}
+
+// needsNoAdoption reports that no member can come back with an event that this leader might hand out.
+func (q *queue) needsNoAdoption() bool { return q.allBack() && (q.live || q.matched >= q.start) }
+
 // full reports that too much is pending to match more. Barriers count too, so that their number
 // has a bound.
 func (q *queue) full() bool { return len(q.open)+len(q.barriers) >= q.Config.MaxPending }
@@ -110,7 +118,7 @@ func (q *queue) hasWork() bool {
 	case fresh && q.claimsTo > q.matched:
 		return true // members wait for their events to be known
 	case q.adopting():
-		return false
+		return q.needsNoAdoption() || q.allBack() && fresh && !q.more && len(q.ahead) == 0
 	case fresh && !q.more && len(q.ahead) == 0:
 		return true // to look for the next match costs no credits
 	case q.room() == 0:

@@ -99,6 +99,9 @@ func (d *dispatcher) serve(v *core.View, q *queue) error {
 	if d.byGeneration[q.Generation] != q || !q.hasWork() {
 		return nil // gone, or it comes again when that changes
 	}
+	if q.adopting() && q.needsNoAdoption() {
+		q.adoptUntil = 0
+	}
 	if q.handsOut() {
 		if err := d.serveAgain(v, q); err != nil {
 			return err
