@@ -17,6 +17,7 @@
 //	Links          links to other clusters, and the calls of their connectors
 //	Access         roles, tokens and revoked keys
 //	Cluster        status, members, retention and erasure
+//	Failover       tells clients that a node is lost
 //	Admin          backups
 //	Inspect        the caller's identity, rates, counts of runs, and stories of events
 //

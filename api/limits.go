@@ -32,7 +32,7 @@ func flowOf(ctx context.Context) *flow {
 }
 
 // metersOf returns the limits of a request; nil: there are none. Members have held callers to theirs
-// before they pass a request on. Clients ask for the status to find out whether a node lives.
+// before they pass a request on. Clients ask for the status and for losses to find out whether a node lives.
 func metersOf(r *http.Request) []*access.Meter {
 	c := callerOf(r.Context())
 	if c.rights == nil || originOf(r) != overNetwork {
@@ -40,7 +40,8 @@ func metersOf(r *http.Request) []*access.Meter {
 	}
 	grants, _ := c.rights.GrantsOf(c.principal)
 	limited, _ := grants.(interface{ Meters() []*access.Meter })
-	if limited == nil || len(limited.Meters()) == 0 || isHealth(r) || r.URL.Path == edriv1connect.ClusterStatusProcedure {
+	if limited == nil || len(limited.Meters()) == 0 || isHealth(r) || r.URL.Path == edriv1connect.ClusterStatusProcedure ||
+		r.URL.Path == edriv1connect.FailoverAwaitLossProcedure {
 		return nil
 	}
 	return limited.Meters()

@@ -75,7 +75,9 @@ func twoWayStreamAtLeader[M, R any](name string, handle twoWayHandler[wire.Frame
 }
 
 func (s *service) mountProcedures(mux *http.ServeMux) {
+	_, watchesLosses := s.cfg.Node.(lossWatcher)
 	absent := map[string]bool{
+		edriv1connect.FailoverName:      !watchesLosses,
 		edriv1connect.SubscriptionsName: s.cfg.Router == nil,
 		edriv1connect.RequestsName:      s.cfg.Router == nil,
 		edriv1connect.FilesName:         s.cfg.Router == nil,

@@ -177,6 +177,8 @@ func streamAtLeader[M, R any](procedure string, here twoWayHandler[wire.Frame[M]
 		}
 		if url == "" {
 			s.awaitLoops(ctx)
+			ctx, release := s.untilSenderIsLost(ctx, in.RequestHeader())
+			defer release()
 			return s.leaderless(here(s, ctx, in))
 		}
 		ctx, release := s.untilStop(ctx)

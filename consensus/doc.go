@@ -12,7 +12,7 @@
 // Node opens, connects and closes nine parts. Each is a type with its own fields and locks,
 // and its files begin with its name. A part uses only those above it:
 //
-//	succession  who leads next: handovers, and elections when the leader's process has ended
+//	succession  who leads next: handovers, elections when the leader's process has ended; lost members
 //	writes      a commit's way: check, admit, forward, propose, wait for the result
 //	files       the generations of state and journal, flushes, snapshots, Raft's log
 //	reads       from when on this node may answer a read

@@ -69,7 +69,7 @@ func newNode(cfg Config) *Node {
 	succession := newSuccession(s, cfg, peers)
 	writes := newWrites(s, cfg, peers)
 	files := newFiles(s, cfg, peers, writes.waiters, succession)
-	reads := newReads(s, cfg, peers, files)
+	reads := newReads(s, cfg, peers, files, succession)
 	writes.catchUp = func(ctx context.Context) error { return reads.Await(ctx, true, 0) }
 	members := newMembers(s, cfg, peers, files, writes, succession)
 	health := newHealth(s, cfg, peers, files, reads, writes, succession)

@@ -165,7 +165,8 @@ func (p port) Introduce(ctx context.Context, address string, own Introduction) (
 // called at their URLs.
 func (n *Node) ReachesAPIs() bool { return n.core.Load().FeatureLevel() >= feature.APIOverRaftPort }
 
-// DialAPI opens a connection to the API of another member, over its raft port.
+// DialAPI opens a connection to the API of another member, over its raft port. The connection is
+// closed when this node loses that member.
 func (n *Node) DialAPI(ctx context.Context, serverID string) (net.Conn, error) {
-	return n.peers.DialAPI(ctx, raft.ServerID(serverID))
+	return n.losses.dialUntilLost(ctx, raft.ServerID(serverID), n.peers.DialAPI)
 }

@@ -19,6 +19,7 @@ type reads struct {
 	resyncing func() bool  // the state is damaged and not fetched yet
 	joins     bool         // the cluster is older than this node
 	indexes   *readIndexes // set before raft
+	untilLost func(raft.ServerID) context.Context
 
 	tails    atomic.Int64              // calls of WaitBeyond under way
 	lastTail atomic.Pointer[time.Time] // when the last call ended
@@ -30,8 +31,8 @@ type readsNetwork interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 }
 
-func newReads(s shared, cfg Config, peers readsNetwork, files *files) *reads {
-	return &reads{shared: s, peers: peers, resyncing: files.resyncing, joins: cfg.Seeds != nil}
+func newReads(s shared, cfg Config, peers readsNetwork, files *files, succession *succession) *reads {
+	return &reads{shared: s, peers: peers, resyncing: files.resyncing, joins: cfg.Seeds != nil, untilLost: succession.losses.untilLost}
 }
 
 // begin makes it ready for the questions of a Raft that is about to start.
@@ -181,6 +182,8 @@ func (r *reads) leaderReadIndex(ctx context.Context) (uint64, error) {
 			return 0, event.Errorf(event.CodeUnavailable, "ask the leader for a read index: %v", got.err)
 		}
 		return parseNumberReply(got.reply)
+	case <-r.untilLost(leader).Done():
+		return r.leaderReadIndex(ctx) // another node leads
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}

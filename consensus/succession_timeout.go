@@ -19,11 +19,7 @@ const (
 // paceElections sets Raft's election timeout by the number of terms since the last working leader.
 func (sc *succession) paceElections(r *raft.Raft) {
 	defer sc.tasks.Done()
-	changes := make(chan raft.Observation, 1)
-	r.RegisterObserver(raft.NewObserver(changes, false, func(o *raft.Observation) bool {
-		_, ok := o.Data.(raft.LeaderObservation)
-		return ok
-	}))
+	changes := leaderChanges(r)
 	started := r.CurrentTerm()
 	for {
 		led := max(started, sc.progress.lastTerm())
@@ -40,6 +36,16 @@ func (sc *succession) paceElections(r *raft.Raft) {
 			return
 		}
 	}
+}
+
+// leaderChanges returns a channel that has a token when the node knows another leader, or none.
+func leaderChanges(r *raft.Raft) <-chan raft.Observation {
+	changes := make(chan raft.Observation, 1)
+	r.RegisterObserver(raft.NewObserver(changes, false, func(o *raft.Observation) bool {
+		_, ok := o.Data.(raft.LeaderObservation)
+		return ok
+	}))
+	return changes
 }
 
 func (sc *succession) setElectionTimeout(timeout time.Duration) {

@@ -18,7 +18,8 @@ import (
 // maker's current rights, and no others. Otherwise an answer from outside could write anything.
 
 const (
-	// principalHeader and memberHost are as in package api, which believes the header of members alone.
+	// These three are as in package api, which believes the headers of members alone.
+	memberHeader    = "Edri-Member"
 	principalHeader = "Edri-Principal"
 	memberHost      = ".member.invalid"
 	// memberPing is how often a silent leader is asked whether it is there, and how long it may take to answer.
@@ -67,6 +68,7 @@ func (t *makerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	r = toMember(r, id)
 	r.Header.Set(principalHeader, t.maker)
+	r.Header.Set(memberHeader, node.ServerID())
 	return t.Transport.RoundTrip(r)
 }
 

@@ -32,6 +32,7 @@ var allowed = []struct{ role, follows, may string }{
 	{role: "any", follows: "nobody", may: `
 		Events: Read Tail Get ListStreams ListProducers
 		Cluster: Status
+		Failover: AwaitLoss
 		Inspect: Rates CountRuns Story
 		Requests: Attach
 		Subscriptions: List

@@ -1,0 +1,180 @@
+package consensus
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// A lost host says nothing, and its connections stay open. Whoever waits for it there would wait
+// for a timeout of several seconds, although the cluster works again after one. So each node ends its
+// own calls to a member that it has lost, and the leader names such members to clients.
+//
+// The leader has lost a member that does not answer its heartbeats. A follower has lost its former
+// leader if another node leads, and the former leader does not answer a question. After a handover
+// it answers, and so finishes its calls.
+//
+// These findings only end waiting. They cause no election, and no result depends on them.
+
+// establishLook is how often a new leader looks whether it has applied a command of its term.
+const establishLook = 2 * time.Millisecond
+
+// losses holds the findings.
+type losses struct {
+	mu       sync.Mutex
+	leader   raft.ServerID // empty: none is known
+	lost     []string      // empty unless this node leads
+	outdated chan struct{} // closed when leader or lost change; nil: nobody has asked
+	contacts map[raft.ServerID]contact
+}
+
+// contact lasts until a member is lost.
+type contact struct {
+	ctx context.Context
+	end context.CancelFunc
+}
+
+// LostMembers returns the members that this node leads and does not hear. The caller must not change
+// the list. outdated is closed when the list changes, or the leader does.
+func (sc *succession) LostMembers() (serverIDs []string, outdated <-chan struct{}) {
+	l := &sc.losses
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.outdated == nil {
+		l.outdated = make(chan struct{})
+	}
+	return l.lost, l.outdated
+}
+
+// untilLost returns a context that ends at the next loss of a member.
+func (l *losses) untilLost(id raft.ServerID) context.Context {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c, ok := l.contacts[id]
+	if !ok {
+		c.ctx, c.end = context.WithCancel(context.Background())
+		l.contacts[id] = c
+	}
+	return c.ctx
+}
+
+// lose ends the calls to a member.
+func (l *losses) lose(id raft.ServerID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c, ok := l.contacts[id]; ok {
+		delete(l.contacts, id)
+		c.end()
+	}
+}
+
+func (l *losses) publish(leader raft.ServerID, lost []string) {
+	l.mu.Lock()
+	was := l.lost
+	if l.outdated != nil && (leader != l.leader || !slices.Equal(lost, was)) {
+		close(l.outdated)
+		l.outdated = nil
+	}
+	l.leader, l.lost = leader, lost
+	l.mu.Unlock()
+	for _, id := range lost {
+		if !slices.Contains(was, id) {
+			l.lose(raft.ServerID(id))
+		}
+	}
+}
+
+// watchLosses keeps the findings up to date. A follower sleeps until its leader changes.
+func (sc *succession) watchLosses(r *raft.Raft) {
+	defer sc.tasks.Done()
+	changes := leaderChanges(r)
+	var former raft.ServerID
+	for {
+		_, leader := r.LeaderWithID()
+		if leader != "" && leader != former {
+			if former != "" && former != sc.serverID {
+				sc.loseIfSilent(former)
+			}
+			former = leader
+		}
+		var lost []string
+		var again <-chan time.Time
+		if leader == sc.serverID {
+			var valid time.Duration
+			lost, valid = sc.silentMembers(r)
+			again = time.After(valid)
+		}
+		sc.losses.publish(leader, lost)
+		select {
+		case <-changes:
+		case <-again:
+		case <-sc.closing:
+			return
+		}
+	}
+}
+
+// loseIfSilent asks a former leader for its term, and ends the calls to it unless it answers soon.
+func (sc *succession) loseIfSilent(id raft.ServerID) {
+	late := time.AfterFunc(sc.heartbeat/5, func() { sc.losses.lose(id) })
+	sc.peers.Go(id, kindTerm, nil, func(_ []byte, err error) {
+		if err == nil {
+			late.Stop()
+		}
+	})
+}
+
+// silentMembers returns the members that this leader does not hear, and for how long that holds.
+func (sc *succession) silentMembers(r *raft.Raft) (ids []string, valid time.Duration) {
+	if !sc.leads() {
+		return nil, establishLook
+	}
+	valid = sc.patience
+	// After a handover, no member has had the time to answer yet. After an election, this time is over.
+	first := r.LastContact().Add(sc.heartbeat)
+	for _, s := range r.GetConfiguration().Configuration().Servers {
+		if s.ID == sc.serverID {
+			continue
+		}
+		if left := max(time.Until(sc.peers.LastAck(s.ID).Add(sc.patience)), time.Until(first)); left > 0 {
+			valid = min(valid, left)
+		} else {
+			ids, valid = append(ids, string(s.ID)), min(valid, sc.heartbeat/2)
+		}
+	}
+	if len(ids) > 0 && !sc.replaceable() {
+		return nil, valid // this node is cut off, or has stood still itself
+	}
+	return ids, valid
+}
+
+// dialUntilLost opens a connection that is closed when the member is lost.
+func (l *losses) dialUntilLost(ctx context.Context, id raft.ServerID, dial func(context.Context, raft.ServerID) (net.Conn, error)) (net.Conn, error) {
+	contact := l.untilLost(id)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(contact, cancel)()
+	conn, err := dial(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return &watchedConn{conn, context.AfterFunc(contact, func() {
+		_ = conn.SetDeadline(time.Now()) // Close may wait for a write
+		_ = conn.Close()
+	})}, nil
+}
+
+type watchedConn struct {
+	net.Conn
+	unwatch func() bool
+}
+
+// Close implements net.Conn.
+func (c *watchedConn) Close() error {
+	c.unwatch()
+	return c.Conn.Close()
+}
