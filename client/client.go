@@ -36,8 +36,8 @@ type Client struct {
 	cancel  context.CancelCauseFunc
 	running sync.WaitGroup // lanes, reads of keys, and the watch of the members
 
-	// watchInterval and firstPatience, but in tests.
-	watchEvery, silenceAfter time.Duration
+	// watchInterval, firstPatience and leastPatience, but in tests.
+	watchEvery, silenceAfter, lookoutPatience time.Duration
 
 	mu       sync.Mutex
 	closed   bool
@@ -56,9 +56,9 @@ func New(cfg Config) (*Client, error) {
 	if checking {
 		callers.network, callers.sockets = &http.Client{Transport: noCluster{}}, nil
 	}
-	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience}
+	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, lookoutPatience: leastPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
-	c.pool.client = c
+	c.pool.client, c.servers.client = c, c
 	c.reads.client, c.reads.wake, c.reads.first = c, make(chan struct{}, 1), &c.silenceAfter
 	return c, nil
 }

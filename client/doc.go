@@ -66,6 +66,13 @@
 // time. After 12 s without one, the client asks the node for its status. It gives the stream up if the
 // node does not answer or knows no leader, twice in a row.
 //
+// # Lost hosts
+//
+// The connections to a lost host stay open. So while a request is open at a node, the client asks
+// another node to tell it when the cluster has lost the first; see lookout.go. All requests at that
+// node then go on elsewhere, as after a broken connection. If the client reaches no other node, its
+// pings end the connection after 4 s.
+//
 // # Which servers are asked
 //
 // The configured servers identify the cluster and tell the client about its other members. A
@@ -106,6 +113,6 @@
 // # Concurrency
 //
 // Client and Producer may be used from many goroutines, a Reader from one at a
-// time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu is held with
-// no other.
+// time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu and lookout.mu are held
+// with no other, except that lookout.mu comes before Client.mu.
 package client

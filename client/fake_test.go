@@ -74,6 +74,12 @@ type fakeCluster struct {
 	// reads are the keys of each request.
 	reads [][]string
 
+	// lost are the members that the leader does not hear. losing is closed when they change; nil: the
+	// nodes are too old for AwaitLoss. questions counts its calls.
+	lost      []string
+	losing    chan struct{}
+	questions int
+
 	router fakeRouter
 }
 
@@ -156,6 +162,8 @@ func (n *fakeNode) start(address string) {
 		connect.NewUnaryHandler(edriv1connect.KeysListProcedure, n.listKeys, options))
 	mux.Handle(edriv1connect.ClusterStatusProcedure,
 		connect.NewUnaryHandler(edriv1connect.ClusterStatusProcedure, n.status, options))
+	mux.Handle(edriv1connect.FailoverAwaitLossProcedure,
+		connect.NewUnaryHandler(edriv1connect.FailoverAwaitLossProcedure, n.awaitLoss, options))
 	n.routes(mux, options)
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)

@@ -44,6 +44,7 @@ type server struct {
 	base string // URL before the procedures' names; for a socket it differs from url
 	// clients has a *connect.Client for each procedure that was called, by name.
 	clients sync.Map
+	lookout *lookout // nil: its requests are not watched
 
 	beginCalls sync.Once
 	calls      *calls // see callsOf
@@ -73,6 +74,7 @@ type servers struct {
 	// level is the feature level that a server has said last, and levelAsked when tracesRuns has asked for it.
 	level      atomic.Uint32
 	levelAsked atomic.Pointer[time.Time]
+	client     *Client // runs the lookouts; nil in tests
 
 	mu    sync.Mutex
 	epoch []byte // of the cluster; nil: no server has said it
@@ -101,6 +103,7 @@ func (s *servers) atLocked(url string) *server {
 	n, ok := s.known[url]
 	if !ok {
 		n = newServer(s.callers, url)
+		n.lookout = newLookout(s.client, n)
 		s.known[url] = n
 	}
 	return n
@@ -215,6 +218,23 @@ func (s *servers) failedAt(n *server) {
 			}
 		}
 	}
+}
+
+// witness returns another server than n, a different one at each turn; nil if there is none.
+func (s *servers) witness(n *server, turn int) *server {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	others := slices.DeleteFunc(slices.Clone(s.urls), func(url string) bool { return url == n.url })
+	if len(others) == 0 {
+		return nil
+	}
+	return s.atLocked(others[turn%len(others)])
+}
+
+// leave records that the cluster has lost n, and who leads.
+func (s *servers) leave(n *server, leaderURL string) {
+	s.failedAt(n)
+	s.named(leaderURL)
 }
 
 // passOver makes others be asked next. Where they name n as the leader, it is:

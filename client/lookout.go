@@ -1,0 +1,235 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+)
+
+const (
+	// firstLook is the pause before a lookout asks anybody. Short programs have ended by then.
+	firstLook = 100 * time.Millisecond
+	// lossWait is how long a witness holds a question. Proxies often end a request after a minute.
+	lossWait = 50 * time.Second
+	// leastPatience is how long a node may take to show that it lives, besides two round trips.
+	leastPatience = 50 * time.Millisecond
+	// maxLostPause is how seldom a lookout checks a node that lives, although the leader has lost it.
+	maxLostPause = time.Second
+)
+
+var errNodeLost = errors.New("the node is silent, and its cluster has lost it")
+
+// lookout fails all requests at a node when the node's host is lost.
+//
+// While any request is open at the node, the lookout keeps a question open at a witness, which is any
+// other node. The witness answers when the cluster has a leader that does not hear the node. If the
+// node does not answer the client either, its requests fail as if the connection had broken. So no
+// caller needs a rule of its own, a slow leader keeps its requests, and an idle client does not poll.
+type lookout struct {
+	client *Client
+	server *server
+	heard  atomic.Uint64 // counts the signs of life
+
+	mu        sync.Mutex
+	open      map[*watched]struct{}
+	running   bool
+	id        string        // the node's server id; empty: it has not answered yet
+	roundTrip time.Duration // of the last status
+}
+
+// newLookout returns nil for a client whose server has a name that no host can have (RFC 6761). Its
+// transport chooses the nodes, so a question would not reach the witness.
+func newLookout(c *Client, n *server) *lookout {
+	if c == nil || c.checking || strings.HasSuffix(c.cfg.Servers[0], ".invalid") {
+		return nil
+	}
+	return &lookout{client: c, server: n, open: map[*watched]struct{}{}}
+}
+
+// over returns a client whose requests the lookout watches.
+func (l *lookout) over(next connect.HTTPClient) connect.HTTPClient {
+	if l == nil {
+		return next
+	}
+	return watchedClient{l, next}
+}
+
+type watchedClient struct {
+	lookout *lookout
+	next    connect.HTTPClient
+}
+
+// Do implements connect.HTTPClient.
+func (c watchedClient) Do(r *http.Request) (*http.Response, error) {
+	w := &watched{lookout: c.lookout}
+	w.ctx, w.cancel = context.WithCancelCause(r.Context())
+	c.lookout.add(w)
+	response, err := c.next.Do(r.WithContext(w.ctx))
+	if err != nil {
+		defer w.end()
+		return nil, w.explain(err)
+	}
+	c.lookout.heard.Add(1)
+	w.body, response.Body = response.Body, w
+	return response, nil
+}
+
+// watched is an open request, and the body of its response.
+type watched struct {
+	lookout *lookout
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	body    io.ReadCloser
+}
+
+// Read implements io.Reader.
+func (w *watched) Read(p []byte) (int, error) {
+	n, err := w.body.Read(p)
+	if n > 0 {
+		w.lookout.heard.Add(1)
+	}
+	if err != nil && err != io.EOF {
+		err = w.explain(err)
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (w *watched) Close() error {
+	defer w.end()
+	return w.body.Close()
+}
+
+func (w *watched) explain(err error) error {
+	if errors.Is(context.Cause(w.ctx), errNodeLost) {
+		return errNodeLost
+	}
+	return err
+}
+
+func (w *watched) end() {
+	w.cancel(nil)
+	w.lookout.mu.Lock()
+	defer w.lookout.mu.Unlock()
+	delete(w.lookout.open, w)
+}
+
+func (l *lookout) add(w *watched) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open[w] = struct{}{}
+	if !l.running {
+		l.running = l.client.launch(l.run)
+	}
+}
+
+// needed reports whether a request is open. If none is, run must return.
+func (l *lookout) needed() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for w := range l.open {
+		if w.ctx.Err() == nil {
+			return true
+		}
+		delete(l.open, w) // its caller need not close it
+	}
+	l.running = false
+	return false
+}
+
+// run asks one witness after the other. Older nodes do not know the question, so the pauses grow.
+func (l *lookout) run() {
+	for turn, pause := 0, firstLook; ; {
+		select {
+		case <-time.After(pause):
+		case <-l.client.ctx.Done():
+			return
+		}
+		if !l.needed() {
+			return
+		}
+		began := time.Now()
+		loss := l.awaitLoss(l.client.servers.witness(l.server, turn))
+		if pause *= 2; time.Since(began) > lossWait/5 {
+			pause = firstLook
+		}
+		switch {
+		case loss == nil:
+			turn, pause = turn+1, min(pause, maxWatch)
+		case l.mayBeAmong(loss.Lost) && !l.hears():
+			l.client.servers.leave(l.server, loss.LeaderUrl)
+			l.failAll()
+			pause = firstLook
+		default:
+			pause = min(pause, maxLostPause)
+		}
+	}
+}
+
+// awaitLoss returns the answer of a witness, or nil if there is none.
+func (l *lookout) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
+	if witness == nil {
+		return nil
+	}
+	l.hears() // for the id: another node may stand at the URL by now
+	l.mu.Lock()
+	request := &edriv1.AwaitLossRequest{ServerId: l.id, Wait: int64(lossWait)}
+	l.mu.Unlock()
+	ctx, cancel := context.WithTimeout(l.client.ctx, lossWait+maxPatience*firstPatience)
+	defer cancel()
+	loss := new(edriv1.AwaitLossResponse)
+	// This request is not watched, or the lookouts of two nodes would keep each other running.
+	if exchange(ctx, clientOf[anyFrame, anyFrame](witness, witness.http, edriv1connect.FailoverAwaitLossProcedure), request, loss) != nil {
+		return nil
+	}
+	return loss
+}
+
+func (l *lookout) mayBeAmong(ids []string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(ids) > 0 && l.id == "" || slices.Contains(ids, l.id)
+}
+
+// hears asks the node for its status, and reports whether anything comes from the node soon. A late
+// answer still tells the id, and gives the node more time at the next question.
+func (l *lookout) hears() bool {
+	l.mu.Lock()
+	patience := l.client.lookoutPatience + 2*l.roundTrip
+	l.mu.Unlock()
+	heard, began, done := l.heard.Load(), time.Now(), make(chan struct{})
+	l.client.launch(func() {
+		defer close(done)
+		if status, err := l.server.askStatus(l.client.ctx); err == nil {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.id, l.roundTrip = status.NodeId, time.Since(began)
+		}
+	})
+	select {
+	case <-done:
+	case <-time.After(patience):
+	}
+	return l.heard.Load() != heard
+}
+
+func (l *lookout) failAll() {
+	l.client.cfg.Logger.Debug("node is lost", "server", l.server.url)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for w := range l.open {
+		w.cancel(errNodeLost)
+	}
+	clear(l.open)
+}
