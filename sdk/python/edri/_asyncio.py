@@ -106,6 +106,14 @@ class Stream(asyncio.Protocol):
             raise self._error
         return b"" if self._ended else None
 
+    def interrupt(self) -> None:
+        def end() -> None:
+            self.close()
+            self._wake()
+
+        with suppress(RuntimeError):  # the loop is closed
+            self._loop.call_soon_threadsafe(end)
+
     def is_open(self) -> bool:
         return not self._ended and not self._unread
 

@@ -23,6 +23,7 @@ from ._frames import STALL_SECONDS, Frame, Input, Output
 from ._http import envelope
 from ._http2 import Duplex, Refused
 from ._json import from_json
+from ._lookout import watching
 from ._servers import Server
 from ._transport import Transport, Tries, decode_error, encode
 from ._tunnel import End, decode_message, encode_message
@@ -178,7 +179,9 @@ class AsyncTunnel(End):
         while not self._is_over():
             server, began, serial = self._transport.current, time.monotonic(), serial + 1
             try:
-                await self._converse(server, serial)
+                connection = Stream(server, http2=True)
+                with watching(self._transport.io, server, self._transport.servers, connection.interrupt):
+                    await self._converse(connection, server, serial)
                 return
             except Refused:
                 await self._transport.call("Cluster/Status", {}, Tries(math.inf))  # raises if credentials are the cause
@@ -192,8 +195,7 @@ class AsyncTunnel(End):
             self._transport.fail_over(server)
             await self._transport.back_off(refusals or tries, error)
 
-    async def _converse(self, server: Server, serial: int) -> None:
-        connection = Stream(server, http2=True)
+    async def _converse(self, connection: Stream, server: Server, serial: int) -> None:
         stream, writer = Duplex(connection), None
         self._round, self._out.flowing, self._in.due, self._in.resume = 0, False, self.kept, False
         try:

@@ -31,6 +31,9 @@ class Connection(Protocol):
     async def receive(self, timeout: float) -> bytes | None:
         """Returns no bytes at the end."""
 
+    def interrupt(self) -> None:
+        """Ends a receive that waits. Any thread may call it."""
+
     def is_open(self) -> bool: ...
 
     def close(self) -> None: ...
@@ -106,6 +109,11 @@ class _Socket:
         with suppress(socket.timeout):
             return self._within(timeout).recv(1 << 16)
         return None
+
+    def interrupt(self) -> None:
+        if connected := self._socket:
+            with suppress(OSError):
+                socket.socket.shutdown(connected, socket.SHUT_RDWR)  # an SSLSocket would drop the TLS that is in use
 
     def is_open(self) -> bool:
         return self._socket is not None

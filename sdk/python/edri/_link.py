@@ -11,6 +11,8 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from ._errors import Error, NoToken
+from ._io import Blocking
+from ._lookout import watching
 from ._parts import Outbox, Part, Wire, decode_line
 from ._servers import Server
 from ._transport import logger
@@ -77,7 +79,8 @@ class Link:
             welcomes = self._welcomes
             try:
                 if connection := self._connect(_HURRIED_SECONDS if welcomes and not failures else _SILENCE_SECONDS):
-                    self._converse(connection)
+                    with watching(Blocking(), connection.server, self._servers, connection.interrupt):
+                        self._converse(connection)
                     return
             except OSError as error:
                 failures = 0 if self._welcomes > welcomes else failures + 1

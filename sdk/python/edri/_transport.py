@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import logging
-import math
 import random
 import time
 from collections.abc import Awaitable, Callable
@@ -14,6 +13,7 @@ from typing import TypeVar
 from ._errors import Error, NoToken, OutcomeUnknown
 from ._http import Response, request
 from ._io import IO, UNLIMITED, Connection
+from ._lookout import stop_watching, watching
 from ._plain import to_plain
 from ._process import this_process
 from ._servers import Server
@@ -25,10 +25,8 @@ logger = logging.getLogger("edri")
 
 # How long a node may take to answer before the next one is asked.
 _PATIENCE_SECONDS = 5.0
-# After so much silence the client finds out whether the node is frozen. The second time is for calls that may wait.
-_GLANCE_SECONDS, _LONG_GLANCE_SECONDS = 0.2, 1.2
-# A leader hears from each follower several times in this time.
-_SILENT_MEMBER_MILLISECONDS = 400
+# After so much silence the lookout watches the node.
+_GLANCE_SECONDS = 0.2
 # Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
 _MAX_IDLE_SECONDS = 15
 # Each call needs a connection. Calls that may wait do not count, so they delay no others.
@@ -98,8 +96,6 @@ class Transport:
     def __init__(self, servers: list[Server], timeout: float, io: IO) -> None:
         self.servers, self.timeout, self.io = servers, timeout, io
         self.current = servers[0]
-        self._checked: dict[Server, float] = {}  # when the last check of each node began
-        self._frozen: dict[Server, float] = {}  # when a check last found it frozen
 
     async def call(
         self, procedure: str, request: Message | bytes, tries: Tries | None = None, wait: float = 0
@@ -145,53 +141,22 @@ class Transport:
             self.current = self.servers[(self.servers.index(server) + 1) % len(self.servers)]
 
     def close(self, *servers: Server) -> None:
-        """Closes the idle connections, by default to all nodes."""
+        """Closes the idle connections, by default to all nodes. Then the lookouts end too."""
         for server in servers or self.servers:
+            if not servers:
+                stop_watching(self.io, server)
             with suppress(IndexError):
                 while True:
                     self.io.idle(server).pop()[0].close()
-
-    async def is_frozen(self, server: Server, since: float, glance: float) -> bool:
-        """Reports that a silent node does not even tell its status, and that the leader does not hear it either.
-
-        A node that is only slow keeps its calls: a repeat would add to its load. Concurrent calls share one check.
-        """
-        if time.monotonic() - self._checked.get(server, -math.inf) >= glance:
-            self._checked[server] = time.monotonic()
-            if await self._status(server, _GLANCE_SECONDS) is None:
-                for other in self.servers:
-                    status = None if other is server else await self._status(other, 2 * _GLANCE_SECONDS)
-                    if status and status.get("role") == "leader" and await self._is_lost(server, status):
-                        self.current, self._frozen[server] = other, time.monotonic()
-                        break
-        return self._frozen.get(server, -math.inf) > since
-
-    async def _is_lost(self, server: Server, leader: Message) -> bool:
-        """Reports that the leader does not hear a node. If the nodes have other addresses there, any member counts."""
-        if "term" not in leader:  # the caller may not see whom the leader hears, so the node gets another chance
-            return await self._status(server, 3 * _GLANCE_SECONDS) is None
-        members = [member for member in leader.get("members", []) if member.get("serverId") != leader.get("leaderId")]
-        same = [member for member in members if member.get("apiUrl", "").endswith(":".join(map(str, server.address)))]
-        return any(not 0 <= int(m.get("silentMilliseconds", 0)) < _SILENT_MEMBER_MILLISECONDS for m in same or members)
-
-    async def _status(self, server: Server, patience: float) -> Message | None:
-        """Returns None if the node does not answer."""
-        try:
-            with Attempt(self, Tries(0), (server, patience)) as attempt:
-                response = await attempt.send("/edri.v1.Cluster/Status", b"{}", _JSON, 0)
-                status: Message = json.loads(await response.read())
-                return status
-        except Error as error:
-            return None if error.code == "unavailable" else {}
 
 
 class Attempt:
     """One request. In its with block every failure becomes an Error, also while the response is read."""
 
-    def __init__(self, transport: Transport, tries: Tries, check: tuple[Server, float] | None = None) -> None:
-        self._transport, self._tries, self._is_check = transport, tries, check is not None
+    def __init__(self, transport: Transport, tries: Tries) -> None:
+        self._transport, self._tries = transport, tries
         # A silent node must leave time for another.
-        self._server, self._patience = check or (transport.current, max(0.1, min(_PATIENCE_SECONDS, tries.left() / 2)))
+        self._server, self._patience = transport.current, max(0.1, min(_PATIENCE_SECONDS, tries.left() / 2))
         self._process = this_process()  # a reader may be forked before its response ends
         self._connection: Connection | None = None
         self._response: Response | None = None
@@ -214,7 +179,7 @@ class Attempt:
         failure = Error("unavailable", f"{server.url}: {str(error) or repr(error)}") if broken else error
         if isinstance(failure, Error):
             self._tries.reasons[server] = failure.message
-            if failure.code in _RETRYABLE and not self._is_check:
+            if failure.code in _RETRYABLE:
                 transport.fail_over(server)
             if broken:
                 raise failure from error
@@ -224,12 +189,11 @@ class Attempt:
         credentials = server.headers()
         connection = await self._connect()
         limit = self._patience + min(wait, max(0, tries.left()))
-        glance = _LONG_GLANCE_SECONDS if wait else _GLANCE_SECONDS
 
         async def receive() -> bytes:
             if self._process != this_process():
                 raise ConnectionError("the connection belongs to the parent process")
-            return await self._await(connection.receive, limit, glance)
+            return await self._await(connection, connection.receive, limit, limit)
 
         response = self._response = Response(receive)
         with suppress(OSError):  # a node may refuse a request before it has read all of it
@@ -252,21 +216,24 @@ class Attempt:
                     return self._connection
                 self._connection.close()
         self._connection = self._transport.io.connection(self._server)
-        await self._await(self._connection.open, self._patience, _GLANCE_SECONDS)
+        await self._await(self._connection, self._connection.open, self._patience, _GLANCE_SECONDS)
         return self._connection
 
-    async def _await(self, step: Callable[[float], Awaitable[T | None]], limit: float, glance: float) -> T:
-        began = time.monotonic()
-        if self._is_check or len(self._transport.servers) == 1:
-            glance = limit
-        while (left := began + limit - time.monotonic()) > 0:
-            if (result := await step(min(glance, left))) is not None:
-                return result
-            if glance < left and await self._transport.is_frozen(self._server, began, glance):
-                break
-        if (result := await step(0.001)) is not None:  # it may have come during the check
+    async def _await(
+        self, connection: Connection, step: Callable[[float], Awaitable[T | None]], limit: float, longest: float
+    ) -> T:
+        """Repeats a step until it has a result. Each repeat takes up to longest seconds."""
+        began, servers = time.monotonic(), self._transport.servers
+        if (result := await step(limit if len(servers) == 1 else min(_GLANCE_SECONDS, limit))) is not None:
             return result
-        raise TimeoutError(f"no answer for {time.monotonic() - began:.1f} s")
+        with watching(self._transport.io, self._server, servers, connection.interrupt) as lost:
+            while result is None and not lost.is_set() and (left := began + limit - time.monotonic()) > 0:
+                result = await step(min(longest, left))
+        if lost.is_set():
+            raise ConnectionError("the node is silent, and its cluster has lost it")
+        if result is None:
+            raise TimeoutError(f"no answer for {time.monotonic() - began:.1f} s")
+        return result
 
 
 def _refusal(response: Response, body: bytes, tries: Tries) -> Error:

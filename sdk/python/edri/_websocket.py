@@ -86,7 +86,7 @@ class WebSocket:
     def __init__(self, server: Server, path: str, headers: dict[str, str], timeout: float) -> None:
         self._stream = _Stream(server, timeout)
         self._buffer = bytearray()
-        self.url = server.url
+        self.server, self.url = server, server.url
         try:
             self._stream.shake_hands()
             self.headers = self._upgrade(server, path, headers)

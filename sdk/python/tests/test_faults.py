@@ -98,6 +98,21 @@ class Faults(Case):
                 control("/thaw")
         self.assertEqual([self.client.get(self.name + str(id(client))).revision for client in clients], revisions)
 
+    def test_follow_leaves_a_frozen_leader(self):
+        client = self.connect(*control("/servers").split(","))
+        client.append(self.name, self.event(1))
+        self.addCleanup(control, "/thaw")
+        with patch("edri._transport._PATIENCE_SECONDS", 3600), closing(client.follow(self.name)) as events:
+            next(events)
+            control("/freeze-leader")
+            with ThreadPoolExecutor() as threads:
+                second = threads.submit(next, events)
+                try:
+                    self.client.append(self.name, self.event(2))
+                    self.assertEqual(second.result(60).revision, 2)
+                finally:
+                    control("/thaw")
+
     def test_the_leader_is_killed(self):
         def handle(d):
             if d.event.data == 10:

@@ -62,7 +62,7 @@ export class Consumer<T> {
       }
       const limit = Math.min(concurrency - running.size, maxFetch);
       const request = { subscription: this.subscription, wait: nanoseconds(fetchMs), limit };
-      const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs, idles: true };
+      const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs };
       const { deliveries = [] } = await this.transport.call("Subscriptions/Fetch", request, options);
       for (const message of deliveries) {
         const delivering = this.#deliver(message).finally(() => (running.delete(delivering), onFree()));

@@ -3,6 +3,7 @@
 import { connect } from "node:http2";
 import { envelope, messages, streamType } from "./envelopes.js";
 import { describe, EdriError, hasCode } from "./errors.js";
+import { watchNode } from "./lookout.js";
 import { httpError } from "./server.js";
 import { retryable, type Transport, Tries } from "./transport.js";
 import type { Message } from "./wire.js";
@@ -36,11 +37,13 @@ export async function runLine(transport: Transport, peer: Peer, signal: AbortSig
 }
 
 async function serve(transport: Transport, peer: Peer, signal: AbortSignal, onHeard: () => void): Promise<void> {
-  const { url, headers, tls } = await transport.server.address();
+  const { server } = transport;
+  const { url, headers, tls } = await server.address();
   if (signal.aborted) return;
   const session = connect(url, tls).on("error", () => {}); // the stream reports it too
   const leave = () => session.destroy();
   signal.addEventListener("abort", leave);
+  const unwatch = watchNode(server, transport.servers, () => session.destroy(new Error("the node is lost")));
   let answered = true;
   const pinging = setInterval(() => {
     if (!answered || session.connecting || session.destroyed) return session.destroy(new Error("no answer in time"));
@@ -64,6 +67,7 @@ async function serve(transport: Transport, peer: Peer, signal: AbortSignal, onHe
     }
   } finally {
     clearInterval(pinging);
+    unwatch();
     signal.removeEventListener("abort", leave);
     leave();
   }

@@ -7,6 +7,7 @@ import { Worker } from "node:worker_threads";
 import { describe, EdriError, NoToken } from "./errors.js";
 import type { Settings } from "./hosts.js";
 import { fromJSON } from "./json.js";
+import { watchNode } from "./lookout.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
 import { httpError, type Server } from "./server.js";
 import type { Message } from "./wire.js";
@@ -114,6 +115,7 @@ export class Link {
         worker,
         mayLead || rounds > 0,
         Math.min(1000 << Math.min(rounds, 4), 10_000),
+        ended,
       );
       if (bye && !bye.code) return;
       if (worked) [failures, mayLead, renewed] = [0, true, false];
@@ -143,7 +145,13 @@ export class Link {
   }
 
   /** Runs one connection, and returns how it has ended. */
-  async #serve(server: Server, worker: Served, mayLead: boolean, timeoutMs: number): Promise<Ending> {
+  async #serve(
+    server: Server,
+    worker: Served,
+    mayLead: boolean,
+    timeoutMs: number,
+    ended: AbortSignal,
+  ): Promise<Ending> {
     let address;
     try {
       address = await server.address();
@@ -152,6 +160,8 @@ export class Link {
       throw error;
     }
     const ending: Partial<Ending> = {};
+    const unwatch = watchNode(server, this.settings.hosts, () => this.#post({}));
+    ended.addEventListener("abort", unwatch);
     const closed = await new Promise<Closed>((resolve, reject) => {
       const take = (message: FromThread) => {
         if (typeof message === "string") return this.#open && this.#receive(message, worker, ending);
@@ -173,7 +183,7 @@ export class Link {
         }
       };
       this.#post({ address, timeoutMs });
-    });
+    }).finally(() => (unwatch(), ended.removeEventListener("abort", unwatch)));
     return { ...ending, ...closed, reason: `${address.url}: ${closed.reason}` };
   }
 

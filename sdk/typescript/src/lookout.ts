@@ -1,77 +1,96 @@
-// Leaves a node whose host is frozen, long before a call's own timeout.
+// Leaves a node whose host is lost, long before a timeout.
 //
-// If a call has no answer after 200 ms, the client asks its node for the status. If that stays
-// unanswered too, it asks the other nodes who leads. It moves to a node that names another leader, and
-// breaks its requests to the silent node. To their callers, that is a lost answer: a commit is sent again
-// with the same sequence, so nothing is doubled.
+// While somebody waits for a node, the lookout keeps a question open at a witness, which is any other node.
+// The witness answers when the cluster has a leader that does not hear the node. If the node does not answer
+// the client either, all waits for it are interrupted. To their callers that is a broken connection: a commit is
+// sent again with the same sequence, so nothing is doubled. client/lookout.go does the same.
+//
+// Nothing here keeps the process alive.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { join, type Server } from "./server.js";
-import type { Message } from "./wire.js";
+import { type Message, nanoseconds } from "./wire.js";
 
-const suspectMs = 200;
-// A long wait for an answer is checked this often.
-const maxPauseMs = 1000;
-const statusMs = 3000;
+// The pause before a lookout asks anybody. Short programs have ended by then.
+const firstPauseMs = 100;
+// A witness holds a question for so long. Proxies often end a request after a minute.
+const waitMs = 50_000;
+const answerMs = 3000;
+// A node has this time to show that it lives, besides twice the time of its last status.
+const patienceMs = 50;
 
-export class Lookout {
-  #checking = false;
+const lookouts = new WeakMap<Server, Lookout>();
+
+/** Calls interrupt if the node is lost before the returned function is called. */
+export function watchNode(server: Server, servers: Server[], interrupt: () => void): () => void {
+  if (servers.length < 2) return () => {};
+  let lookout = lookouts.get(server);
+  if (!lookout) lookouts.set(server, (lookout = new Lookout(server, servers)));
+  return lookout.watch(interrupt);
+}
+
+class Lookout {
+  readonly #waits = new Set<() => void>();
+  readonly #witnesses: Server[];
+  #running = false;
+  /** Empty until the node has answered. */
+  #id = "";
+  #roundTripMs = patienceMs;
 
   constructor(
-    private readonly servers: Server[],
-    private readonly moveTo: (index: number) => void,
-  ) {}
-
-  /** Watches a request until the returned function is called. The node may be silent for idleMs. */
-  watch(server: Server, idleMs: number): () => void {
-    if (this.servers.length < 2) return () => {};
-    let pauseMs = suspectMs;
-    let waiting = true;
-    const look = () => {
-      void this.#check(server, () => waiting);
-      timer = setTimeout(look, (pauseMs = Math.min(2 * pauseMs, maxPauseMs)));
-    };
-    let timer = setTimeout(look, suspectMs + Math.min(idleMs, 2 ** 30));
-    return () => ((waiting = false), clearTimeout(timer));
+    private readonly server: Server,
+    servers: Server[],
+  ) {
+    this.#witnesses = servers.filter((other) => other !== server);
   }
 
-  async #check(server: Server, waiting: () => boolean): Promise<void> {
-    if (this.#checking || performance.now() - server.heard < suspectMs) return;
-    this.#checking = true;
-    const [began, done] = [performance.now(), new AbortController()];
-    const silent = () => server.heard < began && waiting() && performance.now() - began < statusMs;
-    const own = status(server, done.signal);
-    void own.then(() => server.heard >= began && done.abort());
-    await Promise.race([own, sleep(suspectMs / 4)]);
-    const ask = async (other: Server, index: number) => {
-      while (other !== server && !done.signal.aborted && silent()) {
-        const asked = performance.now();
-        const { leaderId } = await status(other, done.signal);
-        // Over a slow network, the silent node gets as much time again as the other node took.
-        await Promise.race([own, sleep(performance.now() - asked)]);
-        if (leaderId && leaderId !== server.leaderId && !done.signal.aborted && silent()) {
-          done.abort();
-          this.moveTo(index);
-          return server.abandon();
-        }
-        await sleep(suspectMs / 4);
-      }
-    };
-    await Promise.all(this.servers.map(ask));
-    done.abort();
-    this.#checking = false;
+  watch(interrupt: () => void): () => void {
+    this.#waits.add(interrupt);
+    if (!this.#running) void this.#run();
+    return () => void this.#waits.delete(interrupt);
+  }
+
+  /** Asks one witness after the other. Older nodes do not know the question, so the pauses grow. */
+  async #run(): Promise<void> {
+    this.#running = true;
+    for (let [turn, pauseMs] = [0, firstPauseMs]; ;) {
+      await sleep(pauseMs, undefined, { ref: false });
+      if (this.#waits.size === 0) break;
+      await this.#hears(); // for the id: another node may stand at the address by now
+      const [began, witness] = [performance.now(), this.#witnesses[turn % this.#witnesses.length]];
+      const question = { serverId: this.#id, wait: nanoseconds(waitMs) };
+      const loss = await ask(witness, "Failover/AwaitLoss", question, waitMs + answerMs);
+      pauseMs = performance.now() - began > waitMs / 5 ? firstPauseMs : 2 * pauseMs;
+      if (!loss) [turn, pauseMs] = [turn + 1, Math.min(pauseMs, waitMs)];
+      else if (loss.lost?.some((id: string) => ["", id].includes(this.#id)) && !(await this.#hears())) {
+        for (const interrupt of [...this.#waits]) interrupt();
+        pauseMs = firstPauseMs;
+      } else pauseMs = Math.min(pauseMs, 1000);
+    }
+    this.#running = false;
+  }
+
+  /** Reports that anything comes from the node soon. A late status gives it more time at the next question. */
+  async #hears(): Promise<boolean> {
+    const began = performance.now();
+    const asked = ask(this.server, "Cluster/Status", {}, answerMs).then((status) => {
+      if (status) [this.#id, this.#roundTripMs] = [status.nodeId ?? "", performance.now() - began];
+    });
+    // In steps, so that a program which blocks its thread does not use up the node's time.
+    const stepMs = (patienceMs + 2 * this.#roundTripMs) / 5;
+    for (let step = 0; step < 5 && this.server.heard < began; step++) await sleep(stepMs, undefined, { ref: false });
+    if (this.server.heard >= began) await Promise.race([asked, sleep(stepMs, undefined, { ref: false })]);
+    return this.server.heard >= began;
   }
 }
 
-/** Returns a node's status, or nothing. It does not retry. */
-export async function status(server: Server, signal?: AbortSignal, silenceMs = statusMs): Promise<Message> {
-  const request = { path: "/edri.v1.Cluster/Status", body: "{}", headers: { "Content-Type": "application/json" } };
+/** Makes one call, and returns nothing if it fails. */
+async function ask(server: Server, procedure: string, request: Message, ms: number): Promise<Message | undefined> {
+  const [path, body] = ["/edri.v1." + procedure, JSON.stringify(request)];
+  const options = { headers: { "Content-Type": "application/json" }, silenceMs: ms, background: true };
   try {
-    const pieces = server.exchange({ ...request, silenceMs, signal, onDoubt() {}, mayRenew: () => false });
-    const answer: Message = JSON.parse(await join(pieces));
-    if (answer.role === "leader") server.leaderId = answer.leaderId;
-    return answer;
+    return JSON.parse(await join(server.exchange({ path, body, ...options, onDoubt() {}, mayRenew: () => false })));
   } catch {
-    return {};
+    return undefined;
   }
 }

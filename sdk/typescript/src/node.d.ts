@@ -14,6 +14,8 @@ declare module "node:http" {
   export interface Socket {
     on(event: "data", listener: (bytes: Uint8Array) => void): this;
     on(event: "error" | "end" | "close", listener: (error?: unknown) => void): this;
+    once(event: string, listener: () => void): void;
+    unref(): void;
     setNoDelay(on: boolean): void;
     write(bytes: Uint8Array): void;
     end(bytes: Uint8Array): void;
@@ -22,7 +24,7 @@ declare module "node:http" {
   export interface ClientRequest {
     on(event: "upgrade", listener: (response: IncomingMessage, socket: Socket, head: Uint8Array) => void): this;
     reusedSocket: boolean;
-    on(event: "socket", listener: (socket: { once(event: string, listener: () => void): void }) => void): this;
+    on(event: "socket", listener: (socket: Socket) => void): this;
     on(event: "response", listener: (response: IncomingMessage) => void): this;
     on(event: "error", listener: (error: Error) => void): this;
     end(body?: string | Uint8Array): void;
@@ -88,11 +90,17 @@ declare module "node:process" {
 declare module "node:timers/promises" {
   const all: object;
   export default all;
-  export function setTimeout(ms: number, value?: undefined, options?: { signal?: AbortSignal }): Promise<void>;
+  type Options = { signal?: AbortSignal; ref?: boolean };
+  export function setTimeout(ms: number, value?: undefined, options?: Options): Promise<void>;
   export function setImmediate(): Promise<void>;
 }
 
 declare module "node:timers" {
+  interface Timer {
+    unref(): Timer;
+  }
+  export function setTimeout(callback: () => void, ms: number): Timer;
+  export function clearTimeout(timer: Timer): void;
   export function setImmediate(callback: () => void): void;
 }
 

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
+import { clearTimeout, setTimeout as setTimer } from "node:timers";
 import { createSecureContext } from "node:tls";
 import { describe, EdriError, NoToken } from "./errors.js";
 import type { Certificates, ClientOptions } from "./types.js";
@@ -35,6 +36,8 @@ export interface Exchange {
   /** How long the node may be silent. */
   silenceMs: number;
   signal?: AbortSignal;
+  /** The request does not keep the process alive. */
+  background?: boolean;
   /** Called before a failure if the node may have executed the request. */
   onDoubt(): void;
   /** Reports whether an attempt whose token has ended may be repeated with a newer one. */
@@ -51,8 +54,6 @@ export interface Address {
 export class Server {
   /** When the node last began an answer. */
   heard = 0;
-  /** The node's server id, if it has ever said that it leads. */
-  leaderId?: string;
   readonly #requests = new Set<http.ClientRequest>();
   readonly #url: string;
   readonly #protocol: typeof http;
@@ -76,13 +77,15 @@ export class Server {
   }
 
   /** Yields the response's text in pieces. Every failure is an EdriError, unless the signal aborts. */
-  async *exchange({ path, body, headers, silenceMs, signal, onDoubt, mayRenew }: Exchange): AsyncGenerator<string> {
+  async *exchange(exchange: Exchange): AsyncGenerator<string> {
+    const { path, body, silenceMs, signal, background, onDoubt, mayRenew } = exchange;
     const credentials = await this.#authorization();
-    headers = { ...headers, ...credentials };
+    const headers = { ...exchange.headers, ...credentials };
     let request: http.ClientRequest | undefined;
     let connected = false;
+    // The socket keeps the process alive, unless the request is in the background.
     const watch = () =>
-      setTimeout(() => request?.destroy(new Error("no answer in time")), Math.min(silenceMs, maxTimerMs));
+      setTimer(() => request?.destroy(new Error("no answer in time")), Math.min(silenceMs, maxTimerMs)).unref();
     let timer = watch();
     try {
       const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
@@ -92,10 +95,11 @@ export class Server {
           .on("response", resolve)
           .on("error", reject);
         request.on("socket", (socket) => {
+          if (background) socket.unref();
           if (request?.reusedSocket) connected = true;
           else socket.once(this.#protocol === https ? "secureConnect" : "connect", () => (connected = true));
         });
-        this.#requests.add(request);
+        if (!background) this.#requests.add(request);
         request.end(body);
       });
       this.heard = performance.now();
@@ -129,7 +133,7 @@ export class Server {
 
   /** Fails all requests that are under way. */
   abandon(): void {
-    for (const request of this.#requests) request.destroy(new Error("the node is silent, and another node answers"));
+    for (const request of this.#requests) request.destroy(new Error("the node is silent, and its cluster has lost it"));
   }
 
   close(): void {

@@ -95,8 +95,7 @@ export class Sessions {
   async #open(tries: Tries): Promise<Session> {
     for (;;) {
       // The epoch comes first: a session must never be paired with a later epoch than its own.
-      const { epoch, role, leaderId } = await this.transport.call("Cluster/Status", {}, { tries });
-      if (role === "leader") this.transport.server.leaderId = leaderId;
+      const { epoch } = await this.transport.call("Cluster/Status", {}, { tries });
       if (epoch) {
         const opened = await this.transport.call("Events/Commit", { epoch, ops: [{ openSession: {} }] }, { tries });
         return { epoch, id: opened.results[0].sessionOpened.session, done: 0 };

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./json.js";
-import { Lookout } from "./lookout.js";
+import { watchNode } from "./lookout.js";
 import { join, type Server } from "./server.js";
 import type { Message } from "./wire.js";
 
@@ -42,8 +42,6 @@ interface CallOptions {
   tries?: Tries;
   /** How long the node may hold back its answer. */
   waitMs?: number;
-  /** The node is expected to use all of waitMs, so its silence means nothing until then. */
-  idles?: boolean;
   /** Aborts the call, also during an attempt. */
   signal?: AbortSignal;
 }
@@ -51,15 +49,12 @@ interface CallOptions {
 /** Stays with one node until that one fails. */
 export class Transport {
   #current = 0;
-  readonly #lookout: Lookout;
 
   constructor(
     readonly servers: Server[],
     readonly timeoutMs: number,
     readonly warn: (message: string, error: unknown) => void,
-  ) {
-    this.#lookout = new Lookout(servers, (index) => (this.#current = index));
-  }
+  ) {}
 
   get server(): Server {
     return this.servers[this.#current];
@@ -96,15 +91,12 @@ export class Transport {
     // A silent node must leave time for another.
     const silenceMs = Math.max(100, Math.min(patienceMs, tries.leftMs / 2)) + Math.min(waitMs, tries.leftMs);
     const index = this.#current;
-    const unwatch = this.#lookout.watch(this.servers[index], body === undefined || options.idles ? waitMs : 0);
+    const unwatch = watchNode(this.servers[index], this.servers, () => this.servers[index].abandon());
     try {
       const onDoubt = () => (tries.inDoubt = true);
       const mayRenew = () => tries.refusals++ === 0;
       const exchange = { path, body, headers, silenceMs, signal, onDoubt, mayRenew };
-      for await (const text of this.servers[index].exchange(exchange)) {
-        unwatch();
-        yield text;
-      }
+      yield* this.servers[index].exchange(exchange);
     } catch (error) {
       if (error instanceof EdriError) tries.reasons.set(this.servers[index], error.detail);
       if (hasCode(error, ...retryable) && index === this.#current) this.failOver();

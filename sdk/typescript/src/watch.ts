@@ -26,7 +26,7 @@ export async function* watch<T>(
   for (let tries = new Tries(Infinity); ;) {
     const { server } = transport;
     try {
-      const options = { tries, waitMs: progressMs, idles: true, signal, headers: { "Content-Type": streamType } };
+      const options = { tries, waitMs: progressMs, signal, headers: { "Content-Type": streamType } };
       const pieces = transport.attempt("/edri.v1.Keys/Watch", envelope({ bucket, prefix, key, ...place }), options);
       for await (const { changes = [], cursor } of messages(pieces)) {
         for (const change of changes) {
