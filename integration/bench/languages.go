@@ -15,11 +15,12 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 )
 
-// A language's program has three roles, by its arguments:
+// A language's program has four roles, by its arguments:
 //
 //	work                              is a worker of the workflows bench-steps and bench-held
 //	append SECONDS                    appends with 64 calls under way, and prints the rate
 //	handle SECONDS SUBSCRIPTION MOST  handles 64 events at a time, up to MOST in all, and prints the rate
+//	lost NAME                         see openLanguage
 //
 // Go's side runs in this process.
 type language struct {

@@ -30,6 +30,7 @@ type settings struct {
 	duration      time.Duration
 	producers     string
 	kills         int
+	freezes       int
 	fullEvents    int
 	steady        time.Duration
 	sleepers      int
@@ -56,6 +57,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.DurationVar(&s.duration, "duration", 3*time.Second, "of each measurement of append")
 	flags.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
+	flags.IntVar(&s.freezes, "freezes", 9, "times that lost stops the leader, and a follower")
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
 	flags.IntVar(&s.idleReaders, "readers", 10_000, "idle readers for tails; the limit of open files must allow as many")
@@ -154,6 +156,7 @@ var all = []struct {
 	{"memory", (*bench).fullMemory, "memory with -full events stored, and then under 1,024 producers"},
 	{"failover", (*bench).failover, "time from SIGKILL of the leader to the first acknowledged write"},
 	{"elections", (*bench).elections, "elections during -steady of load by 256 producers"},
+	{"lost", (*bench).lost, "time from SIGSTOP of a node until each kind of client works again; beside etcd after 'make peers'"},
 	{"growth", (*bench).growth, "space, cold start, queries and appends at each of -sizes; the defaults need 20 GB"},
 	{"backup", (*bench).backup, "appends with and without a backup"},
 	{"scrub", (*bench).scrub, "appends with and without the scrub"},

@@ -1,5 +1,6 @@
 // TypeScript's side of `make bench ARGS='-only languages'`. integration/bench/languages.go explains the roles.
-import { argv } from "node:process";
+import { argv, stdin } from "node:process";
+import { createInterface } from "node:readline";
 import { Client, eventType, handler, step, work, workflow } from "edri";
 
 const underWay = 64;
@@ -42,4 +43,19 @@ function handle(): Promise<void> {
   return work({ handlers: [take], signal: stop.signal });
 }
 
-await (role === "work" ? workflows() : role === "append" ? append() : handle());
+async function lost(name: string): Promise<void> {
+  const [writer, reader] = [new Client(), new Client()];
+  const calls: Record<string, () => Promise<unknown>> = {
+    write: () => writer.append(name, { type: "lost" }),
+    read: () => reader.get(name),
+  };
+  createInterface({ input: stdin }).on("line", (word) => void calls[word]().then(() => console.log(word)));
+  void new Client().consume(name + "-consume", () => console.log("consume"));
+  const add = step("add", {}, (n: number) => n + 1);
+  const take = handler(name + "-handler").on(eventType(name + "-handler"), () => console.log("handler"));
+  void work({ workflows: [workflow(name, 1, (ctx, n: number) => ctx.run(add, n))], steps: [add], handlers: [take] });
+  for await (const _ of new Client().follow({ stream: name + "-tail" })) console.log("tail");
+}
+
+if (role === "lost") await lost(String(argv[3]));
+else await (role === "work" ? workflows() : role === "append" ? append() : handle());
