@@ -46,12 +46,13 @@ func (n *Node) startRaft() error {
 	}
 	n.writes.begin(r)
 	n.reads.begin(r)
-	n.tasks.Add(6)
+	n.tasks.Add(7)
 	n.raft.Store(r)
 	go n.leader.watchLeadership(r)
 	go n.succession.watchLeader(r)
 	go n.succession.paceElections(r)
 	go n.succession.watchLosses(r)
+	go n.succession.promptElections(r)
 	go n.members.discoverPeers()
 	go n.members.driveChanges()
 	return nil

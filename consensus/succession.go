@@ -10,7 +10,7 @@ import (
 // succession is the part of a node that changes who leads. A leader offers the leadership to other
 // voters (succession_transfer.go). A follower stands for election if the leader's process has ended
 // (succession_early.go). Elections that fail get more time (succession_timeout.go). Calls to a
-// member whose host is lost are ended (succession_lost.go).
+// member whose host is lost are ended (succession_lost.go). A follower notices a silent leader soon (succession_prompt.go).
 type succession struct {
 	shared
 	peers      successionNetwork

@@ -110,3 +110,24 @@ func TestReadsAtFollowersGoOnWithTheNextLeader(t *testing.T) {
 		}
 	})
 }
+
+// Raft alone needs up to three heartbeat timeouts. Any election may end in a tie, so the limit is for the median.
+func TestALostLeaderHasASuccessorWithinTwoTimeouts(t *testing.T) {
+	t.Parallel()
+	var took []time.Duration
+	for range 9 {
+		synctest.Test(t, func(t *testing.T) {
+			c, leader, _ := settled(t)
+			defer c.endAll()
+			time.Sleep(time.Second)
+			c.end(leader, true)
+			died := time.Now()
+			c.eventually("its successor", func() bool { return c.leader() != "" && c.leader() != leader })
+			took = append(took, time.Since(died))
+		})
+	}
+	if slices.Sort(took); took[len(took)/2] > 600*time.Millisecond {
+		t.Errorf("elections took %v", took)
+	}
+	t.Log(took)
+}
