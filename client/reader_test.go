@@ -77,17 +77,15 @@ func TestReadEndsWhereItWouldHaveEndedAtItsFirstNode(t *testing.T) {
 	t.Parallel()
 	cluster := newFakeCluster(t, 2)
 	cluster.fill(t, 100)
-	cluster.with(func() {
-		cluster.nodes[1].behind = 70
-		cluster.readFrame, cluster.cutReads = 20, 1
-	})
+	cluster.with(func() { cluster.readFrame, cluster.cutReads = 20, 1 })
 	c := cluster.client(t, Config{})
 	r := c.OpenRead(testContext(t), Query{})
 	n := 0
 	for r.Next() {
 		if n++; n == 1 {
 			cluster.nodes[0].stop()
-			cluster.with(func() { cluster.cutReads = 0 })
+			// Not earlier: the cut may drop the first batch, and the read then begins at the second node.
+			cluster.with(func() { cluster.cutReads, cluster.nodes[1].behind = 0, 70 })
 			mustAppend(t, c, "s", "later")
 		}
 	}
