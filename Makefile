@@ -40,7 +40,7 @@ dist: ## Write archives, Linux packages, images, wheels and npm packages to ./di
 
 .PHONY: dist-check
 dist-check: dist ## Install, use, upgrade and remove what make dist writes (needs root on Debian; see CONTRIBUTING.md)
-	cd packaging && $(GO) vet . && $(GO) test -count=1 -timeout 2h -v . $(ARGS)
+	cd packaging && $(GO) test -count=1 -timeout 2h -v . $(ARGS)
 
 # A file system in memory, if it has 6 GiB free and may hold programs.
 MEMORY = $(shell grep -qs ' /dev/shm .*noexec' /proc/mounts || df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 6291456 { print $$6 }')
@@ -79,6 +79,7 @@ lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, generated 
 	$(GO) vet ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) vet ./..."; (cd $$m && $(GO) vet ./...); done
 	$(BIN)/staticcheck ./...
+	cd packaging && $(GO) vet . && $(BIN)/staticcheck .
 	@set -e; fresh=$$(mktemp -d); trap 'rm -rf "$$fresh"' EXIT; \
 	  $(GENERATE) -o "$$fresh"; \
 	  for f in $$(cd "$$fresh" && find . -name '*.go'); do \
