@@ -80,7 +80,7 @@ func etcdWatch(atLeader bool) load {
 		}
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		key, data := rand.Text(), string(eventData())
+		key, data := rand.Text(), string(eventData(eventBytes))
 		changes := connections[1].Watch(ctx, key, clientv3.WithCreatedNotify())
 		<-changes
 		var delays []time.Duration

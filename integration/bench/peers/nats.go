@@ -192,7 +192,7 @@ func drain(ctx context.Context, consumer jetstream.Consumer, backlog int, durati
 				finish()
 			}
 		})
-	})
+	}, jetstream.PullExpiry(2*time.Second)) // a new consumer may lose its first pull
 	if err != nil {
 		return bench.Figure{}, fmt.Errorf("consume: %w", err)
 	}
