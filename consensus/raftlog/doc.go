@@ -49,14 +49,20 @@
 //
 // # Segment files
 //
-// A segment is allocated whole, and synced with its directory before its first append.
-// Beyond the last batch it reads as zeros. This makes a torn write recognisable: bytes that
-// did not arrive are still zero. Ahead of small batches the zeros are really written, a MiB
-// at a time, which halves the time of a sync (runway.go).
+// A segment is created full of zeros (written, not only allocated: an overwrite
+// needs no journal commit of the file system, which halves the time of a sync
+// here) and synced with its directory before its first append. Beyond the last
+// batch there are zeros only. This is what makes a torn write recognisable: what did
+// not arrive is still zero. The next segment's zeros are written in small pieces while the
+// tail fills (spare.go).
+//
+// Large batches reach the disk's limit, and zeros would double their bytes. After them the next
+// segment is only allocated. If small batches follow, they write their own zeros (runway.go).
 //
 // # Concurrency
 //
-// All methods of Log and Stable may be called from any goroutine. A Log owns two
-// goroutines: the stall watch and the syncs of Write. Close stops them and waits. raft-wal's
-// own, for the rotation, has nothing left to do then and ends by itself.
+// All methods of Log and Stable may be called from any goroutine. A Log owns three
+// goroutines: the stall watch, the preparation of the next segment file, and the syncs of
+// Write. Close stops them and waits. raft-wal's own, for the rotation, has nothing left to do
+// then and ends by itself.
 package raftlog

@@ -20,6 +20,7 @@ import (
 // first use, and data-only syncs.
 type files struct {
 	seam     fault.Seam
+	spare    *spare // nil: none is prepared
 	unsynced *unsynced
 
 	mu        sync.Mutex
@@ -48,13 +49,31 @@ func (fs *files) ListDir(dir string) ([]string, error) {
 // with size zero bytes in it.
 func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	path := filepath.Join(dir, name)
-	if err := createSegment(fs.seam, path, int64(size)); err != nil {
+	zeroed, err := fs.spare.take(path, int64(size))
+	if err != nil {
 		return nil, err
 	}
-	if err := store.SyncDir(fs.seam, dir); err != nil {
-		return nil, err
+	if !zeroed {
+		if zeroed = !fs.hasLargeBatches(); zeroed {
+			err = growZeroFile(fs.seam, path, 0, int64(size))
+		} else {
+			err = allocateFile(fs.seam, path, int64(size))
+		}
+		if err != nil {
+			return nil, err
+		}
+		if err := store.SyncDir(fs.seam, dir); err != nil {
+			return nil, err
+		}
 	}
-	return fs.OpenWriter(dir, name)
+	return fs.openTail(path, zeroed)
+}
+
+// hasLargeBatches reports whether the recent batches of the tail were large.
+func (fs *files) hasLargeBatches() bool {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	return fs.tail != nil && fs.tail.runway.isLarge()
 }
 
 // Delete implements types.VFS.
@@ -69,7 +88,12 @@ func (fs *files) OpenReader(dir, name string) (types.ReadableFile, error) {
 
 // OpenWriter implements types.VFS.
 func (fs *files) OpenWriter(dir, name string) (types.WritableFile, error) {
-	f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR, 0)
+	return fs.openTail(filepath.Join(dir, name), false)
+}
+
+// openTail opens a segment for appends. zeroed: all of its zeros are known to be written.
+func (fs *files) openTail(path string, zeroed bool) (types.WritableFile, error) {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +102,10 @@ func (fs *files) OpenWriter(dir, name string) (types.WritableFile, error) {
 		_ = f.Close()
 		return nil, err
 	}
-	tail := &segmentFile{File: f, seam: fs.seam, unsynced: fs.unsynced, size: info.Size()}
+	tail := &segmentFile{File: f, seam: fs.seam, spare: fs.spare, unsynced: fs.unsynced, size: info.Size()}
+	if zeroed {
+		tail.runway.end = tail.size
+	}
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	if fs.tail == nil {
@@ -107,6 +134,7 @@ func (fs *files) tailEnd() int64 {
 type segmentFile struct {
 	*os.File
 	seam     fault.Seam
+	spare    *spare
 	unsynced *unsynced
 	size     int64        // of the segment, without what its last batch has beyond it
 	end      atomic.Int64 // end of the last batch
@@ -125,7 +153,11 @@ func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	if err != nil {
 		return n, err
 	}
-	f.end.Store(offset + int64(n))
+	end := offset + int64(n)
+	f.end.Store(end)
+	if !f.runway.isLarge() {
+		f.spare.follow(end)
+	}
 	return n, nil
 }
 
@@ -164,15 +196,29 @@ func zero(f *os.File, from, to int64) error {
 	return nil
 }
 
-// createSegment creates a file that reads as size zeros, synced.
-func createSegment(seam fault.Seam, path string, size int64) error {
+// growZeroFile extends a file of zeros from one size to another, synced. From 0 it creates the
+// file, or empties it.
+func growZeroFile(seam fault.Seam, path string, from, to int64) error {
+	return growFile(seam, path, from == 0, func(f *os.File) error { return zero(f, from, to) })
+}
+
+// allocateFile creates a file that reads as size zeros without writing them, synced.
+func allocateFile(seam fault.Seam, path string, size int64) error {
+	return growFile(seam, path, true, func(f *os.File) error { return allocate(f, size) })
+}
+
+func growFile(seam fault.Seam, path string, anew bool, grow func(*os.File) error) error {
+	flag := os.O_WRONLY
+	if anew {
+		flag |= os.O_CREATE | os.O_TRUNC
+	}
 	err := seam.Do(fault.OpCreate, path, func() (err error) {
-		f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+		f, err := os.OpenFile(path, flag, 0o600)
 		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, f.Close()) }()
-		if err := allocate(f, size); err != nil {
+		if err := grow(f); err != nil {
 			return err
 		}
 		return f.Sync()

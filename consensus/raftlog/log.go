@@ -48,6 +48,9 @@ const (
 	defaultSegmentBytes = 32 << 20
 	minSegmentBytes     = 64 << 10
 	maxSegmentBytes     = 1 << 30
+
+	// spareFromBytes: for smaller segments no next file is prepared in advance.
+	spareFromBytes = 1 << 20
 )
 
 func (c *Config) normalise() error {
@@ -143,6 +146,9 @@ func (l *Log) open(dir string) (err error) {
 	}
 	l.unsynced = startUnsynced(l.stall, l.fail)
 	l.files = &files{seam: cfg.Seam, unsynced: l.unsynced, recovered: r.tailEnd}
+	if cfg.SegmentBytes >= spareFromBytes {
+		l.files.spare = startSpare(dir, int64(cfg.SegmentBytes), cfg.Seam, l.warnSpare)
+	}
 	l.filer = &filer{
 		Filer: segment.NewFiler(dir, l.files), dir: dir, files: l.files, meta: l.meta, offsets: r.offsets,
 	}
@@ -155,6 +161,7 @@ func (l *Log) open(dir string) (err error) {
 	if err != nil {
 		l.stall.close()
 		l.unsynced.close()
+		l.files.spare.close()
 		return errors.Join(err, l.stable.close())
 	}
 	// From here on raft-wal's background work ends the node when it fails.
@@ -322,6 +329,7 @@ func (l *Log) Close() error {
 	l.stall.close()
 	l.unsynced.close()
 	l.filer.awaitRotation(l.broken)
+	l.files.spare.close()
 	err := l.wal.Close()
 	if !l.failed.Load() {
 		err = errors.Join(err, l.meta.markClean(l.files.tailEnd()))
@@ -376,4 +384,8 @@ func (l *Log) locate(index uint64, cause error) error {
 		return err
 	}
 	return fmt.Errorf("%w: entry %d: %w", ErrCorrupt, index, cause)
+}
+
+func (l *Log) warnSpare(err error) {
+	l.cfg.Logger.Warn("next raft log segment could not be prepared", slog.Any("error", err))
 }

@@ -18,6 +18,7 @@ import (
 const (
 	metaName    = "wal-meta.json"
 	metaVersion = 1
+	spareName   = "next-segment"
 )
 
 // metaState is the content of the meta file: one line of JSON, one line with the

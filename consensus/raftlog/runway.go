@@ -5,15 +5,17 @@ const (
 	runwayBytes = 1 << 20
 	// largeBatchBytes is the mean size from which batches get no zeros: writing their bytes
 	// twice costs more than the metadata.
-	largeBatchBytes = 64 << 10
+	largeBatchBytes = 128 << 10
 )
 
-// runway keeps written zeros ahead of small batches. A sync of space that was only allocated
-// also writes the file system's metadata, which doubles its time.
+// runway keeps written zeros ahead of small batches in a segment that was only allocated, after
+// large batches. A sync of such space also writes the file system's metadata, which doubles its time.
 type runway struct {
 	end  int64 // the file is written up to here
 	mean int64 // size of the recent batches
 }
+
+func (r *runway) isLarge() bool { return r.mean >= largeBatchBytes }
 
 // extend notes a batch, and returns the part behind it that gets zeros with it. The part is
 // mostly empty, and never goes beyond the segment's size.
@@ -22,7 +24,7 @@ func (r *runway) extend(offset, end, size int64) (from, to int64) {
 		r.mean = end - offset
 	}
 	r.mean += (end - offset - r.mean) / 8
-	if end <= r.end || r.mean >= largeBatchBytes {
+	if end <= r.end || r.isLarge() {
 		return end, end
 	}
 	r.end = max(end, min(end+runwayBytes, size))

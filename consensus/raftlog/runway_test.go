@@ -24,7 +24,7 @@ func TestOnlySmallBatchesGetZerosAhead(t *testing.T) {
 	if got := write(1000, 16<<20); got < 7<<20 || got > 9<<20 {
 		t.Errorf("8 MiB of small batches after large ones got %d zeros", got)
 	}
-	if got := write(512<<10, 24<<20); got != 0 {
+	if got := write(512<<10, 24<<20); got > runwayBytes { // the mean takes some batches to rise
 		t.Errorf("large batches after small ones got %d zeros", got)
 	}
 	write(1000, size+1)
@@ -44,4 +44,22 @@ func TestZerosAheadLeaveEntriesWhole(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+func TestSegmentsAfterLargeBatchesAreOnlyAllocated(t *testing.T) {
+	t.Parallel()
+	dir, cfg := t.TempDir(), Config{SegmentBytes: 2 * runwayBytes}
+	l := mustOpen(t, dir, cfg)
+	const entries, bytes = 12, 2 * largeBatchBytes
+	for i := range uint64(entries) {
+		mustStore(t, l, 1+i, 1, bytes)
+	}
+	l.filer.awaitRotation(l.broken)
+	if n, zeros := len(l.meta.segments()), l.files.tail.runway.end; n != 2 || zeros != 0 {
+		t.Errorf("got %d segments, the last with %d zeros; want 2, the last with none", n, zeros)
+	}
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	wantEntries(t, mustOpen(t, dir, cfg), 1, entries, bytes)
 }
