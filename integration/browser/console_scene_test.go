@@ -215,6 +215,7 @@ func (u sceneUser) useRuns() {
 	u.tab.visit("failures")
 	u.act("", "runs.retry", "Retried 2 runs")
 	u.ends("blocked-3", workflows.Completed, receipt)
+	u.tab.await("!" + find(`main a[href*="id=blocked-"]`)) // the retried runs are listed as failing until their steps succeed
 	u.act("", "runs.retry-now", "Retried retrying-2")
 	u.ends("retrying-2", workflows.Completed, receipt)
 
