@@ -39,7 +39,7 @@ func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
 			s.runOnMachines(t, append(commands,
 				"crash n1", // the nodes that joined have it all
 				"edri events query --stream order/1 | grep order.placed",
-				"./bin/hello Cleo | grep 'hello, Cleo'",
+				"./bin/hello all | grep 'hello, all'",
 				"test $(edri workflow ls --status completed -o jsonl | wc -l) = 3",
 				"test $(curl -s -o /dev/null -w '%{http_code}' --cacert certs/admin/ca.crt https://10.0.0.2:7420/v1/events) = 401",
 			))

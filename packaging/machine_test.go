@@ -14,7 +14,7 @@ import (
 const cleanRoot = "bin/.clean-root.tar"
 
 // machine is a clean system with systemd, in a container without a network. It has the user
-// "person", the folder /work for the tour, and /work/dist.
+// "person", the folder /tour for the tour, and /tour/dist.
 type machine struct {
 	root string
 	init string // the process id of its systemd
@@ -33,11 +33,11 @@ func boot(t *testing.T) *machine {
 			mv %[1]s.part %[1]s
 		fi
 		tar -xf %[1]s -C %[2]s --exclude './dev/*'
-		cp -a %[3]s %[2]s/work
+		cp -a %[3]s %[2]s/tour
 		chroot %[2]s useradd --create-home person`, cleanRoot, m.root, tourFolder(t)))
 
 	args := []string{"--quiet", "--directory", m.root, "--machine", "localhost", "--register=no", "--private-network", "--link-journal=no",
-		"--console=passive", "--kill-signal=SIGRTMIN+3", "--bind-ro", inCheckout("dist") + ":/work/dist"}
+		"--console=passive", "--kill-signal=SIGRTMIN+3", "--bind-ro", inCheckout("dist") + ":/tour/dist"}
 	if _, err := os.Stat("/run/systemd/system"); err != nil {
 		args = append(args, "--keep-unit") // no systemd runs here that could make a unit
 	}
@@ -76,7 +76,7 @@ func boot(t *testing.T) *machine {
 // enter returns the words that run a command on the machine.
 func (m *machine) enter() []string {
 	return []string{"nsenter", "--target", m.init, "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd",
-		"env", "-i", "-C", "/work", "PATH=/usr/local/bin:/usr/bin:/usr/sbin", "LANG=C.UTF-8"}
+		"env", "-i", "-C", "/tour", "PATH=/usr/local/bin:/usr/bin:/usr/sbin", "LANG=C.UTF-8"}
 }
 
 // run types a script as root.

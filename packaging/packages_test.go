@@ -158,7 +158,7 @@ func TestTheUnitUnderSystemd(t *testing.T) {
 			workers:
 			  - name: probe
 			    filter: {exact: {type: never}}
-			    command: [sh, -c, 'env >probe.env; touch /var/spare/written; exec python3 /work/examples/workers/python/worker.py']
+			    command: [sh, -c, 'env >probe.env; touch /var/spare/written; exec python3 /tour/examples/workers/python/worker.py']
 			EOF
 			install -d -m 777 /var/spare
 			timeout 120 systemctl start edri
