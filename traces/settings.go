@@ -19,7 +19,8 @@ const (
 	protocolHTTP = "http/protobuf"
 	protocolGRPC = "grpc"
 
-	defaultTimeout = 10 * time.Second
+	defaultTimeout   = 10 * time.Second
+	defaultFlushTime = 2 * time.Second
 )
 
 // settings say where spans go, and how.
@@ -30,6 +31,8 @@ type settings struct {
 	tls      *tls.Config
 	gzip     bool
 	timeout  time.Duration // of a batch, with its retries
+	// flushTime is how long a program that ends waits for the collector.
+	flushTime time.Duration
 }
 
 // variables are the environment.
@@ -59,7 +62,7 @@ func readSettings(get variables) (*settings, error) {
 	case endpoint == "":
 		return nil, nil
 	}
-	s := &settings{header: http.Header{}, tls: &tls.Config{}, timeout: defaultTimeout}
+	s := &settings{header: http.Header{}, tls: &tls.Config{}, timeout: defaultTimeout, flushTime: defaultFlushTime}
 	for _, read := range []func(variables) error{s.readProtocol, s.readURL, s.readHeaders, s.readOptions, s.readTLS} {
 		if err := read(get); err != nil {
 			return nil, err
@@ -124,6 +127,10 @@ func (s *settings) readOptions(get variables) error {
 			return fmt.Errorf("%s is %q: set it to a number of milliseconds", name, timeout)
 		}
 		s.timeout = cmp.Or(time.Duration(ms)*time.Millisecond, defaultTimeout)
+	}
+	// OpenTelemetry's SDK reads this variable too. It ignores an invalid value, and takes 0 as no limit.
+	if ms, err := strconv.ParseUint(get("OTEL_BSP_EXPORT_TIMEOUT"), 10, 31); err == nil && ms > 0 {
+		s.flushTime = time.Duration(ms) * time.Millisecond
 	}
 	return nil
 }

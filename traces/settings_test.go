@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 
@@ -62,6 +63,19 @@ func TestVariablesSayWhereSpansGo(t *testing.T) {
 		}
 		if !strings.HasPrefix(got, want) || strings.Contains(got, "secret") {
 			t.Errorf("%s: got %s, want %s", pairs, got, want)
+		}
+	}
+}
+
+func TestTheExportTimeoutSetsTheWaitForTheLastSpans(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]time.Duration{"": 2 * time.Second, "0": 2 * time.Second, "1m": 2 * time.Second, "60000": time.Minute} {
+		s, err := readSettings(environment("_ENDPOINT=http://127.0.0.1:4318 OTEL_BSP_EXPORT_TIMEOUT=" + value))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.flushTime != want {
+			t.Errorf("%q: got %v, want %v", value, s.flushTime, want)
 		}
 	}
 }

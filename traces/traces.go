@@ -19,12 +19,8 @@ import (
 	"github.com/edri-io/edri/internal/spans"
 )
 
-const (
-	// flushTime is how long a program that ends waits for the collector.
-	flushTime = 2 * time.Second
-	// warnEvery limits the warnings about a collector that fails.
-	warnEvery = time.Minute
-)
+// warnEvery limits the warnings about a collector that fails.
+const warnEvery = time.Minute
 
 // Use makes edri record its spans with a provider that the program has set up. Call it before other work begins.
 func Use(provider trace.TracerProvider) {
@@ -35,7 +31,8 @@ func Use(provider trace.TracerProvider) {
 // propagator, so the program's own spans join the traces. service is the default of OTEL_SERVICE_NAME.
 //
 // If the variables are invalid, Start logs a warning and the program runs without traces. The logger may be nil.
-// Call stop before the program ends. It sends the remaining spans, and waits for at most 2 s.
+// Call stop before the program ends. It sends the remaining spans, and waits for at most 2 s, or for
+// OTEL_BSP_EXPORT_TIMEOUT if that is set.
 func Start(service string, logger *slog.Logger) (stop func()) {
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
@@ -61,7 +58,7 @@ func Start(service string, logger *slog.Logger) (stop func()) {
 	Use(provider)
 	logger.Info("exporting traces", "collector", to.url.Host, "protocol", to.protocol)
 	return func() {
-		ctx, cancel := context.WithTimeout(context.Background(), flushTime)
+		ctx, cancel := context.WithTimeout(context.Background(), to.flushTime)
 		defer cancel()
 		if err := provider.Shutdown(ctx); err != nil {
 			logger.Warn("the last spans were not exported", "collector", to.url.Host, "error", err)
