@@ -17,6 +17,7 @@ BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0
 
 GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go $(BIN)/protoc-gen-connect-go
 GENERATE   := $(BIN)/buf generate api --template api/buf.gen.yaml
@@ -66,6 +67,11 @@ test: ## Run all tests (about 15 minutes on two cores)
 axe: ## Install axe, with which make test checks the console's accessibility (needs npm)
 	mkdir -p $(BIN)/.axe && cp .ci/axe/package*.json $(BIN)/.axe
 	npm ci --prefix $(BIN)/.axe --ignore-scripts --no-audit --no-fund
+
+.PHONY: otel
+otel: ## Install a Python with OpenTelemetry, with which make test checks the SDK's spans (needs micromamba)
+	rm -rf $(BIN)/.otel
+	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
 .PHONY: race
 race: ## Run all tests with the race detector (needs a C compiler)
