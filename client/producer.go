@@ -97,7 +97,7 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 		return nil, err
 	}
 	if spans.On() && !p.checking {
-		encoded = p.lane.client.carry(ctx, encoded, spans.Current(ctx), "")
+		encoded = p.lane.client.carry(ctx, encoded, spans.Current(ctx), spans.Context{})
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -35,7 +35,7 @@ func (c *Client) tracesRuns(ctx context.Context) bool {
 }
 
 // carry gives a trace to the events and starts among encoded operations; see spans.Carry.
-func (c *Client) carry(ctx context.Context, encoded []byte, trace spans.Context, inherited string) []byte {
+func (c *Client) carry(ctx context.Context, encoded []byte, trace, inherited spans.Context) []byte {
 	return spans.Carry(encoded, trace, inherited, func() bool { return c.tracesRuns(ctx) })
 }
 
@@ -65,7 +65,7 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 		o.Parent = first.Trace
 	}
 	_, span := spans.Start(ctx, o)
-	result, err := c.pool.do(ctx, newCall(c.carry(ctx, encoded, span.Context(), ""), n))
+	result, err := c.pool.do(ctx, newCall(c.carry(ctx, encoded, span.Context(), spans.Context{}), n))
 	span.End(spans.Failure(err))
 	return result, err
 }
@@ -116,7 +116,7 @@ func (m *member) traceEffects(d *delivery, effects []byte, mayStart bool) []byte
 	}
 	cause := spans.OfEvent(&d.Event)
 	if d.span == nil {
-		return m.client.carry(&d.ctx, effects, cause, "")
+		return m.client.carry(&d.ctx, effects, cause, spans.Context{})
 	}
-	return m.client.carry(&d.ctx, effects, d.span.Context(), cause.Parent)
+	return m.client.carry(&d.ctx, effects, d.span.Context(), cause)
 }

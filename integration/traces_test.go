@@ -18,6 +18,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
+// patientExport lets a program on a busy machine send its last spans.
+var patientExport = []string{"OTEL_BSP_EXPORT_TIMEOUT=60000", "OTEL_EXPORTER_OTLP_TIMEOUT=60000"}
+
 func startCollector(t *testing.T) *collector.Collector {
 	t.Helper()
 	received, err := collector.Start()
@@ -65,7 +68,7 @@ func stopsWell(t *testing.T, c *cluster.Cluster) {
 func TestBinariesObeyTheVariablesAndSendTheirLastSpans(t *testing.T) {
 	t.Parallel()
 	received := startCollector(t)
-	env := []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + received.URL, "OTEL_BSP_SCHEDULE_DELAY=3600000"}
+	env := slices.Concat(patientExport, []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + received.URL, "OTEL_BSP_SCHEDULE_DELAY=3600000"})
 	c := startTraced(t, append(env, "OTEL_EXPORTER_OTLP_PROTOCOL=grpc", "OTEL_SERVICE_NAME=node", "OTEL_EXPORTER_OTLP_HEADERS=key=7")...)
 	appendWith(t, c, "kept", env...)
 	appendWith(t, c, "unsampled", append(env, "OTEL_TRACES_SAMPLER=always_off")...)
@@ -89,7 +92,7 @@ func TestANodeWorksAndStopsWhileItsCollectorIsSilent(t *testing.T) {
 	must(t, err)
 	defer silent.Close()
 	c := startTraced(t, "OTEL_EXPORTER_OTLP_ENDPOINT=http://"+silent.Addr().String(), "OTEL_EXPORTER_OTLP_TIMEOUT=3600000",
-		"OTEL_BSP_EXPORT_TIMEOUT=3600000", "OTEL_BSP_MAX_QUEUE_SIZE=1", "OTEL_BSP_MAX_EXPORT_BATCH_SIZE=1")
+		"OTEL_BSP_EXPORT_TIMEOUT=0", "OTEL_BSP_MAX_QUEUE_SIZE=1", "OTEL_BSP_MAX_EXPORT_BATCH_SIZE=1")
 	for range 4 { // more than the queue holds
 		appendWith(t, c, "order.placed", startCollector(t).Env()...)
 	}
@@ -107,8 +110,9 @@ func testReleasedNodesTakeTracedWork(t *testing.T) {
 	must(t, err)
 	defer defining.Close()
 	must(t, defining.Define(ctx, workflows.Definition{Name: "ship", Version: 1}))
-	runWith(t, received.Env(), c.Edri(), "--server", c.URLs()[0], "workflow", "start", "ship")
-	appendWith(t, c, "order.placed", received.Env()...)
+	env := slices.Concat(patientExport, received.Env())
+	runWith(t, env, c.Edri(), "--server", c.URLs()[0], "workflow", "start", "ship")
+	appendWith(t, c, "order.placed", env...)
 	for _, name := range []string{"start ship", "send order.placed"} {
 		_, err := received.Await(ctx, name)
 		must(t, err)
@@ -143,7 +147,7 @@ func TestCommandsOfTheTracesPageRun(t *testing.T) {
 	}
 	free, err := cluster.FreeAddresses(2)
 	must(t, err)
-	s.env = append(s.env, "EDRI_LISTEN="+free[0], "EDRI_RAFT_LISTEN="+free[1], "EDRI_URL="+free[0])
+	s.env = slices.Concat(s.env, patientExport, []string{"EDRI_LISTEN=" + free[0], "EDRI_RAFT_LISTEN=" + free[1], "EDRI_URL=" + free[0]})
 	commands = slices.Insert(commands, 2, "curl -fs --retry 60 --retry-delay 1 --retry-all-errors $EDRI_URL/readyz")
 	s.run(t, append(commands, "kill $! && wait $!"))
 	_, err = received.Await(within(t, time.Minute), "send order.placed > commit")
@@ -153,8 +157,8 @@ func TestCommandsOfTheTracesPageRun(t *testing.T) {
 // tracesInSDK runs the page's program as a worker, and then a client that has the names of the SDK's test.
 func tracesInSDK(t *testing.T, env, worker, client []string) {
 	received := startCollector(t)
-	c := startTraced(t, received.Env()...)
-	env = slices.Concat(env, received.Env(), []string{"EDRI_URL=" + c.URLs()[0]})
+	c := startTraced(t, slices.Concat(patientExport, received.Env())...)
+	env = slices.Concat(env, patientExport, received.Env(), []string{"EDRI_URL=" + c.URLs()[0]})
 	p := cluster.NewProcess("worker", filepath.Join(t.TempDir(), "log"), worker[0], env, worker[1:]...)
 	must(t, p.Start())
 	defer func() {
@@ -170,6 +174,10 @@ func tracesInSDK(t *testing.T, env, worker, client []string) {
 		"buy > start ship"+step, "buy > send", "buy > send",
 		"buy > request price.ask > process prices", "buy > request price.ask > process prices > commit", "buy > request price.ask"+step)
 	must(t, err)
+	own := runWith(t, nil, c.Edri(), "--server", c.URLs()[0], "events", "query", "--stream", "own", "-o", "jsonl")
+	if !strings.Contains(own, "mine=1") || strings.Contains(own, "traceparent") {
+		t.Errorf("an event with its own tracestate was changed: %s", own)
+	}
 	var failures []string
 	for _, s := range received.Spans() {
 		if strings.Contains(s.Text, "hush") {
@@ -186,12 +194,15 @@ func tracesInSDK(t *testing.T, env, worker, client []string) {
 
 func TestPythonMakesSpans(t *testing.T) {
 	t.Parallel()
-	pythons := runtimes(t, "python3", "EDRI_TEST_PYTHONS", ".pyenv/versions/3.*/bin/python3")
+	installed, err := filepath.Abs("../bin/.otel/bin/python") // by 'make otel'
+	must(t, err)
+	pythons := runtimes(t, installed, "EDRI_TEST_PYTHONS", ".pyenv/versions/3.*/bin/python3")
+	pythons = append(pythons, "python3")
 	i := slices.IndexFunc(pythons, func(python string) bool {
 		return exec.Command(python, "-c", "import opentelemetry.sdk.trace, opentelemetry.exporter.otlp.proto.http").Run() == nil
 	})
 	if i < 0 {
-		t.Skip("needs a Python with opentelemetry-sdk and opentelemetry-exporter-otlp-proto-http: name it in EDRI_TEST_PYTHONS")
+		t.Skip("needs a Python with opentelemetry-sdk and opentelemetry-exporter-otlp-proto-http: run 'make otel', or name it in EDRI_TEST_PYTHONS")
 	}
 	_, program := tracesPage(t, "python")
 	worker := filepath.Join(t.TempDir(), "traced.py")

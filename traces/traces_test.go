@@ -401,3 +401,39 @@ func TestNodesPassATraceFromAHeaderToPushesRunsAndOtherClusters(t *testing.T) {
 		t.Errorf("the push has the header %s, want the span %s", got, span.ID)
 	}
 }
+
+func TestATraceFromAHeaderNeverMakesACommitTooLarge(t *testing.T) {
+	t.Parallel()
+	ctx, url := patient(t), servertest.Node(t, map[string]string{"max-commit-bytes": "4KiB", "max-event-bytes": "1KiB"})
+	c, err := client.New(client.Config{Servers: []string{url}})
+	must(t, err)
+	defer c.Close()
+	_, err = c.Append(ctx, "s", event.ExpectAny, event.Event{Source: "/s", Type: "leader.found"})
+	must(t, err)
+	// The traces of 60 events alone have more than 4 KiB.
+	for size, want := range map[int]int{2: 2, 60: 0} {
+		typ := fmt.Sprint("batch", size)
+		var events []string
+		for i := range size {
+			events = append(events, fmt.Sprintf(`{"specversion":"1.0","id":"%d","source":"/%d","type":"%s"}`, i, size, typ))
+		}
+		r, err := http.NewRequestWithContext(ctx, http.MethodPost, url+"/v1/events", strings.NewReader("["+strings.Join(events, ",")+"]"))
+		must(t, err)
+		r.Header.Set("Content-Type", "application/cloudevents-batch+json")
+		r.Header.Set("Traceparent", fmt.Sprintf("00-%032x-1111111111111111-00", size))
+		answer, err := http.DefaultClient.Do(r)
+		must(t, err)
+		answer.Body.Close()
+		stored, traced := 0, 0
+		for e, err := range c.Read(ctx, client.Query{TypePrefix: typ, Consistency: client.Linearizable}) {
+			must(t, err)
+			stored++
+			if _, ok := e.Extensions[event.AttrTraceParent]; ok {
+				traced++
+			}
+		}
+		if stored != size || traced != want {
+			t.Errorf("%s: %d events are stored and %d traced, want %d and %d", answer.Status, stored, traced, size, want)
+		}
+	}
+}

@@ -114,9 +114,9 @@ func field(message []byte, number uint32) []byte {
 }
 
 // Carry returns an encoded commit in which c is the context of each event and start that has none. It also replaces
-// the traceparent inherited, unless that is empty. starts is asked whether the cluster takes the context of a start.
-// The given bytes are not changed.
-func Carry(commit []byte, c Context, inherited string, starts func() bool) []byte {
+// the context inherited, unless that is zero. starts is asked whether the cluster takes the context of a start.
+// The given bytes are not changed. They are returned if the result would exceed the default limit of a commit.
+func Carry(commit []byte, c, inherited Context, starts func() bool) []byte {
 	if c.IsZero() {
 		return commit
 	}
@@ -126,7 +126,7 @@ func Carry(commit []byte, c Context, inherited string, starts func() bool) []byt
 		case !f.Next():
 		case f.Number == ops.StartRun:
 			return rewrite(op, f.Number, func(start []byte) []byte {
-				if field(start, startParent) != nil || !starts() {
+				if field(start, startParent) != nil || field(start, startParent+1) != nil || !starts() {
 					return start
 				}
 				return wire.AppendBytes(wire.AppendBytes(start[:len(start):len(start)], startParent, c.Parent), startParent+1, c.State)
@@ -145,25 +145,28 @@ func Carry(commit []byte, c Context, inherited string, starts func() bool) []byt
 	return carried
 }
 
-// inEvent returns an encoded event with the context.
-func (c Context) inEvent(encoded []byte, inherited string) []byte {
+// inEvent returns an encoded event with the context, unless the event has its own traceparent or tracestate.
+func (c Context) inEvent(encoded []byte, inherited Context) []byte {
 	with := make([]byte, 0, len(encoded)+len(c.Parent)+len(c.State)+48)
-	count, size := 0, 0
+	var found Context
+	count, size, traced := 0, 0, false
 	f := wire.Walk(encoded)
 	for f.Next() {
 		if f.Number == eventAttributes && !f.Varint {
 			switch string(field(f.Bytes, entryName)) {
 			case event.AttrTraceParent:
-				if inherited == "" || string(textOf(f.Bytes)) != inherited {
-					return encoded
-				}
+				found.Parent, traced = string(textOf(f.Bytes)), true
 				continue
 			case event.AttrTraceState:
+				found.State, traced = string(textOf(f.Bytes)), true
 				continue
 			}
 			count, size = count+1, size+len(f.Bytes)
 		}
 		with = appendField(with, &f)
+	}
+	if traced && (inherited.IsZero() || found != inherited) {
+		return encoded
 	}
 	if f.Err() != nil || count+reservedAttributes > event.MaxAttributes || size+reservedBytes > event.MaxAttributesBytes {
 		return encoded

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/spans"
 )
@@ -64,7 +65,7 @@ func TestCarryChangesOnlyMissingAndInheritedTraces(t *testing.T) {
 	for starts, start := range map[bool]spans.Context{true: span, false: none} {
 		before := encode(t, commit(t, none, cause, none))
 		given := slices.Clone(before)
-		carried := spans.Carry(given, span, cause.Parent, func() bool { return starts })
+		carried := spans.Carry(given, span, cause, func() bool { return starts })
 		got := new(edriv1.Commit)
 		if err := proto.Unmarshal(carried, got); err != nil {
 			t.Fatal(err)
@@ -82,13 +83,31 @@ func TestCarryChangesOnlyMissingAndInheritedTraces(t *testing.T) {
 	}
 }
 
+func TestAnEventWithItsOwnTraceStateStaysAsItIs(t *testing.T) {
+	t.Parallel()
+	state := map[string]event.Value{event.AttrTraceState: event.String("mine=1")}
+	both := map[string]event.Value{event.AttrTraceState: event.String("mine=1"), event.AttrTraceParent: event.String(cause.Parent)}
+	for _, attributes := range []map[string]event.Value{state, both} {
+		e := event.Event{ID: "1", Source: "/a", Type: "a", Extensions: attributes}
+		before := wire.AppendAppendOp(nil, "s", int64(event.ExpectAny), event.AppendEvent(nil, &e))
+		for _, inherited := range []spans.Context{{}, cause} {
+			if got := spans.Carry(before, span, inherited, always); !bytes.Equal(got, before) {
+				t.Errorf("got %q, want %q", got, before)
+			}
+		}
+		if span.Fill(&e); len(e.Extensions) != len(attributes) || e.Extensions[event.AttrTraceState].String() != "mine=1" {
+			t.Errorf("Fill made %v of %v", e.Extensions, attributes)
+		}
+	}
+}
+
 func TestATraceIsLeftOutIfThereIsNoRoom(t *testing.T) {
 	t.Parallel()
 	full, large := message(t, spans.Context{}, event.MaxAttributes-1), message(t, spans.Context{}, 0)
 	large.Data = &edriv1.CloudEvent_BinaryData{BinaryData: make([]byte, event.DefaultLimits().Commit-100)}
 	for _, e := range []*edriv1.CloudEvent{full, large} {
 		before := encode(t, &edriv1.Commit{Ops: []*edriv1.Op{{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: e}}}}})
-		if !bytes.Equal(spans.Carry(before, span, "", always), before) {
+		if !bytes.Equal(spans.Carry(before, span, spans.Context{}, always), before) {
 			t.Errorf("an event of %d attributes in %d bytes got a trace", len(e.Attributes), len(before))
 		}
 	}
@@ -116,8 +135,8 @@ func FuzzCarryIsDoneAfterOnePass(f *testing.F) {
 	f.Add(encode(f, commit(f, spans.Context{}, cause, spans.Context{})))
 	f.Add([]byte{7<<3 | 2, 2, 1<<3 | 2, 9})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		once := spans.Carry(b, span, cause.Parent, always)
-		if twice := spans.Carry(once, span, cause.Parent, always); !bytes.Equal(once, twice) {
+		once := spans.Carry(b, span, cause, always)
+		if twice := spans.Carry(once, span, cause, always); !bytes.Equal(once, twice) {
 			t.Errorf("got %x, then %x", once, twice)
 		}
 		for range spans.Items(b) {

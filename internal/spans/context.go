@@ -78,9 +78,10 @@ func OfEvent(e *event.Event) Context {
 	return Parse(parent.String(), "")
 }
 
-// Fill gives an event the context, unless it has a traceparent.
+// Fill gives an event the context, unless it has a traceparent or a tracestate.
 func (c Context) Fill(e *event.Event) {
-	if _, own := e.Extensions[event.AttrTraceParent]; !own {
+	_, parent := e.Extensions[event.AttrTraceParent]
+	if _, state := e.Extensions[event.AttrTraceState]; !parent && !state {
 		c.Set(e)
 	}
 }

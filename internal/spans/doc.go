@@ -10,6 +10,7 @@
 //
 //  1. Without a [Recorder], a place that could make a span costs one call of [On].
 //  2. Apply never calls the Recorder, and neither does the replay of a run.
-//  3. A trace never fails the work. An invalid Context is ignored, and a commit without room for it stays as it is.
+//  3. An invalid Context is ignored. An event or commit without room for a Context under the default limits stays as
+//     it is. A node also heeds its own limits. A client does not know them, so a client's trace counts towards the sizes.
 //  4. A span has names, ids, numbers and error codes. It has no data, stream, key, URL or error message.
 package spans

@@ -43,7 +43,7 @@ class Code:
         if not isinstance(begun, list):
             return span, begun
         span.end()
-        return _traces.carry_in_events(begun, span.trace, delivery.event.attributes.get("traceparent"))
+        return _traces.carry_in_events(begun, span.trace, _traces.trace_of(delivery.event.attributes))
 
     def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)
@@ -62,7 +62,7 @@ class Code:
             span, begun = begun
             with span.current():
                 ops = await self.end(delivery, begun)
-            return _traces.carry_in_events(ops, span.trace, delivery.event.attributes.get("traceparent"))
+            return _traces.carry_in_events(ops, span.trace, _traces.trace_of(delivery.event.attributes))
         effects = Effects(self.subscription, delivery, self.returns_data)
         try:
             return effects.encode(iter([e async for e in begun]) if inspect.isasyncgen(begun) else await begun)

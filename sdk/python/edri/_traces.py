@@ -140,16 +140,18 @@ def _own_trace(event: Message) -> dict[str, str] | None:
     return trace_of({name: value.get("ceString", "") for name, value in event["attributes"].items()})
 
 
-def with_trace(event: Message, trace: Mapping[str, str], inherited: object = None) -> Message:
-    """Gives an encoded event the trace, unless it has one of its own, or no room."""
-    own = event["attributes"].get("traceparent")
+def with_trace(event: Message, trace: Mapping[str, str], inherited: Mapping[str, str] | None = None) -> Message:
+    """Gives an encoded event the trace, unless it has its own parent or state, or too many attributes."""
+    own = {name: value.get("ceString") for name, value in event["attributes"].items() if name in _NAMES}
     others = {name: value for name, value in event["attributes"].items() if name not in _NAMES}
-    if not trace or (own and own != {"ceString": inherited}) or len(others) > _MAX_OTHER_ATTRIBUTES:
+    if not trace or (own and own != inherited) or len(others) > _MAX_OTHER_ATTRIBUTES:
         return event
     return {**event, "attributes": {**others, **{name: {"ceString": value} for name, value in trace.items()}}}
 
 
-def carry_in_events(ops: list[Message], trace: Mapping[str, str], inherited: object = None) -> list[Message]:
+def carry_in_events(
+    ops: list[Message], trace: Mapping[str, str], inherited: Mapping[str, str] | None = None
+) -> list[Message]:
     def change(kind: str, body: Message) -> Message:
         return {**body, "event": with_trace(body["event"], trace, inherited)} if kind in _WITH_EVENT else body
 

@@ -42,6 +42,7 @@ def start(client):
 with trace.get_tracer("test").start_as_current_span("buy"), edri.Client() as client:
     client.wait(start(client))
     client.append("s", edri.Event("order.placed", 2))
+    client.append("own", edri.Event("stated", 1, attributes={"tracestate": "mine=1"}))
     ops = edri.Append("s", edri.Event("noted", 1)), edri.Start("ship", 4, id="once")
     assert client.commit(*ops, idempotency_key="k") >= client.commit(*ops, idempotency_key="k")
     asyncio.run(ask())

@@ -140,17 +140,18 @@ function senderOf(api: API, event?: Message): unknown {
   return contextOf(api, { traceparent: traceparent.ceString, tracestate: tracestate?.ceString });
 }
 
-/** Gives an encoded event the trace, unless it has one of its own, or no room. */
-function withTrace(event: Message, trace: Trace, inherited?: string): Message {
-  const { traceparent: own, ...others } = event.attributes;
-  delete others.tracestate;
-  if (!trace.traceparent || (own && (!inherited || own.ceString !== inherited))) return event;
+/** Gives an encoded event the trace, unless it has its own parent or state, or too many attributes. */
+function withTrace(event: Message, trace: Trace, inherited?: Trace): Message {
+  const { traceparent: parent, tracestate: state, ...others } = event.attributes;
+  const inherits =
+    inherited?.traceparent && parent?.ceString === inherited.traceparent && state?.ceString === inherited.tracestate;
+  if (!trace.traceparent || ((parent ?? state) && !inherits)) return event;
   if (Object.keys(others).length > maxOtherAttributes) return event;
   for (const [name, ceString] of Object.entries(trace)) others[name] = { ceString };
   return { ...event, attributes: others };
 }
 
-function carryInEvents(ops: Message[], trace: Trace, inherited?: string): Message[] {
+function carryInEvents(ops: Message[], trace: Trace, inherited?: Trace): Message[] {
   return ops.map((op) => {
     const [[kind, body]] = Object.entries(op);
     return body.event ? { [kind]: { ...body, event: withTrace(body.event, trace, inherited) } } : op;
@@ -216,7 +217,7 @@ export function processing(
   const attributes = messaging("process", "process", event);
   Object.assign(attributes, { "messaging.destination.subscription.name": subscription, "edri.attempt": attempt });
   return inSpan(api, ["process " + subscription, "consumer", attributes], contextOf(api, cause), async (trace) =>
-    carryInEvents(await handle(), trace, cause.traceparent),
+    carryInEvents(await handle(), trace, cause),
   );
 }
 

@@ -29,6 +29,7 @@ function start() {
 await trace.getTracer("test").startActiveSpan("buy", async (span) => {
   await client.wait(await start());
   await client.append("s", { type: "order.placed", data: 2 });
+  await client.append("own", { type: "stated", attributes: { tracestate: "mine=1" } });
   const ops = [
     { op: "append", stream: "s", event: { type: "noted" } },
     { op: "start", workflow: "ship", input: 4, id: "once" },
