@@ -54,7 +54,7 @@ async function lost(name: string): Promise<void> {
   const add = step("add", {}, (n: number) => n + 1);
   const take = handler(name + "-handler").on(eventType(name + "-handler"), () => console.log("handler"));
   void work({ workflows: [workflow(name, 1, (ctx, n: number) => ctx.run(add, n))], steps: [add], handlers: [take] });
-  for await (const _ of new Client().follow({ stream: name + "-tail" })) console.log("tail");
+  for await (const event of new Client().follow({ stream: name + "-tail" })) if (event) console.log("tail");
 }
 
 if (role === "lost") await lost(String(argv[3]));
