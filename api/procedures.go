@@ -66,7 +66,7 @@ func twoWayStream[Req, Res any](name string, handle twoWayHandler[Req, Res], n n
 // unaryAtLeader is unary for a handler that needs the leader's memory, such as its leases or its
 // workers. A follower checks the caller and passes the call on.
 func unaryAtLeader[M, Res any](name string, handle unaryHandler[wire.Frame[M], Res], n need) {
-	unary(name, atLeader(name, handle), n)
+	unary(name, atLeader(name, n.changes, handle), n)
 }
 
 // twoWayStreamAtLeader is the same for twoWayStream.

@@ -6,7 +6,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -141,7 +143,8 @@ func (s *service) passedOn(ctx context.Context, header http.Header) {
 // atLeader has a call answered here if this node leads, else by the leader, so that a
 // caller may come to any node. This node calls the leader as any client does: so the
 // caller gets a whole answer or an error, in its own protocol, also if the leader dies.
-func atLeader[M, Res any](procedure string, here unaryHandler[wire.Frame[M], Res]) unaryHandler[wire.Frame[M], Res] {
+// If the procedure changes state, a call that was sent and not answered has an unknown outcome.
+func atLeader[M, Res any](procedure string, changes bool, here unaryHandler[wire.Frame[M], Res]) unaryHandler[wire.Frame[M], Res] {
 	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
 		var header http.Header
 		if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
@@ -160,12 +163,26 @@ func atLeader[M, Res any](procedure string, here unaryHandler[wire.Frame[M], Res
 		defer cancel()
 		request := connect.NewRequest(f)
 		s.passedOn(ctx, request.Header())
+		sent := func() bool { return false }
+		if changes {
+			ctx, sent = watchConnection(ctx)
+		}
 		response, err := connect.NewClient[wire.Frame[M], Res](s.leader, url+procedure, leaderOptions).CallUnary(ctx, request)
+		// An older leader refuses a procedure that it does not know with a bare HTTP status.
+		if err != nil && sent() && !connect.IsWireError(err) && connect.CodeOf(err) != connect.CodeUnimplemented {
+			return nil, event.Errorf(event.CodeOutcomeUnknown, "the leader did not answer; the change may have taken effect")
+		}
 		if err != nil {
 			return nil, s.leaderError(ctx, err)
 		}
 		return response.Msg, nil
 	}
+}
+
+// watchConnection returns the context for a call, and a function that reports whether the call got a connection.
+func watchConnection(ctx context.Context) (_ context.Context, connected func() bool) {
+	var got atomic.Bool
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { got.Store(true) }}), got.Load
 }
 
 // streamAtLeader is atLeader for a stream: frames go both ways until a side ends it.

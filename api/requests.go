@@ -67,7 +67,7 @@ func (s *service) callUntil(ctx context.Context, f *sendFrame) (*outcomeFrame, e
 		if err := mayAsk(); err != nil {
 			return nil, err
 		}
-		outcome, err := atLeader(edriv1connect.RequestsCallProcedure, (*service).ask)(s, ctx, f)
+		outcome, err := atLeader(edriv1connect.RequestsCallProcedure, false, (*service).ask)(s, ctx, f)
 		return outcome, cmp.Or(withheld(ctx, mayAsk()), err)
 	}
 	body := f.Bytes

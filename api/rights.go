@@ -15,7 +15,7 @@ type need struct {
 	// why says what protects a procedure that has no such rights.
 	why string
 	// changes is true if the procedure changes state. If the caller loses a right during the call,
-	// it must not be told that the change had no effect.
+	// or the leader's answer is lost, the caller must not be told that the change had no effect.
 	changes bool
 }
 
