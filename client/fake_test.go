@@ -552,7 +552,7 @@ func name(prefix string, n int) string { return fmt.Sprintf("%s-%d", prefix, n) 
 func (c *fakeCluster) membersLocked() []*edriv1.Member {
 	var members []*edriv1.Member
 	for _, n := range c.nodes {
-		members = append(members, &edriv1.Member{ApiUrl: n.url})
+		members = append(members, &edriv1.Member{ServerId: "n" + strconv.Itoa(n.index), ApiUrl: n.url})
 	}
 	return members
 }

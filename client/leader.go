@@ -5,6 +5,8 @@ import (
 	"context"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 )
@@ -117,12 +119,19 @@ func (c *Client) keepLearning() {
 }
 
 func (n *server) askStatus(ctx context.Context) (*edriv1.StatusResponse, *event.Error) {
+	return askStatusVia(ctx, n, n.lookout.over(n.http))
+}
+
+// askStatusVia also tells the node's lookout who has answered, and how soon.
+func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edriv1.StatusResponse, *event.Error) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()
-	response, err := clusterStatus.call(ctx, n, &edriv1.StatusRequest{})
-	if err != nil {
+	began, response := time.Now(), new(edriv1.StatusResponse)
+	own := connect.NewClient[anyFrame, anyFrame](via, n.base+string(clusterStatus), procedureOptions) // clientOf would keep the first via
+	if err := exchange(ctx, own, &edriv1.StatusRequest{}, response); err != nil {
 		return nil, fromRPC(err)
 	}
+	n.lookout.learn(response.NodeId, time.Since(began))
 	return response, nil
 }
 

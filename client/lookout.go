@@ -167,7 +167,7 @@ func (l *lookout) run() {
 		switch {
 		case loss == nil:
 			turn, pause = turn+1, min(pause, maxWatch)
-		case l.mayBeAmong(loss.Lost) && !l.hears():
+		case l.mayBeAmong(loss.Lost) && !l.hears(l.patience()):
 			l.client.servers.leave(l.server, loss.LeaderUrl)
 			l.failAll()
 			pause = firstLook
@@ -182,10 +182,7 @@ func (l *lookout) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 	if witness == nil {
 		return nil
 	}
-	l.hears() // for the id: another node may stand at the URL by now
-	l.mu.Lock()
-	request := &edriv1.AwaitLossRequest{ServerId: l.id, Wait: int64(lossWait)}
-	l.mu.Unlock()
+	request := &edriv1.AwaitLossRequest{ServerId: l.identify(witness), Wait: int64(lossWait)}
 	ctx, cancel := context.WithTimeout(l.client.ctx, lossWait+maxPatience*firstPatience)
 	defer cancel()
 	loss := new(edriv1.AwaitLossResponse)
@@ -196,32 +193,77 @@ func (l *lookout) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 	return loss
 }
 
+// identify returns the node's server id, or "" if it cannot be found out. It tries hard, because a
+// question without an id lets any lost member count against this node.
+func (l *lookout) identify(witness *server) string {
+	l.hears(l.patience()) // another node may stand at the URL by now
+	if id := l.nodeID(); id != "" {
+		return id
+	}
+	status, _ := askStatusVia(l.client.ctx, witness, witness.http) // nil after an error
+	for _, m := range status.GetMembers() {
+		if url, err := l.client.cfg.memberURL(m.ApiUrl); err == nil && url == l.server.url && m.ServerId != "" {
+			return m.ServerId
+		}
+	}
+	l.hears(locateTimeout)
+	return l.nodeID()
+}
+
 func (l *lookout) mayBeAmong(ids []string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(ids) > 0 && l.id == "" || slices.Contains(ids, l.id)
 }
 
-// hears asks the node for its status, and reports whether anything comes from the node soon. A late
-// answer still tells the id, and gives the node more time at the next question.
-func (l *lookout) hears() bool {
+// learn records a status of the node.
+func (l *lookout) learn(id string, roundTrip time.Duration) {
+	if l == nil {
+		return
+	}
 	l.mu.Lock()
-	patience := l.client.lookoutPatience + 2*l.roundTrip
-	l.mu.Unlock()
-	heard, began, done := l.heard.Load(), time.Now(), make(chan struct{})
+	defer l.mu.Unlock()
+	l.id, l.roundTrip = id, roundTrip
+}
+
+func (l *lookout) nodeID() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.id
+}
+
+// patience is how long the node may take to show that it lives.
+func (l *lookout) patience() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.client.lookoutPatience + 2*l.roundTrip
+}
+
+// hears asks the node for its status, and reports whether anything comes from the node in time. A late
+// answer still tells the id, and gives the node more time at the next question.
+func (l *lookout) hears(patience time.Duration) bool {
+	heard, done := l.heard.Load(), make(chan struct{})
 	l.client.launch(func() {
 		defer close(done)
-		if status, err := l.server.askStatus(l.client.ctx); err == nil {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.id, l.roundTrip = status.NodeId, time.Since(began)
-		}
+		_, _ = askStatusVia(l.client.ctx, l.server, probeClient{l}) // a refusal is a sign of life too
 	})
 	select {
 	case <-done:
 	case <-time.After(patience):
 	}
 	return l.heard.Load() != heard
+}
+
+// probeClient sends the lookout's own requests to its node. They are not watched, so failAll spares them.
+type probeClient struct{ lookout *lookout }
+
+// Do implements connect.HTTPClient.
+func (c probeClient) Do(r *http.Request) (*http.Response, error) {
+	response, err := c.lookout.server.http.Do(r)
+	if err == nil {
+		c.lookout.heard.Add(1)
+	}
+	return response, err
 }
 
 func (l *lookout) failAll() {
