@@ -38,6 +38,13 @@ type contact struct {
 	end context.CancelFunc
 }
 
+// takeover is the start of this node's leadership.
+type takeover struct {
+	term uint64
+	at   time.Time
+	from raft.ServerID // the leader before; empty: none is known
+}
+
 // LostMembers returns the members that this node leads and does not hear. The caller must not change
 // the list. outdated is closed when the list changes, or the leader does.
 func (sc *succession) LostMembers() (serverIDs []string, outdated <-chan struct{}) {
@@ -93,8 +100,12 @@ func (sc *succession) watchLosses(r *raft.Raft) {
 	defer sc.tasks.Done()
 	changes := leaderChanges(r)
 	var former raft.ServerID
+	var own takeover
 	for {
 		_, leader := r.LeaderWithID()
+		if term := r.CurrentTerm(); leader == sc.serverID && term != own.term {
+			own = takeover{term: term, at: time.Now(), from: former}
+		}
 		if leader != "" && leader != former {
 			if former != "" && former != sc.serverID {
 				sc.loseIfSilent(former)
@@ -105,7 +116,7 @@ func (sc *succession) watchLosses(r *raft.Raft) {
 		var again <-chan time.Time
 		if leader == sc.serverID {
 			var valid time.Duration
-			lost, valid = sc.silentMembers(r)
+			lost, valid = sc.silentMembers(r, own)
 			again = time.After(valid)
 		}
 		sc.losses.publish(leader, lost)
@@ -129,16 +140,20 @@ func (sc *succession) loseIfSilent(id raft.ServerID) {
 }
 
 // silentMembers returns the members that this leader does not hear, and for how long that holds.
-func (sc *succession) silentMembers(r *raft.Raft) (ids []string, valid time.Duration) {
+func (sc *succession) silentMembers(r *raft.Raft, own takeover) (ids []string, valid time.Duration) {
 	if !sc.leads() {
 		return nil, establishLook
 	}
 	valid = sc.patience
-	// After a handover, no member has had the time to answer yet. After an election, this time is over.
-	first := r.LastContact().Add(sc.heartbeat)
 	for _, s := range r.GetConfiguration().Configuration().Servers {
 		if s.ID == sc.serverID {
 			continue
+		}
+		// Members answer only a leader, so their silence counts from the takeover. But the former
+		// leader's silence counts from its last message: after an election, its time is over.
+		first := own.at.Add(sc.patience)
+		if s.ID == own.from {
+			first = r.LastContact().Add(sc.heartbeat)
 		}
 		if left := max(time.Until(sc.peers.LastAck(s.ID).Add(sc.patience)), time.Until(first)); left > 0 {
 			valid = min(valid, left)

@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/edri-io/edri/consensus"
 )
 
@@ -69,6 +71,35 @@ func TestNobodyIsLostInAHandover(t *testing.T) {
 		}
 		if c.leader() != followers[0] {
 			t.Errorf("%q leads", c.leader())
+		}
+	})
+}
+
+// The new leader has its majority before the last follower answers for the first time.
+func TestAfterAnElectionOnlyTheFormerLeaderIsLost(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		c.names, c.net.silent = []string{"n1", "n2", "n3", "n4", "n5"}, true
+		c.startAll()
+		defer c.endAll()
+		c.settle()
+		time.Sleep(2 * time.Second)
+		former := c.leader()
+		want, followers := []string{c.node(former).ServerID()}, c.others(former)
+		c.net.setDrop(func(from, to string, _ *raft.AppendEntriesRequest) bool {
+			if distant := followers[0]; from != former && (to == distant || from == distant && to == followers[1]) {
+				time.Sleep(200 * time.Millisecond)
+			}
+			return false
+		})
+		c.end(former, true)
+		c.eventually("a loss", func() bool { return c.leader() != "" && len(lostAt(c.node(c.leader()))) > 0 })
+		for range 200 {
+			if got := lostAt(c.node(c.leader())); !slices.Equal(got, want) {
+				t.Fatalf("got %q as lost, want %q", got, want)
+			}
+			time.Sleep(10 * time.Millisecond)
 		}
 	})
 }
