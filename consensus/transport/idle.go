@@ -31,12 +31,12 @@ type News struct {
 
 // progress is the news at one moment.
 type progress struct {
-	stored    uint64          // end of the log
-	committed uint64          // and durable here
-	term      uint64          // of the entry at committed
-	urged     uint64          // see Urge
-	eager     []raft.ServerID // see SetEager
-	inRow     int             // the last entries that followed closely on others; see busyGap
+	stored    uint64           // end of the log
+	committed uint64           // and durable here
+	term      uint64           // of the entry at committed
+	urged     uint64           // see Urge
+	eager     *[]raft.ServerID // see SetEager; nil: none. A pointer keeps News comparable
+	inRow     int              // the last entries that followed closely on others; see busyGap
 	ended     bool
 }
 
@@ -59,7 +59,7 @@ func (n *News) Committed(index, term uint64) {
 			n.ring() // the transport looks when mu is free
 		}
 		n.now.committed, n.now.term = index, term
-		if len(n.now.eager) > 0 {
+		if n.now.eager != nil {
 			n.committedAt = time.Now()
 		}
 	})

@@ -31,15 +31,18 @@ func (n *News) SetEager(followers []raft.ServerID) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.now.eager = followers
+	n.now.eager = nil
+	if len(followers) > 0 {
+		n.now.eager = &followers
+	}
 }
 
 // isEager reports whether some followers should hear of each commit now.
-func (p progress) isEager() bool { return len(p.eager) > 0 && p.inRow < busyEntries }
+func (p progress) isEager() bool { return p.eager != nil && p.inRow < busyEntries }
 
 // countLocked notes whether an entry that is being stored follows closely on the entries before it.
 func (n *News) countLocked() {
-	if len(n.now.eager) > 0 && (n.now.committed < n.now.stored || time.Since(n.committedAt) < busyGap) {
+	if n.now.eager != nil && (n.now.committed < n.now.stored || time.Since(n.committedAt) < busyGap) {
 		n.now.inRow = min(n.now.inRow+1, busyEntries)
 	} else {
 		n.now.inRow = 0
@@ -48,7 +51,7 @@ func (n *News) countLocked() {
 
 // owed returns the commit index that a follower should hear of at once.
 func (p progress) owed(id raft.ServerID) uint64 {
-	if p.isEager() && slices.Contains(p.eager, id) {
+	if p.isEager() && slices.Contains(*p.eager, id) {
 		return p.committed
 	}
 	return min(p.urged, p.committed)
