@@ -61,13 +61,13 @@ func (n *Node) CloseProposer() { n.proposer.setTerm(0) }
 
 // ForwardedRefusals asks the node as another one that forwards commits to it, and
 // returns its refusals.
-func (n *Node) ForwardedRefusals(commits ...[]byte) ([]*event.Error, error) {
+func (n *Node) ForwardedRefusals(from raft.ServerID, commits ...[]byte) ([]*event.Error, error) {
 	var payload []byte
 	for _, c := range commits {
 		payload = core.AppendCommit(payload, c)
 	}
 	replies := make(chan []byte, 1)
-	n.Serve("", kindCommits, payload, func(b []byte) { replies <- b })
+	n.Serve(from, kindCommits, payload, func(b []byte) { replies <- b })
 	refusals, err := parseRefusals(<-replies, len(commits))
 	var errs []*event.Error
 	for _, r := range refusals {

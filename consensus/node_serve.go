@@ -35,7 +35,8 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 	}
 	defer n.tasks.Done()
 	if (kind == kindCommits || kind == kindBoundCommits) && from != "" && !n.members.has(from) {
-		reply(errorReply(event.Errorf(event.CodeDenied, "%s is not a member of the cluster, so it cannot forward commits", from)))
+		// The sender may not know yet that it was removed. Its clients must try another node.
+		reply(errorReply(event.Errorf(event.CodeUnavailable, "%s is not a member of the cluster, so it cannot forward commits", from)))
 		return
 	}
 	switch kind {

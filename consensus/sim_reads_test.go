@@ -189,11 +189,16 @@ func TestALeaderThatIsNotReadyNamesNobody(t *testing.T) {
 	refused := func(t *testing.T, node *consensus.Node) {
 		t.Helper()
 		_, own := submit(node, &edriv1.Commit{Ops: []*edriv1.Op{add("s", "own")}})
-		forwarded, err := node.ForwardedRefusals(core.LeadCommit("n9", event.Epoch{}, 7))
+		forwarded, err := node.ForwardedRefusals("", core.LeadCommit("n9", event.Epoch{}, 7))
 		if err != nil || len(forwarded) != 1 {
 			t.Fatalf("forwarded: %d refusals, %v", len(forwarded), err)
 		}
-		for _, e := range []*event.Error{own, forwarded[0]} {
+		// The clients of a node that was just removed must be able to go on elsewhere, too.
+		removed, err := node.ForwardedRefusals("n9.0123456789abcdef", core.LeadCommit("n9", event.Epoch{}, 7))
+		if err != nil || len(removed) != 1 {
+			t.Fatalf("forwarded by a removed node: %d refusals, %v", len(removed), err)
+		}
+		for _, e := range []*event.Error{own, forwarded[0], removed[0]} {
 			if e == nil || e.Code != event.CodeUnavailable || e.Leader != "" {
 				t.Errorf("got %+v, want unavailable", e)
 			}
