@@ -29,6 +29,7 @@ var layers = map[string][]string{
 	"internal/...":        {"internal/..."},
 	"internal/forward":    {"event"},
 	"internal/jsonwrite":  {"event"},
+	"internal/ids":        {"event"},
 	"internal/origin":     {"event"},
 	"internal/cehttp":     {"event"},
 	"internal/hosted":     {"managers"},
