@@ -296,7 +296,7 @@ func (c *State) execute(m *commit, s *session) ([]byte, error) {
 // applyOp executes an operation of a commit that is no append.
 func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 	switch {
-	case o.number > ops.MachineLast:
+	case ops.OfCluster(o.number):
 		return opResult{}, c.applyInternal(o)
 	case o.number >= ops.MachineFirst:
 		return c.applyMachine(o, &m.granted, len(m.ops) == 1 && !m.each)

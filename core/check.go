@@ -198,7 +198,7 @@ func (m *Mux) checkOp(c *commit, o op, limits event.Limits) *event.Error {
 			return event.Errorf(event.CodeInvalid, "close_session in a commit without session")
 		}
 		return invalidWire("close_session", decodeEmpty(o.body))
-	case o.number > ops.MachineLast:
+	case ops.OfCluster(o.number):
 		return event.Errorf(event.CodeInvalid, "operation %d is the cluster's own", o.number)
 	}
 	e, ok := m.find(o.number)

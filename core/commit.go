@@ -59,7 +59,7 @@ type op struct {
 
 // solo says that an operation must be the only one of its commit.
 func (o op) solo() bool {
-	return o.number > ops.Append && o.number < ops.MachineFirst || o.number > ops.MachineLast
+	return o.number > ops.Append && !ops.OfMachine(o.number)
 }
 
 // decode reads b into c, using the memory that c.ops has. At most maxOps

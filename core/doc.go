@@ -57,7 +57,7 @@
 //
 // # State machines
 //
-// Packages above this one execute operations 16-99. Each has a table with one row for each
+// Packages above this one execute operations 16-99 and 128-255. Each has a table with one row for each
 // of its operations: number, name, decode, check, apply and rights (Op, op.go). The table
 // stands in a StateMachine, which has rows of the state of its own and works in the
 // transaction of the whole commit (mux.go, tx.go). Its other functions tell it of the changes

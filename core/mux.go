@@ -18,7 +18,7 @@ type StateMachine struct {
 	// Name names the machine and its table in the state: lower-case letters, not one of
 	// the core's own tables. It never changes.
 	Name string
-	// Ops are its operations, whose numbers are fields of edri.v1.Op within 16-99.
+	// Ops are its operations, whose numbers are fields of edri.v1.Op within 16-99 or 128-255.
 	Ops []Row
 
 	// Observe is given the notes that the machine made in a batch of entries, see notes.go.
@@ -65,8 +65,8 @@ func (s StateMachine) StateMachine() StateMachine { return s }
 type Mux struct {
 	machines []StateMachine
 	byName   map[string]int
-	ops      [ops.MachineLast + 1]entry // by number; those of no machine are zero
-	rules    func() EventRules          // nil: no machine has some
+	ops      [ops.SecondLast + 1]entry // by number; those of no machine are zero
+	rules    func() EventRules         // nil: no machine has some
 }
 
 // entry is an operation and its machine.
@@ -94,8 +94,9 @@ func NewMux(machines ...Machine) (*Mux, error) {
 		}
 		for _, row := range machine.Ops {
 			number := row.columns().number
-			if number < ops.MachineFirst || number > ops.MachineLast || m.ops[number].Row != nil {
-				return nil, fmt.Errorf("state machine %q: operation %d is taken or not within %d-%d", machine.Name, number, ops.MachineFirst, ops.MachineLast)
+			if !ops.OfMachine(number) || m.ops[number].Row != nil {
+				return nil, fmt.Errorf("state machine %q: operation %d is taken or not within %d-%d or %d-%d",
+					machine.Name, number, ops.MachineFirst, ops.MachineLast, ops.SecondFirst, ops.SecondLast)
 			}
 			m.ops[number] = entry{row, machine}
 		}
@@ -114,7 +115,7 @@ func (m *Mux) With(more ...Machine) (*Mux, error) {
 
 // find returns an operation of a state machine, false if there is none of the number.
 func (m *Mux) find(number uint32) (entry, bool) {
-	if m == nil || number > ops.MachineLast {
+	if m == nil || number > ops.SecondLast {
 		return entry{}, false
 	}
 	e := m.ops[number]

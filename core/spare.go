@@ -17,7 +17,7 @@ func (m *Mux) Stores(sealed []byte) bool {
 		return false // refused elsewhere
 	}
 	return slices.ContainsFunc(c.ops, func(o op) bool {
-		if o.number < ops.MachineFirst || o.number > ops.MachineLast {
+		if !ops.OfMachine(o.number) {
 			return o.number == ops.Append
 		}
 		e, ok := m.find(o.number)

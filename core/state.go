@@ -65,7 +65,7 @@ type Config struct {
 	MaxOpen int
 	// InitialMmap is the state file's, see store.Config.
 	InitialMmap int64
-	// Machines execute the operations 16-99; nil for none.
+	// Machines execute the operations 16-99 and 128-255; nil for none.
 	Machines *Mux
 	// FeatureLevel is the newest level of commands that can be applied, by default
 	// this binary's; others are for tests.

@@ -16,7 +16,7 @@ const (
 	// First is the level of a new state, and of all that has no name below.
 	First = 1
 	// Newest is the highest level that this binary supports.
-	Newest = 4
+	Newest = 5
 )
 
 // Level 2, closed.
@@ -118,7 +118,7 @@ const (
 	RepairRuns = 3
 )
 
-// Level 4, open.
+// Level 4, closed.
 const (
 	// DeferredRights adds to the seal the caller's rights that only apply can check.
 	DeferredRights = 4
@@ -157,4 +157,11 @@ const (
 	RunsSend = 4
 	// Traces adds the trace to starts and advances, and to the first event of a history.
 	Traces = 4
+)
+
+// Level 5, open.
+const (
+	// UnreadSignals makes the end of a run name the signals that its code did not read, and hands
+	// signals that came with a start to the next run.
+	UnreadSignals = 5
 )

@@ -2,7 +2,7 @@
 // which has no message for those that only nodes propose. A number never gets another meaning.
 package ops
 
-// Of package core. From 100 on they are the cluster's own, see core/internal.go.
+// Of package core. From 100 to 127 they are the cluster's own, see core/internal.go.
 const (
 	Append         = 1
 	OpenSession    = 2
@@ -131,3 +131,17 @@ const (
 	CloseTunnel   = 98
 	LoseTunnelEnd = 87
 )
+
+// The second range of the state machines. Its operations need feature level 5 or more.
+const (
+	SecondFirst = 128
+	SecondLast  = 255
+)
+
+// OfMachine reports whether a number lies in a range of the state machines.
+func OfMachine(number uint32) bool {
+	return number >= MachineFirst && number <= MachineLast || number >= SecondFirst && number <= SecondLast
+}
+
+// OfCluster reports whether a number is kept for the cluster's own operations in package core.
+func OfCluster(number uint32) bool { return number > MachineLast && !OfMachine(number) }
