@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"net/http"
 	"sync"
 
 	"connectrpc.com/connect"
@@ -58,7 +59,7 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 		return err
 	}
 	d := &deliverStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, subscription: first.Subscription, inFlight: newInFlight(maxSettlements)}
-	if d.member, err = s.cfg.Router.Join(joinOf(first)); err != nil {
+	if d.member, err = s.cfg.Router.Join(joinOf(first, stream.RequestHeader())); err != nil {
 		return err
 	}
 	defer func() { d.member.Leave(err == nil) }()
@@ -73,17 +74,19 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 	return serveDuplex(ctx, s, stream, duplex{inFlight: d.inFlight, handle: d.handle, flush: d.flush, pushed: d.member.Ready(), leave: d.member.Leave})
 }
 
-func joinOf(r *wire.DeliverRequest) router.Join {
+func joinOf(r *wire.DeliverRequest, header http.Header) router.Join {
 	return router.Join{
 		Subscription: r.Subscription, Name: r.Member, Version: r.Version, Held: heldOf(r.Held), Answers: r.Answers,
-		Encode: appendDelivery,
+		ComputesIDs: computesIDs(header), Encode: appendDelivery,
 	}
 }
+
+func computesIDs(header http.Header) bool { return header.Get(foreign.EffectKeysHeader) != "true" }
 
 // appendDelivery appends a delivery to a DeliverResponse or a FetchResponse: the field has one number in both.
 func appendDelivery(dst []byte, d *router.Delivery) []byte {
 	says := wire.Delivery{Attempt: uint32(d.Attempt), Token: d.Token, Lease: d.Lease,
-		Generation: d.Generation, Deadline: d.RequestDeadline, Last: d.Last}
+		Generation: d.Generation, Deadline: d.RequestDeadline, Last: d.Last, EffectKey: d.EffectKey, EventKey: d.EventKey}
 	return wire.AppendDelivery(dst, &says, uint64(d.Record.Position), uint64(d.Record.Revision), d.Record.Stream, d.Record.Stamp, d.Record.Event,
 		traces(d.Record))
 }

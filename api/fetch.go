@@ -52,7 +52,8 @@ func (s *service) fetch(ctx context.Context, f *wire.Frame[edriv1.FetchRequest])
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	deliveries, err := s.cfg.Router.Fetch(ctx, router.Fetch{
-		Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait, Encode: appendDelivery,
+		Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait,
+		ComputesIDs: computesIDs(requestHeader(ctx)), Encode: appendDelivery,
 	})
 	if err != nil {
 		return nil, s.whyEnded(err)

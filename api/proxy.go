@@ -146,10 +146,7 @@ func (s *service) passedOn(ctx context.Context, header http.Header) {
 // If the procedure changes state, a call that was sent and not answered has an unknown outcome.
 func atLeader[M, Res any](procedure string, changes bool, here unaryHandler[wire.Frame[M], Res]) unaryHandler[wire.Frame[M], Res] {
 	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
-		var header http.Header
-		if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
-			header = info.RequestHeader()
-		}
+		header := requestHeader(ctx)
 		url, err := s.leaderElsewhere(header)
 		if err != nil {
 			return nil, err
@@ -163,6 +160,9 @@ func atLeader[M, Res any](procedure string, changes bool, here unaryHandler[wire
 		defer cancel()
 		request := connect.NewRequest(f)
 		s.passedOn(ctx, request.Header())
+		if value := header.Get(foreign.EffectKeysHeader); value != "" {
+			request.Header().Set(foreign.EffectKeysHeader, value)
+		}
 		sent := func() bool { return false }
 		if changes {
 			ctx, sent = watchConnection(ctx)
@@ -177,6 +177,14 @@ func atLeader[M, Res any](procedure string, changes bool, here unaryHandler[wire
 		}
 		return response.Msg, nil
 	}
+}
+
+// requestHeader returns the header of the unary call that is being served, or nil.
+func requestHeader(ctx context.Context) http.Header {
+	if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
+		return info.RequestHeader()
+	}
+	return nil
 }
 
 // watchConnection returns the context for a call, and a function that reports whether the call got a connection.
@@ -203,7 +211,7 @@ func streamAtLeader[M, R any](procedure string, here twoWayHandler[wire.Frame[M]
 		ctx, end := context.WithCancelCause(ctx)
 		out := connect.NewClient[wire.Frame[M], wire.Frame[R]](abort.Client{Next: s.leader}, url+procedure, leaderOptions).CallBidiStream(ctx)
 		s.passedOn(ctx, out.RequestHeader())
-		for _, name := range []string{wire.WorkerHeader, abort.Header, foreign.JoinHeader} {
+		for _, name := range []string{wire.WorkerHeader, abort.Header, foreign.JoinHeader, foreign.EffectKeysHeader} {
 			if value := in.RequestHeader().Get(name); value != "" {
 				out.RequestHeader().Set(name, value)
 			}

@@ -105,7 +105,9 @@ func (t *teller) tell(e story.Event) (*edriv1.StoryEvent, error) {
 	if record, ok := story.RecordOf(r.Stream, &h); ok {
 		t.tellRun(m, record)
 	}
-	m.Subscription = t.maker(&r, m.Id)
+	if m.Subscription, err = t.maker(&r, m.Id); err != nil {
+		return nil, err
+	}
 	return m, t.tellOpen(m, &r)
 }
 
@@ -115,18 +117,15 @@ func storyText(b []byte) string {
 }
 
 // maker returns the subscription whose handler has made an event, if the event's id says it.
-func (t *teller) maker(r *log.Record, id string) string {
-	var generation uint64
-	var delivered event.Position
-	if n, _ := fmt.Sscanf(id, "%d/%d/", &generation, &delivered); n < 2 || r.Cause == 0 || delivered != r.Cause {
-		return ""
+func (t *teller) maker(r *log.Record, id string) (string, error) {
+	if r.Cause == 0 {
+		return "", nil
 	}
-	for i := range t.subscriptions {
-		if s := &t.subscriptions[i]; s.Generation == generation && t.caller.may(core.Read, core.Subscriptions, s.Config.Name) {
-			return s.Config.Name
-		}
+	s, err := router.Maker(t.v, t.subscriptions, r.Cause, id)
+	if s == nil || !t.caller.may(core.Read, core.Subscriptions, s.Config.Name) {
+		return "", err
 	}
-	return ""
+	return s.Config.Name, nil
 }
 
 // tellRun adds the run to an event of its history. Whoever may read a history may read all workflows.

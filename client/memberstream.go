@@ -55,6 +55,7 @@ func (m *member) serve() (progress bool, f failure) {
 	defer s.again.stop()
 	defer s.leases.stop()
 	conn := subscriptionsDeliver.open(ctx, n)
+	conn.RequestHeader().Set(foreign.EffectKeysHeader, "true")
 	if s.onJoin = hosted.Joined(m.life); s.onJoin != nil {
 		conn.RequestHeader().Set(foreign.JoinHeader, "true")
 	}

@@ -115,7 +115,7 @@ func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Er
 			return nil, fromRPC(err)
 		}
 		d := &delivery{Delivery: managers.Delivery{
-			Recorded: recorded, Subscription: m.subscription,
+			Recorded: recorded, Subscription: m.subscription, EffectKey: w.EffectKey, EventKey: w.EventKey,
 			Generation: w.Generation, Attempt: int(w.Attempt), Last: w.Last, Lease: now.Add(time.Duration(w.Lease)),
 		}, lease: time.Duration(w.Lease)}
 		d.token = append(d.space[:0], w.Token...) // the frame is not kept

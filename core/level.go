@@ -34,6 +34,7 @@ func (c *State) raiseFeature(level uint64) error {
 	if level > uint64(c.featureLevel) {
 		return TooOld(uint32(level), c.featureLevel)
 	}
+	c.noteLastBeforeIDs(uint32(level))
 	c.meta.Feature = max(c.meta.Feature, uint32(level))
 	return nil
 }

@@ -228,8 +228,8 @@ func checkKey(what, key string) error {
 	}
 }
 
-// EffectID returns an id that is the same for every attempt of a delivery. Use it as the
-// idempotency key in external systems.
+// EffectID joins the parts of an effect id for a delivery that came without an effect key. In a handler,
+// call managers.Delivery.EffectID instead: generations and positions repeat at other sites and after a restore.
 func EffectID(subscription string, generation uint64, p Position) string {
 	return fmt.Sprintf("%s/%d/%d", subscription, generation, p)
 }

@@ -2,6 +2,7 @@ package managers
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -94,13 +95,30 @@ type Delivery struct {
 	// Deadline is when the request stops accepting responses, by the cluster's time. It is zero if
 	// the event is not a request.
 	Deadline time.Time
+	// EffectKey is EffectID without the subscription's name: at most 40 bytes, for systems that take only
+	// short keys. It is empty until the cluster has feature level 5.
+	EffectKey string
+	// EventKey begins the default ids of the handler's events; empty: EffectKey does. All requests of one
+	// call have one EffectKey, but each has its own EventKey.
+	EventKey string
 }
 
-// EffectID is the idempotency key of a delivery for systems outside the cluster: it is the
-// same for every attempt.
+// EffectID is the idempotency key of a delivery for systems outside the cluster. It is the same for
+// every attempt and after a redrive. Other work has another id, also at other sites and after a restore.
 func (d *Delivery) EffectID() string {
-	return event.EffectID(d.Subscription, d.Generation, d.Position)
+	return d.Subscription + "/" + d.key()
 }
+
+// key is EffectKey at every feature level.
+func (d *Delivery) key() string {
+	if d.EffectKey != "" {
+		return d.EffectKey
+	}
+	return d.counter()
+}
+
+// counter tells the deliveries of one epoch apart.
+func (d *Delivery) counter() string { return fmt.Sprintf("%d/%d", d.Generation, d.Position) }
 
 // IsRecorded reports whether the event is in the history. A request of a type that is not recorded
 // has a number instead of a position, from event.FirstUnrecorded on. Its only effect may be a response.

@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -87,9 +88,9 @@ type origin struct {
 }
 
 // id is the id of the delivery's effect with this index: the same for every attempt,
-// and no other delivery's, since a generation is that of one subscription.
+// and no other delivery's.
 func (o origin) id(index string) string {
-	return fmt.Sprintf("%d/%d/%s%s", o.delivery.Generation, o.delivery.Position, o.commit, index)
+	return cmp.Or(o.delivery.EventKey, o.delivery.key()) + "/" + o.commit + index
 }
 
 const responseIndex = "response"

@@ -59,6 +59,8 @@ type deliverMessage struct {
 	TimeoutMs int64 `json:"timeoutMs,omitempty"`
 	// Deadline is until when a request may be answered.
 	Deadline string `json:"deadline,omitempty"`
+	// Generation is only on a socket, and only if starts may have a cause.
+	Generation uint64 `json:"generation,omitempty,string"`
 	// Subscription is only on a socket.
 	Subscription string          `json:"subscription,omitempty"`
 	Tunnel       *tunnelMessage  `json:"tunnel,omitempty"`

@@ -52,7 +52,7 @@ func (o origin) completeRuns(list []RunChange) []RunChange {
 	list = slices.Clone(list)
 	for i := range list {
 		if c := &list[i]; c.Workflow != "" {
-			c.ID = cmp.Or(c.ID, "effect/"+o.id(strconv.Itoa(i)))
+			c.ID = cmp.Or(c.ID, "effect/"+o.delivery.counter()+"/"+o.commit+strconv.Itoa(i))
 			c.Correlation = cmp.Or(c.Correlation, o.correlation().String())
 		}
 	}

@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -124,6 +125,9 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 	defer socket.Keep(-len(d.Data))
 	m := newDeliver(id, d, timeLeft(ctx))
 	m.Deliver.Subscription = i.pool.subscription
+	if d.EffectKey != "" {
+		m.Deliver.Generation = d.Generation
+	}
 	_ = i.send(m) // if the connection has ended, Lose answers
 	var a answer
 	select {
@@ -145,7 +149,16 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 	case len(a.ack.Append)+len(a.ack.Put)+len(a.ack.Delete)+len(a.ack.Start)+len(a.ack.Signal)+len(a.ack.Respond) > 0 || a.ack.HTTP != nil:
 		return Effects{}, errors.New("the ack has ops and other effects; give only one of the two")
 	}
-	return Effects{}, socket.AckWith(a.ack.Ops)
+	return Effects{}, socket.AckWith(withEventKey(a.ack.Ops, d))
+}
+
+// withEventKey corrects the default ids of the events in an SDK's operations, which the SDK has made of the effect id.
+// An event's data cannot match, since it is a JSON string whose quotes are escaped.
+func withEventKey(ops []byte, d *Delivery) []byte {
+	if d.EventKey == "" {
+		return ops
+	}
+	return bytes.ReplaceAll(ops, []byte(`"id":"`+d.EffectKey+"/"), []byte(`"id":"`+d.EventKey+"/"))
 }
 
 // decodeResultEffects reads the effects of a step's result as those of an ack.

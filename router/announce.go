@@ -2,7 +2,6 @@ package router
 
 import (
 	"encoding/binary"
-	"strconv"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -26,7 +25,7 @@ func announce(tx *core.Tx, config *event.Subscription, typ string, data []byte) 
 		DataContentType: "application/json", Data: data,
 	}
 	for range announceTries {
-		e.ID = strconv.FormatUint(tx.Incarnation(), 10)
+		e.ID = tx.EventID()
 		position, revision, err := tx.Append(config.DeadLetterStream, event.ExpectAny, event.AppendEvent(nil, &e))
 		switch {
 		case event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0:

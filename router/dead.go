@@ -40,7 +40,11 @@ func (c *claim) giveUp(config *event.Subscription, id uint64, linked bool) error
 	if err := c.announce(config); err != nil {
 		return fmt.Errorf("append a dead letter: %w", unforeseen{err})
 	}
-	d := dead{generation: c.generation, stamp: c.tx.Stamp(), failures: c.pending.failures}
+	kept, err := getRecipe(c.tx, c.generation, c.position)
+	if err != nil {
+		return err
+	}
+	d := dead{generation: c.generation, stamp: c.tx.Stamp(), failures: c.pending.failures, recipe: kept}
 	if err := putDead(c.tx, id, c.position, &d); err != nil {
 		return fmt.Errorf("keep a dead letter: %w", unforeseen{err})
 	}
@@ -108,6 +112,9 @@ func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 		return redriven(0), err
 	}
 	for _, p := range positions {
+		if err := keepRecipe(tx, &s, p); err != nil {
+			return nil, err
+		}
 		deleteDead(tx, s.id, p)
 		if err := takenUp(tx, s.id, p); err != nil {
 			return nil, err

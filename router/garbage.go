@@ -45,6 +45,9 @@ func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	if err == nil && what&garbagePending != 0 {
 		left, err = sweepRows(tx, kindBarrier, o.number, left, func(_, _ []byte) error { return nil })
 	}
+	if err == nil && what&garbagePending != 0 {
+		left, err = sweepRows(tx, kindRecipe, o.number, left, func(_, _ []byte) error { return nil })
+	}
 	if err == nil && what&garbageDead != 0 {
 		left, err = sweepRows(tx, kindDead, o.number, left, func(key, _ []byte) error {
 			tx.Unpin(positionOf(key), deadPin(o.number))

@@ -129,6 +129,8 @@ type dispatcher struct {
 	liveQueues int
 	// work are the queues that may have something to hand out.
 	work []*queue
+	// effectKeys is nil below feature.DeliveryIDs.
+	effectKeys *effectKeys
 	// leases counts those that were given, for their tokens.
 	leases uint32
 	// unwritten are the queues whose cursors are to be written, some at each tick.
@@ -259,6 +261,7 @@ func (d *dispatcher) tick() error {
 	if now >= d.nextCheckpoint {
 		d.nextCheckpoint = now + int64(checkpointTick)
 		d.answering.lookAtAll()
+		d.tickIDs(now)
 		d.unwritten = slices.AppendSeq(d.unwritten[:0], maps.Values(d.queues))
 		if err := d.judge(now); err != nil {
 			return err
@@ -291,5 +294,6 @@ func (d *dispatcher) close() {
 	}
 	d.watches = nil
 	d.node.ClearAlarms(heldAlarm, nil)
+	d.node.ClearAlarms(changedAlarm, nil)
 	d.node.ClearAlarms(stuckAlarm, nil) // the next leader looks for itself
 }

@@ -41,6 +41,9 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	if err != nil {
 		return err
 	}
+	if !d.ofThisEpoch(Held{s.position, s.token}) {
+		return staleToken("the token of position %d is from before a restore, or of another cluster", s.position)
+	}
 	q := d.byGeneration[t.generation]
 	if q == nil || q.Config.Name != string(s.name) {
 		return nil // apply refuses it, unless it repeats an executed commit

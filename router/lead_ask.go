@@ -198,16 +198,18 @@ func (d *dispatcher) askMember(a *question, m *Member) {
 	a.member, a.lease, a.attempts = m, d.leases, a.attempts+1
 	wait := int64(q.Config.AckWait)
 	a.until = d.node.Now() + wait
-	m.deliver(&Delivery{
+	out := &Delivery{
 		Record: &a.record, Attempt: a.attempts, Generation: q.Generation, Lease: wait, RequestDeadline: a.deadline,
 		Token: d.heldOf(a).Token, Last: a.attempts == maxAsked,
-	})
+	}
+	d.identifyUnrecorded(m, out)
+	m.deliver(out)
 }
 
 // heldOf returns a request as the member that was asked knows it.
 func (d *dispatcher) heldOf(a *question) Held {
 	t := token{a.member.queue.Generation, a.attempts, a.record.Position, d.term, a.lease}
-	return Held{a.record.Position, t.appendTo(nil)}
+	return Held{a.record.Position, d.encodeToken(t)}
 }
 
 // heldBy returns the request that a member has by this token, nil if it has none.

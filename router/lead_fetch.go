@@ -21,9 +21,10 @@ const (
 // Fetch asks for deliveries once.
 type Fetch struct {
 	Subscription string
-	// Version and Encode are as in Join.
-	Version uint32
-	Encode  func(dst []byte, d *Delivery) []byte
+	// Version, ComputesIDs and Encode are as in Join.
+	Version     uint32
+	ComputesIDs bool
+	Encode      func(dst []byte, d *Delivery) []byte
 	// Limit is the most deliveries to return, at least 1.
 	Limit int
 	// Wait is how long to wait for the first.
@@ -83,7 +84,7 @@ func (r *Router) beginFetch(f Fetch) (*Member, error) {
 	if d.fetches.open >= maxFetches {
 		return nil, event.Errorf(event.CodeOverloaded, "%d fetches are waiting, which is the limit; try again later", maxFetches)
 	}
-	m, err := d.join(Join{Subscription: f.Subscription, Version: f.Version, Encode: f.Encode})
+	m, err := d.join(Join{Subscription: f.Subscription, Version: f.Version, ComputesIDs: f.ComputesIDs, Encode: f.Encode})
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +146,7 @@ func (d *dispatcher) answerFetches() (more bool) {
 // prepares reports whether the leader's own work may still make an event up to a position ready.
 func (q *queue) prepares(to, live event.Position) bool {
 	if q.room() == 0 {
-		return false
+		return q.ids.setting
 	}
 	return q.adopting() || q.in[stateUncovered]+q.in[stateCounting] > 0 || !q.full() && q.position(live) < to
 }

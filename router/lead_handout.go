@@ -66,10 +66,14 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 	d.hold(q, it, lease{member: m, term: d.term, number: d.leases, attempt: it.attempts + 1, until: now + wait})
 	m.credits--
 	q.credits--
-	m.deliver(&Delivery{
+	out := &Delivery{
 		Record: rec, Attempt: it.attempts + 1, Generation: q.Generation, Lease: wait, RequestDeadline: request.Deadline,
-		Token: q.tokenOf(it).appendTo(nil), Last: it.attempts+1 >= q.Config.MaxDeliver,
-	})
+		Token: d.encodeToken(q.tokenOf(it)), Last: it.attempts+1 >= q.Config.MaxDeliver,
+	}
+	if err := d.identify(v, m, out, h); err != nil {
+		return err
+	}
+	m.deliver(out)
 	return nil
 }
 

@@ -64,7 +64,8 @@ func (q *queue) put(it *item, s state) {
 // revoke tells the member that has an event to stop. The item may be nil.
 func (q *queue) revoke(it *item) {
 	if it != nil && it.state == stateLeased && it.lease.member != nil {
-		it.lease.member.lose(Held{it.position, q.tokenOf(it).appendTo(nil)})
+		m := it.lease.member
+		m.lose(Held{it.position, m.dispatcher.encodeToken(q.tokenOf(it))})
 	}
 }
 
@@ -85,7 +86,7 @@ func (q *queue) done(p event.Position) {
 
 // room is how many more events may be out.
 func (q *queue) room() int {
-	if q.Paused {
+	if q.Paused || q.ids.setting {
 		return 0 // the next match is still looked for: retention asks for it
 	}
 	return max(min(q.credits, q.Config.MaxInFlight-q.in[stateLeased]), 0)

@@ -82,7 +82,7 @@ func (d *dispatcher) release(q *queue, m *Member) {
 // adopt renews the lease that a member shows, and reports whether it has it.
 func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	t, err := tokenOf(h.Token, h.Position)
-	if err != nil || t.generation != q.Generation {
+	if err != nil || t.generation != q.Generation || !d.ofThisEpoch(h) {
 		return false
 	}
 	l := lease{member: m, term: t.term, number: t.lease, attempt: t.attempt, until: d.node.Now() + int64(q.Config.AckWait)}
@@ -124,7 +124,7 @@ func (q *queue) leasedBy(m *Member, h Held) *item {
 	t, err := tokenOf(h.Token, h.Position)
 	it := q.open[h.Position]
 	if err != nil || it == nil || it.state != stateLeased || it.lease.member != m ||
-		t.generation != q.Generation || !it.lease.is(t) {
+		t.generation != q.Generation || !it.lease.is(t) || !m.dispatcher.ofThisEpoch(h) {
 		return nil
 	}
 	return it

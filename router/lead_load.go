@@ -20,6 +20,9 @@ func (d *dispatcher) load() error {
 	d.live = v.Mark.Last
 	d.nextCheckpoint = now + int64(checkpointTick)
 	d.questions.begin(now)
+	if err := d.noticeLevel(v); err != nil {
+		return err
+	}
 	for s, err := range Subscriptions(v, "", "") {
 		if err != nil {
 			return err
@@ -39,6 +42,9 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	q := newQueue(s)
 	q.start, q.expectedUntil = d.start, now+int64(returnTime)
 	if err := q.loadBarriers(v); err != nil {
+		return err
+	}
+	if err := d.loadForms(v, q); err != nil {
 		return err
 	}
 	pending := stateSuspect
@@ -132,6 +138,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		q.members = append(q.members, m)
 		q.credits += m.credits
 	}
+	d.chooseForm(q)
 	d.enqueue(q)
 	return nil
 }

@@ -23,6 +23,12 @@ type Delivery struct {
 	RequestDeadline int64
 	// Last: after a failure of this attempt the event is a dead letter.
 	Last bool
+	// EffectKey follows the subscription's name in the effect id. If it is empty, Generation and the
+	// position do. Generation may then differ from the subscription's.
+	EffectKey string
+	// EventKey begins the default ids of the handler's events; empty: EffectKey does. All requests of one
+	// call have one EffectKey, but each has its own EventKey.
+	EventKey string
 }
 
 // Held is an event that a member has, with the token of its delivery.
@@ -42,6 +48,8 @@ type Join struct {
 	Held []Held
 	// Answers are the types of requests that it answers though they are not recorded.
 	Answers []string
+	// ComputesIDs says that the member makes effect ids of generation and position, and reads no EffectKey.
+	ComputesIDs bool
 	// Encode appends a delivery to the frame that Take returns. It must not block.
 	Encode func(dst []byte, d *Delivery) []byte
 }
@@ -49,14 +57,15 @@ type Join struct {
 // Member receives events of a subscription. Its methods may be called from any
 // goroutine.
 type Member struct {
-	dispatcher *dispatcher
-	name       string
-	version    uint32
-	encode     func(dst []byte, d *Delivery) []byte
-	ready      chan struct{}
-	answers    map[string]bool // types of requests that are not recorded
-	fetch      *fetch          // nil: it has a stream
-	cluster    event.Epoch     // to which it takes requests, if its queue forwards them
+	dispatcher  *dispatcher
+	name        string
+	version     uint32
+	computesIDs bool
+	encode      func(dst []byte, d *Delivery) []byte
+	ready       chan struct{}
+	answers     map[string]bool // types of requests that are not recorded
+	fetch       *fetch          // nil: it has a stream
+	cluster     event.Epoch     // to which it takes requests, if its queue forwards them
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
 	queue   *queue
@@ -80,7 +89,7 @@ func (r *Router) Join(j Join) (*Member, error) {
 }
 
 func (d *dispatcher) join(j Join) (*Member, error) {
-	m := &Member{dispatcher: d, name: j.Name, version: j.Version, encode: j.Encode, ready: make(chan struct{}, 1)}
+	m := &Member{dispatcher: d, name: j.Name, version: j.Version, computesIDs: j.ComputesIDs, encode: j.Encode, ready: make(chan struct{}, 1)}
 	q := d.queues[j.Subscription]
 	if q == nil {
 		return nil, d.notFound(j.Subscription)
@@ -102,6 +111,7 @@ func (d *dispatcher) join(j Join) (*Member, error) {
 			m.lose(h)
 		}
 	}
+	d.chooseForm(q)
 	d.enqueue(q)
 	return m, nil
 }
@@ -277,7 +287,7 @@ func (m *Member) lose(h Held) {
 func (m *Member) loseAll(q *queue) {
 	for p, it := range q.open {
 		if it.state == stateLeased && it.lease.member == m {
-			m.lose(Held{p, q.tokenOf(it).appendTo(nil)})
+			m.lose(Held{p, m.dispatcher.encodeToken(q.tokenOf(it))})
 		}
 	}
 }

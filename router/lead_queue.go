@@ -22,6 +22,7 @@ import (
 type queue struct {
 	Subscription
 	order orderKey
+	ids   queueIDs
 	// expectedUntil: a link's queue is new or a member has gone, and a member may come before this time.
 	expectedUntil int64
 

@@ -15,6 +15,9 @@ func (d *dispatcher) feed() (more bool, err error) {
 	defer v.Close()
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if err := d.noticeLevel(v); err != nil {
+		return false, err
+	}
 	if v.Mark.Last <= d.live || d.liveQueues == 0 {
 		return false, nil // those that are behind read for themselves
 	}
@@ -96,6 +99,9 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 func (d *dispatcher) serve(v *core.View, q *queue) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if err := d.noticeLevel(v); err != nil {
+		return err
+	}
 	if d.byGeneration[q.Generation] != q || !q.hasWork() {
 		return nil // gone, or it comes again when that changes
 	}

@@ -1,6 +1,7 @@
 package router
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -16,6 +17,30 @@ func (t token) appendTo(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, tokenOfEvent|attempt<<attemptShift|uint64(t.position))
 	dst = binary.BigEndian.AppendUint32(dst, uint32(t.term))
 	return binary.BigEndian.AppendUint32(dst, t.lease)
+}
+
+// encodeToken returns a token as a member gets it.
+func (d *dispatcher) encodeToken(t token) []byte {
+	b := t.appendTo(make([]byte, 0, tokenBytes+tokenEpochBytes))
+	if d.effectKeys == nil {
+		return b
+	}
+	epoch := d.effectKeys.lineage.Current()
+	return append(b, epoch[len(epoch)-tokenEpochBytes:]...)
+}
+
+// ofThisEpoch reports whether a well-formed token was made in this epoch. In another epoch, its position
+// may have had another event.
+func (d *dispatcher) ofThisEpoch(h Held) bool {
+	k, shown := d.effectKeys, h.Token[tokenBytes:]
+	if k == nil {
+		return len(shown) == 0
+	}
+	current := k.lineage[len(k.lineage)-1]
+	if len(shown) == 0 { // made before the level rose, which must have been in this epoch
+		return h.Position <= k.lastBefore && current.After < k.lastBefore
+	}
+	return bytes.HasSuffix(current.Epoch[:], shown)
 }
 
 // tokenOf is parseToken for the token of an event: stale_token where an earlier binary

@@ -8,17 +8,26 @@ import (
 	"github.com/edri-io/edri/internal/wire"
 )
 
+// deadWithRecipe is the version of the rows that have a recipe.
+const deadWithRecipe = 2
+
 // dead is the row of a dead letter:
 //
-//	version | uvarint generation | uvarint stamp | failures
+//	version | recipe, from version 2 on | uvarint generation | uvarint stamp | failures
 type dead struct {
 	generation uint64 // in which it was given up
 	stamp      int64  // when, in nanoseconds since 1970
 	failures   failures
+	recipe     recipe // of its effect id; zero: it was given up before feature.DeliveryIDs
 }
 
 func (d *dead) append(dst []byte) []byte {
-	dst = binary.AppendUvarint(append(dst, rowVersion), d.generation)
+	if d.recipe.form == formOpen {
+		dst = append(dst, rowVersion)
+	} else {
+		dst = d.recipe.append(append(dst, deadWithRecipe))
+	}
+	dst = binary.AppendUvarint(dst, d.generation)
 	dst = binary.AppendUvarint(dst, uint64(d.stamp))
 	return d.failures.append(dst)
 }
@@ -26,8 +35,15 @@ func (d *dead) append(dst []byte) []byte {
 // parseDead reads a row, which the failures alias.
 func parseDead(row []byte) (dead, error) {
 	r := wire.ReadRow(row)
-	r.Version(rowVersion)
-	d := dead{generation: r.Uvarint(), stamp: int64(r.Uvarint()), failures: readFailures(&r)}
+	var kept recipe
+	switch r.Byte() {
+	case rowVersion:
+	case deadWithRecipe:
+		kept = readRecipe(&r)
+	default:
+		r.Fail()
+	}
+	d := dead{generation: r.Uvarint(), stamp: int64(r.Uvarint()), failures: readFailures(&r), recipe: kept}
 	return d, r.Done(errRow, "dead letter")
 }
 

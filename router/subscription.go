@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -46,7 +47,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	if err := begin(tx, o.name, &s, cursor); err != nil {
 		return nil, err
 	}
-	return changed(id, true), nil
+	return changed(id, true), keyCreated(tx, o.name, id)
 }
 
 // notOlder refuses a definition that is older than the one that is there.
@@ -130,6 +131,9 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	if err := unlistTarget(tx, name); err != nil {
 		return nil, err
 	}
+	if err := markDeletion(tx); err != nil {
+		return nil, err
+	}
 	tx.Delete(subscriptionKey(name))
 	tx.Note(noteSubscription{string(name), tx.Stamp()})
 	return nil, count(tx, -1)
@@ -165,6 +169,9 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 		return nil, err
 	}
 	s.generation = tx.Incarnation()
+	if err := keySought(tx, s.generation); err != nil {
+		return nil, err
+	}
 	if err := begin(tx, o.name, &s, cursor); err != nil {
 		return nil, err
 	}
@@ -198,6 +205,9 @@ func end(tx *core.Tx, generation uint64) error {
 		tx.Unpin(g.pin, generationPin(generation))
 	}
 	tx.Delete(numberKey(kindProgress, generation))
+	if tx.Feature() >= feature.DeliveryIDs {
+		tx.Delete(numberKey(kindForms, generation))
+	}
 	return discard(tx, generation, garbagePending)
 }
 

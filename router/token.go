@@ -16,7 +16,12 @@ import (
 // a is a bit that is 1, and the attempt in 7 bits, 0 where it is not known. The bit is 0 in
 // tokens of binaries that put term and lease into 8 bytes each, and no position: terms are
 // below 2^32. Such a token settles nothing any more, but entries with it are in logs.
-const tokenBytes = 24
+//
+// From feature.DeliveryIDs on, the last tokenEpochBytes of the epoch follow. Only the leader checks them.
+const (
+	tokenBytes      = 24
+	tokenEpochBytes = 8
+)
 
 const (
 	// tokenOfEvent is set where a token has a position.
@@ -40,8 +45,8 @@ type token struct {
 
 // parseToken returns *event.Error invalid if b is no token.
 func parseToken(b []byte) (token, *event.Error) {
-	if len(b) != tokenBytes {
-		return token{}, event.Errorf(event.CodeInvalid, "token of %d bytes: a delivery's token has %d", len(b), tokenBytes)
+	if len(b) != tokenBytes && len(b) != tokenBytes+tokenEpochBytes {
+		return token{}, event.Errorf(event.CodeInvalid, "token of %d bytes: a delivery's token has %d or %d", len(b), tokenBytes, tokenBytes+tokenEpochBytes)
 	}
 	t := token{generation: binary.BigEndian.Uint64(b)}
 	position := binary.BigEndian.Uint64(b[8:])

@@ -64,7 +64,7 @@ func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
 func runID(where string, d *managers.Delivery) string {
 	switch where {
 	case "":
-		return d.EffectID()
+		return event.EffectID(d.Subscription, d.Generation, d.Position) // keys in order cost the store less than hashes
 	case event.OrderByStream:
 		return d.Stream
 	case event.OrderBySubject:

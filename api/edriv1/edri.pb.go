@@ -8316,7 +8316,14 @@ type Delivery struct {
 	// by the cluster's time.
 	RequestDeadline int64 `protobuf:"varint,6,opt,name=request_deadline,json=requestDeadline,proto3" json:"request_deadline,omitempty"`
 	// This is the last attempt: a failure moves the event to the dead letters.
-	Last          bool `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
+	Last bool `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
+	// The effect id is SUBSCRIPTION/EFFECT_KEY. A member asks for the key with the header
+	// "Edri-Effect-Keys: true", and gets it from feature level 5 on. Without a key, the effect id is
+	// SUBSCRIPTION/GENERATION/POSITION, and generation may differ from the subscription's.
+	EffectKey string `protobuf:"bytes,8,opt,name=effect_key,json=effectKey,proto3" json:"effect_key,omitempty"`
+	// The default ids of the handler's events begin with this key; empty: with effect_key. All requests
+	// of one call have one effect_key, but each has its own event_key.
+	EventKey      string `protobuf:"bytes,9,opt,name=event_key,json=eventKey,proto3" json:"event_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8398,6 +8405,20 @@ func (x *Delivery) GetLast() bool {
 		return x.Last
 	}
 	return false
+}
+
+func (x *Delivery) GetEffectKey() string {
+	if x != nil {
+		return x.EffectKey
+	}
+	return ""
+}
+
+func (x *Delivery) GetEventKey() string {
+	if x != nil {
+		return x.EventKey
+	}
+	return ""
 }
 
 // SettlementResult is the outcome of a settlement: the commit's, or an error. After
@@ -9658,7 +9679,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"deliveries\x18\x01 \x03(\v2\x11.edri.v1.DeliveryR\n" +
 	"deliveries\x123\n" +
 	"\aresults\x18\x02 \x03(\v2\x19.edri.v1.SettlementResultR\aresults\x12!\n" +
-	"\x04lost\x18\x03 \x03(\v2\r.edri.v1.HeldR\x04lost\"\xdd\x01\n" +
+	"\x04lost\x18\x03 \x03(\v2\r.edri.v1.HeldR\x04lost\"\x99\x02\n" +
 	"\bDelivery\x12,\n" +
 	"\x05event\x18\x01 \x01(\v2\x16.edri.v1.RecordedEventR\x05event\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x14\n" +
@@ -9668,7 +9689,10 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"generation\x18\x05 \x01(\x04R\n" +
 	"generation\x12)\n" +
 	"\x10request_deadline\x18\x06 \x01(\x03R\x0frequestDeadline\x12\x12\n" +
-	"\x04last\x18\a \x01(\bR\x04last\"w\n" +
+	"\x04last\x18\a \x01(\bR\x04last\x12\x1d\n" +
+	"\n" +
+	"effect_key\x18\b \x01(\tR\teffectKey\x12\x1b\n" +
+	"\tevent_key\x18\t \x01(\tR\beventKey\"w\n" +
 	"\x10SettlementResult\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12-\n" +
 	"\x06result\x18\x02 \x01(\v2\x15.edri.v1.CommitResultR\x06result\x12$\n" +

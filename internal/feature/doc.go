@@ -161,6 +161,15 @@ const (
 
 // Level 5, open.
 const (
+	// DeliveryIDs gives subscriptions keys for their effect ids, which dead letters keep. It adds the operation
+	// that sets the form of these ids, and the epoch to tokens.
+	DeliveryIDs = 5
+	// EventIDs gives fires and edri's own events ids that differ between clusters. A fire is the cause of its run.
+	EventIDs = 5
+	// CountedCopies makes the window know a copy with a counted id by its first cluster too. It makes a link
+	// count the copies that it skips for a conflict.
+	CountedCopies = 5
+
 	// UnreadSignals makes the end of a run name the signals that its code did not read, and hands
 	// signals that came with a start to the next run.
 	UnreadSignals = 5

@@ -14,6 +14,10 @@ const Attach = 1 << 63
 // JoinHeader, on a Deliver stream, asks the leader for an empty frame once the member has joined.
 const JoinHeader = "Edri-Tell-Join"
 
+// EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. It is no field,
+// because older nodes refuse fields that they do not know.
+const EffectKeysHeader = "Edri-Effect-Keys"
+
 // Define returns the workflows.Defined of a workflow whose code a worker has.
 var Define func(Workflow, Worker) any
 

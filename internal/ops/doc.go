@@ -136,6 +136,9 @@ const (
 const (
 	SecondFirst = 128
 	SecondLast  = 255
+
+	// Package router. The leader's own.
+	SetIDForm = 128
 )
 
 // OfMachine reports whether a number lies in a range of the state machines.

@@ -87,6 +87,13 @@ func Passed(o string, cluster event.Epoch) bool {
 	return false
 }
 
+// First returns the cluster in which the event was appended, zero for the empty origin.
+func First(o string) (cluster event.Epoch) {
+	_, ids := split(o)
+	copy(cluster[:], ids)
+	return cluster
+}
+
 // Last returns the cluster from which the event came, zero for none.
 func Last(o string) (cluster event.Epoch) {
 	if _, ids := split(o); ids != "" {

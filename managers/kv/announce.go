@@ -1,7 +1,6 @@
 package kv
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -68,7 +67,7 @@ func appendEvent(tx *core.Tx, bucket []byte, ev *event.Event) (event.Position, e
 	ev.Extensions[attrCommit] = event.String(tx.Begin().String())
 	stream := StreamPrefix + string(bucket)
 	for range appendTries {
-		ev.ID = strconv.FormatUint(tx.Incarnation(), 10)
+		ev.ID = tx.EventID()
 		position, revision, err := tx.Append(stream, event.ExpectAny, event.AppendEvent(nil, ev))
 		if err == nil && revision != 0 {
 			return position, nil

@@ -131,6 +131,12 @@ func AppendDelivery(dst []byte, d *Delivery, position, revision uint64, stream s
 	size := sizeBytes(deliveryEvent, inner) + sizeVarint(deliveryAttempt, uint64(d.Attempt)) + sizeBytes(deliveryToken, len(d.Token)) +
 		sizeVarint(deliveryLease, uint64(d.Lease)) + sizeVarint(deliveryGeneration, d.Generation) +
 		sizeVarint(deliveryDeadline, uint64(d.Deadline)) + sizeVarint(deliveryLast, last)
+	if d.EffectKey != "" {
+		size += sizeBytes(deliveryEffectKey, len(d.EffectKey))
+	}
+	if d.EventKey != "" {
+		size += sizeBytes(deliveryEventKey, len(d.EventKey))
+	}
 	dst = protowire.AppendTag(dst, deliverDeliveries, protowire.BytesType)
 	dst = protowire.AppendVarint(dst, uint64(size))
 	dst = protowire.AppendTag(dst, deliveryEvent, protowire.BytesType)
@@ -141,7 +147,9 @@ func AppendDelivery(dst []byte, d *Delivery, position, revision uint64, stream s
 	dst = appendVarint(dst, deliveryLease, uint64(d.Lease))
 	dst = appendVarint(dst, deliveryGeneration, d.Generation)
 	dst = appendVarint(dst, deliveryDeadline, uint64(d.Deadline))
-	return appendVarint(dst, deliveryLast, last)
+	dst = appendVarint(dst, deliveryLast, last)
+	dst = appendString(dst, deliveryEffectKey, d.EffectKey)
+	return appendString(dst, deliveryEventKey, d.EventKey)
 }
 
 // AppendSettled appends a SettlementResult to the DeliverResponse in dst: the
@@ -186,4 +194,12 @@ func IsOps(b []byte) bool {
 		}
 	}
 	return f.Err() == nil
+}
+
+// appendString appends a field unless it is empty.
+func appendString(dst []byte, number protowire.Number, s string) []byte {
+	if s == "" {
+		return dst
+	}
+	return protowire.AppendString(protowire.AppendTag(dst, number, protowire.BytesType), s)
 }

@@ -14,6 +14,8 @@ const (
 	deliveryGeneration protowire.Number = 5
 	deliveryDeadline   protowire.Number = 6
 	deliveryLast       protowire.Number = 7
+	deliveryEffectKey  protowire.Number = 8
+	deliveryEventKey   protowire.Number = 9
 
 	settledID     protowire.Number = 1 // SettlementResult
 	settledResult protowire.Number = 2
@@ -43,13 +45,14 @@ func (d *Deliveries) Decode(b []byte) error {
 
 // Delivery is a decoded edri.v1.Delivery. Its byte slices alias the encoded message.
 type Delivery struct {
-	Recorded   []byte // encoded
-	Attempt    uint32
-	Token      []byte
-	Lease      int64 // nanoseconds
-	Generation uint64
-	Deadline   int64 // nanoseconds since 1970; 0: no request
-	Last       bool  // attempt
+	Recorded            []byte // encoded
+	Attempt             uint32
+	Token               []byte
+	Lease               int64 // nanoseconds
+	Generation          uint64
+	Deadline            int64 // nanoseconds since 1970; 0: no request
+	Last                bool  // attempt
+	EffectKey, EventKey string
 }
 
 // Decode fills d from an encoded Delivery.
@@ -71,6 +74,10 @@ func (d *Delivery) Decode(b []byte) error {
 			d.Deadline = int64(v)
 		} else if v, ok := f.Varint(deliveryLast); ok {
 			d.Last = v != 0
+		} else if m, ok := f.Bytes(deliveryEffectKey); ok {
+			d.EffectKey = string(m)
+		} else if m, ok := f.Bytes(deliveryEventKey); ok {
+			d.EventKey = string(m)
 		}
 	}
 	return f.Err()

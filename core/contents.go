@@ -1,0 +1,36 @@
+package core
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+)
+
+// contentsAhead is how many fingerprints Contents reads at a time.
+const contentsAhead = 64
+
+// Contents finds the content halves of stored events' fingerprints. The window has those of recent events,
+// so their data need not be hashed again. The zero Contents is ready for use by one goroutine.
+type Contents struct{ ahead fingerprintRow }
+
+// Of returns h.Fingerprint().Content for the event at a position.
+func (c *Contents) Of(v *View, p event.Position, h *event.Header) ([8]byte, error) {
+	position := uint64(p)
+	if f, found := fingerprintIn(c.ahead.value, c.ahead.first, position); found {
+		return f.Content, nil
+	}
+	it := v.state.Scan(v.core.tables.fingerprints, nil, be8(position+1), true)
+	defer it.Close()
+	if it.Next() && len(it.Key()) == 8 {
+		first := be64(it.Key())
+		if f, found := fingerprintIn(it.Value(), first, position); found {
+			rest := it.Value()[(position-first)*fingerprintBytes:]
+			c.ahead = fingerprintRow{position, append(c.ahead.value[:0], rest[:min(len(rest), contentsAhead*fingerprintBytes)]...)}
+			return f.Content, nil
+		}
+	}
+	if err := it.Err(); err != nil {
+		return [8]byte{}, fmt.Errorf("read fingerprints: %w", err)
+	}
+	return h.Fingerprint().Content, nil
+}

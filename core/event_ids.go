@@ -1,0 +1,52 @@
+package core
+
+import (
+	"encoding/hex"
+	"fmt"
+	"strconv"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+)
+
+// beforeIDsKey is the key of LastBeforeIDs in the table meta. There is no row for 0.
+var beforeIDsKey = []byte("before ids")
+
+// noteLastBeforeIDs is called before the cluster takes a feature level.
+func (c *State) noteLastBeforeIDs(level uint32) {
+	if c.meta.Feature < feature.DeliveryIDs && level >= feature.DeliveryIDs && c.meta.Mark.Last > 0 {
+		c.put(c.tables.meta, beforeIDsKey, be8(uint64(c.meta.Mark.Last)))
+	}
+}
+
+// LastBeforeIDs returns the last position before the cluster reached feature.DeliveryIDs. The deliveries of
+// events up to there keep their earlier ids.
+func (v *View) LastBeforeIDs() (event.Position, error) {
+	return parseLastBeforeIDs(v.state.Get(v.core.tables.meta, beforeIDsKey))
+}
+
+// LastBeforeIDs is as in View.
+func (t *Tx) LastBeforeIDs() (event.Position, error) {
+	return parseLastBeforeIDs(t.tx.Get(t.core.tables.meta, beforeIDsKey))
+}
+
+func parseLastBeforeIDs(row []byte, err error) (event.Position, error) {
+	if row == nil || err != nil {
+		return 0, err
+	}
+	if len(row) != 8 {
+		return 0, fmt.Errorf("%w: the last position before ids has %d bytes", errRow, len(row))
+	}
+	return event.Position(be64(row)), nil
+}
+
+// EventID returns a new id for one of edri's own events.
+func (t *Tx) EventID() string { return t.InEpoch(strconv.FormatUint(t.Incarnation(), 10)) }
+
+// InEpoch makes an id that is unique in this epoch differ from the ids of other epochs and clusters.
+func (t *Tx) InEpoch(id string) string {
+	if t.Feature() < feature.EventIDs {
+		return id
+	}
+	return id + "-" + hex.EncodeToString(t.core.meta.Epoch[8:]) // an epoch begins with a time
+}

@@ -1,0 +1,171 @@
+package router
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// deletionKey is that of the row with the mark of the last deletion; see ids.Subscription.
+var deletionKey = []byte{kindDeletion}
+
+// keyCreated gives a new subscription its key.
+func keyCreated(tx *core.Tx, name []byte, generation uint64) error {
+	if tx.Feature() < feature.DeliveryIDs {
+		return nil
+	}
+	cluster, err := tx.Cluster()
+	if err != nil {
+		return err
+	}
+	row, err := tx.Get(deletionKey)
+	if err != nil {
+		return err
+	}
+	var mark ids.Hash
+	copy(mark[:], row)
+	putKey(tx, generation, ids.Subscription(cluster, name, mark))
+	return nil
+}
+
+// keySought gives the generation after a seek a fresh key.
+func keySought(tx *core.Tx, generation uint64) error {
+	if tx.Feature() < feature.DeliveryIDs {
+		return nil
+	}
+	key, err := tx.FreshKey()
+	if err == nil {
+		putKey(tx, generation, key)
+	}
+	return err
+}
+
+func putKey(tx *core.Tx, generation uint64, key ids.Hash) {
+	f := idForms{key: key, spans: []span{{0, formOpen}}}
+	tx.Put(numberKey(kindForms, generation), f.append(nil))
+}
+
+// markDeletion gives other keys to the subscriptions that are created from now on.
+func markDeletion(tx *core.Tx) error {
+	if tx.Feature() < feature.DeliveryIDs {
+		return nil
+	}
+	mark, err := tx.FreshKey()
+	if err == nil {
+		tx.Put(deletionKey, mark[:])
+	}
+	return err
+}
+
+// earlierForms returns the forms of a generation that has no row, because it began before feature.DeliveryIDs.
+func earlierForms(cluster event.Epoch, generation uint64, lastBefore event.Position) idForms {
+	return idForms{key: ids.Generation(cluster, generation), spans: []span{{0, formPlain}, {lastBefore + 1, formOpen}}}
+}
+
+func getForms(tx *core.Tx, generation uint64) (idForms, error) {
+	row, err := tx.Get(numberKey(kindForms, generation))
+	if err != nil {
+		return idForms{}, err
+	}
+	if row != nil {
+		return parseIDForms(row)
+	}
+	cluster, err := tx.Cluster()
+	if err != nil {
+		return idForms{}, err
+	}
+	lastBefore, err := tx.LastBeforeIDs()
+	return earlierForms(cluster, generation, lastBefore), err
+}
+
+// getRecipe returns the recipe for a pending event, and the zero recipe below feature.DeliveryIDs.
+func getRecipe(tx *core.Tx, generation uint64, p event.Position) (recipe, error) {
+	if tx.Feature() < feature.DeliveryIDs {
+		return recipe{}, nil
+	}
+	row, err := tx.Get(eventKey(kindRecipe, generation, p))
+	if err != nil {
+		return recipe{}, err
+	}
+	if row != nil {
+		return parseRecipe(row)
+	}
+	f, err := getForms(tx, generation)
+	if err != nil {
+		return recipe{}, err
+	}
+	return f.at(generation, p), nil
+}
+
+// keepRecipe lets a dead letter keep its effect id if it is redriven into a later generation. The row stays
+// as long as that generation, because a tunnel may hand the event back after it is done.
+func keepRecipe(tx *core.Tx, s *subscription, p event.Position) error {
+	if tx.Feature() < feature.DeliveryIDs {
+		return nil
+	}
+	row, err := tx.Get(eventKey(kindDead, s.id, p))
+	if err != nil {
+		return err
+	}
+	letter, err := parseDead(row)
+	if err != nil || letter.generation == s.generation {
+		return err
+	}
+	if letter.recipe.form == formOpen {
+		letter.recipe = recipe{form: formPlain, generation: letter.generation}
+	}
+	tx.Put(eventKey(kindRecipe, s.generation, p), letter.recipe.append(nil))
+	return nil
+}
+
+// setFormOp is the leader's operation set_id_form: 1 generation, 2 from, 3 form. It may be repeated.
+type setFormOp struct {
+	generation uint64
+	span
+}
+
+func (o setFormOp) encode() []byte {
+	b := wire.AppendUint(nil, 1, o.generation)
+	b = wire.AppendUint(b, 2, uint64(o.from))
+	return wire.AppendUint(b, 3, uint64(o.form))
+}
+
+func decodeSetForm(b []byte) (setFormOp, error) {
+	var o setFormOp
+	var form int
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&o.generation)
+		case 2:
+			f.SetUint64((*uint64)(&o.from))
+		case 3:
+			f.SetInt(&form)
+		default:
+			f.Unknown()
+		}
+	}
+	if form != int(formCounted) && form != int(formHashed) {
+		f.Failf("unknown form %d", form)
+	}
+	o.form = idForm(form)
+	return o, f.Err()
+}
+
+// setForm executes set_id_form.
+func setForm(tx *core.Tx, o setFormOp) ([]byte, error) {
+	if _, ok, err := getProgress(tx, o.generation); !ok || err != nil {
+		return nil, err
+	}
+	f, err := getForms(tx, o.generation)
+	if err != nil {
+		return nil, err
+	}
+	f.add(o.span)
+	f.set = tx.Stamp()
+	tx.Put(numberKey(kindForms, o.generation), f.append(nil))
+	return nil, nil
+}

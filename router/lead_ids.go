@@ -1,0 +1,177 @@
+package router
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ops"
+)
+
+const (
+	// countedFor is how long the counted form outlasts the last member that computes ids.
+	countedFor = 24 * time.Hour
+	// confirmEvery is how often the leader commits that such members are still there, for the next leader.
+	confirmEvery = time.Hour
+	// An event that may have had two effect ids is an alarm for changedFor.
+	changedFor   = 24 * time.Hour
+	changedAlarm = "effect ids of " // and the subscription's name
+)
+
+// queueIDs is what the leader knows about the effect ids of a queue. Times are the cluster's.
+type queueIDs struct {
+	// forms are as committed. They have no spans below feature.DeliveryIDs, nor in the queue of a link.
+	forms idForms
+	// setting: another form is on its way into the log, and nothing is handed out meanwhile.
+	setting bool
+	// handed is the highest position that this leader has handed out.
+	handed event.Position
+	// computed is when a member that computes ids was last seen.
+	computed int64
+	// alarmUntil is when the alarm ends; 0: there is none.
+	alarmUntil int64
+}
+
+func (q *queue) hasForms() bool { return len(q.ids.forms.spans) > 0 }
+
+// noticeLevel begins to make ids once the cluster has the level. The dispatcher calls it with each view
+// before it hands out events of that view.
+func (d *dispatcher) noticeLevel(v *core.View) (err error) {
+	if d.effectKeys != nil || v.Feature < feature.DeliveryIDs {
+		return nil
+	}
+	if d.effectKeys, err = newEffectKeys(v); err != nil {
+		return err
+	}
+	for _, q := range d.queues {
+		if err := d.loadForms(v, q); err != nil {
+			return err
+		}
+		d.chooseForm(q)
+	}
+	return nil
+}
+
+func (d *dispatcher) loadForms(v *core.View, q *queue) (err error) {
+	if d.effectKeys != nil && !q.Linked {
+		q.ids.forms, err = d.effectKeys.forms(v, q.Generation)
+	}
+	return err
+}
+
+// chooseForm commits the form that the queue's members need, for the events that nobody has had yet.
+func (d *dispatcher) chooseForm(q *queue) {
+	if !q.hasForms() || q.ids.setting || len(q.members) == 0 {
+		return
+	}
+	now, last := d.node.Now(), q.ids.forms.last()
+	next := span{max(q.start, q.ids.handed) + 1, formHashed}
+	if slices.ContainsFunc(q.members, func(m *Member) bool { return m.computesIDs }) {
+		q.ids.computed = now
+		next.form = formCounted
+	}
+	if last.form == formOpen || last.from > next.from {
+		next.from = last.from
+	}
+	var due bool
+	switch {
+	case last.form != formCounted:
+		due = last.form != next.form
+	case next.form == formCounted:
+		due = now-q.ids.forms.set >= int64(confirmEvery)
+	default:
+		due = now-max(q.ids.forms.set, q.ids.computed) >= int64(countedFor)
+	}
+	if due {
+		q.ids.setting = true
+		d.proposeForm(q, next)
+	}
+}
+
+// proposeForm repeats the operation until it is known to be applied.
+func (d *dispatcher) proposeForm(q *queue, next span) {
+	d.node.Enqueue(ops.SetIDForm, setFormOp{q.Generation, next}.encode(), func(err *event.Error) {
+		d.inbox.add(outcome{failed: err != nil, then: func() {
+			switch {
+			case d.byGeneration[q.Generation] != q:
+			case err != nil:
+				d.proposeForm(q, next)
+			default:
+				q.ids.forms.add(next)
+				q.ids.forms.set = d.node.Now()
+				q.ids.setting = false
+				d.chooseForm(q) // members may have come meanwhile
+				d.enqueue(q)
+			}
+		}})
+	})
+}
+
+// identify gives the delivery of a stored event its effect id.
+func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header) (err error) {
+	q, p := m.queue, out.Record.Position
+	if !q.hasForms() {
+		return nil
+	}
+	r := q.ids.forms.at(q.Generation, p)
+	if p <= q.committed { // else it cannot have been a dead letter
+		if r, err = keptRecipe(v, r, p); err != nil {
+			return err
+		}
+	}
+	q.ids.handed = max(q.ids.handed, p)
+	if !m.computesIDs {
+		out.EffectKey, err = d.effectKeys.of(v, r, out.Record, h)
+		return err
+	}
+	out.Generation = d.effectKeys.number(r, p)
+	if r.form == formHashed {
+		d.alarmChanged(q, p)
+	}
+	return nil
+}
+
+// identifyUnrecorded is identify for a request that is not recorded. Such a request waits for no commit.
+func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
+	q, p := m.queue, out.Record.Position
+	if !q.hasForms() {
+		return
+	}
+	r := q.ids.forms.at(q.Generation, p)
+	if r.form == formOpen && q.ids.computed == 0 {
+		r.form = formHashed // as it is about to be
+	}
+	if m.computesIDs {
+		out.Generation = d.effectKeys.number(r, p)
+	} else {
+		out.EffectKey = d.effectKeys.at(r, p)
+	}
+}
+
+// alarmChanged says that an event with a hashed id has gone to a member that computes another.
+func (d *dispatcher) alarmChanged(q *queue, p event.Position) {
+	d.logger.Warn("an event may have had two effect ids", "subscription", q.Config.Name, "position", uint64(p))
+	if q.ids.alarmUntil == 0 {
+		d.node.Alarm(changedAlarm+q.Config.Name, fmt.Sprintf("subscription %q: the event at position %d may have had two effect ids, "+
+			"because an older client took it over; check other systems for a repeat, and upgrade that client. The leader's log names all such events",
+			q.Config.Name, p))
+	}
+	q.ids.alarmUntil = d.node.Now() + int64(changedFor)
+}
+
+// tickIDs ends the counted forms and the alarms whose time is over.
+func (d *dispatcher) tickIDs(now int64) {
+	var lasting []string
+	for name, q := range d.queues {
+		d.chooseForm(q)
+		if now < q.ids.alarmUntil {
+			lasting = append(lasting, changedAlarm+name)
+		} else {
+			q.ids.alarmUntil = 0
+		}
+	}
+	d.node.ClearAlarms(changedAlarm, lasting)
+}

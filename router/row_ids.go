@@ -1,0 +1,115 @@
+package router
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// idForm says what follows the subscription's name in an effect id. The numbers stand in rows.
+type idForm byte
+
+const (
+	formOpen    idForm = iota // not decided: no event has been handed out
+	formPlain                 // GENERATION/POSITION, for events from before feature.DeliveryIDs
+	formCounted               // ids.Counted/POSITION, for members that compute ids themselves
+	formHashed                // HASH
+)
+
+// recipe makes the effect id of a delivery:
+//
+//	form | uvarint generation | uvarint 16, key
+type recipe struct {
+	form       idForm
+	generation uint64
+	key        ids.Hash
+}
+
+func (r recipe) append(dst []byte) []byte {
+	return wire.AppendText(binary.AppendUvarint(append(dst, byte(r.form)), r.generation), r.key[:])
+}
+
+func readRecipe(r *wire.Row) recipe {
+	return recipe{form: readForm(r), generation: r.Uvarint(), key: readIDKey(r)}
+}
+
+func parseRecipe(row []byte) (recipe, error) {
+	r := wire.ReadRow(row)
+	kept := readRecipe(&r)
+	return kept, r.Done(errRow, "recipe of an effect id")
+}
+
+func readForm(r *wire.Row) idForm {
+	form := idForm(r.Byte())
+	if form > formHashed {
+		r.Fail()
+	}
+	return form
+}
+
+func readIDKey(r *wire.Row) (key ids.Hash) {
+	b := r.Text()
+	if len(b) != len(key) {
+		r.Fail()
+	}
+	copy(key[:], b)
+	return key
+}
+
+// idForms is the row that has the key of a generation, and the form of each position:
+//
+//	version | uvarint 16, key | uvarint set | for each span: uvarint from | form
+type idForms struct {
+	key   ids.Hash
+	set   int64  // when the leader last set or confirmed a form, in nanoseconds since 1970
+	spans []span // ascending; the first is from 0
+}
+
+// span is a form that holds from a position up to the next span.
+type span struct {
+	from event.Position
+	form idForm
+}
+
+func (f *idForms) append(dst []byte) []byte {
+	dst = binary.AppendUvarint(wire.AppendText(append(dst, rowVersion), f.key[:]), uint64(f.set))
+	for _, s := range f.spans {
+		dst = append(binary.AppendUvarint(dst, uint64(s.from)), byte(s.form))
+	}
+	return dst
+}
+
+func parseIDForms(row []byte) (idForms, error) {
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	f := idForms{key: readIDKey(&r), set: int64(r.Uvarint())}
+	for r.More() {
+		f.spans = append(f.spans, span{event.Position(r.Uvarint()), readForm(&r)})
+	}
+	if len(f.spans) == 0 {
+		r.Fail()
+	}
+	return f, r.Done(errRow, "forms of effect ids")
+}
+
+func (f *idForms) last() span { return f.spans[len(f.spans)-1] }
+
+// at returns the recipe for a position.
+func (f *idForms) at(generation uint64, p event.Position) recipe {
+	i := len(f.spans) - 1
+	for i > 0 && f.spans[i].from > p {
+		i--
+	}
+	return recipe{f.spans[i].form, generation, f.key}
+}
+
+// add makes a form hold for all positions from one on.
+func (f *idForms) add(s span) {
+	f.spans = slices.DeleteFunc(f.spans, func(old span) bool { return old.from >= s.from })
+	if len(f.spans) == 0 || f.last().form != s.form {
+		f.spans = append(f.spans, s)
+	}
+}

@@ -1,0 +1,133 @@
+package router
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/log"
+)
+
+// effectKeys works out effect keys: effect ids without the subscription's name. It needs
+// feature.DeliveryIDs, and is valid for one epoch.
+type effectKeys struct {
+	lineage    origin.Lineage
+	lastBefore event.Position // see core.View.LastBeforeIDs
+	contents   core.Contents
+}
+
+func newEffectKeys(v *core.View) (*effectKeys, error) {
+	lineage, err := v.Lineage()
+	if err != nil {
+		return nil, err
+	}
+	lastBefore, err := v.LastBeforeIDs()
+	return &effectKeys{lineage: lineage, lastBefore: lastBefore}, err
+}
+
+// forms is getForms for a view.
+func (k *effectKeys) forms(v *core.View, generation uint64) (idForms, error) {
+	row, err := v.Get(machineName, numberKey(kindForms, generation))
+	if row == nil || err != nil {
+		return earlierForms(k.lineage.Cluster(), generation, k.lastBefore), err
+	}
+	return parseIDForms(row)
+}
+
+// keptRecipe returns the recipe that a redriven event has brought along, else the usual one.
+func keptRecipe(v *core.View, usual recipe, p event.Position) (recipe, error) {
+	row, err := v.Get(machineName, eventKey(kindRecipe, usual.generation, p))
+	if row == nil || err != nil {
+		return usual, err
+	}
+	return parseRecipe(row)
+}
+
+// number returns what stands before the position in a key that is not hashed.
+func (k *effectKeys) number(r recipe, p event.Position) uint64 {
+	if r.form == formPlain {
+		return r.generation
+	}
+	return ids.Counted(k.lineage.Cluster(), r.key, k.lineage.At(p))
+}
+
+// at returns a key that depends on the position, and not on the event.
+func (k *effectKeys) at(r recipe, p event.Position) string {
+	if r.form == formHashed {
+		return ids.DeliveryAt(k.lineage.Cluster(), r.key, k.lineage.At(p), p).String()
+	}
+	return countedKey(k.number(r, p), p)
+}
+
+func countedKey(number uint64, p event.Position) string {
+	return strconv.FormatUint(number, 10) + "/" + p.String()
+}
+
+// of returns the key of a stored event.
+func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header) (string, error) {
+	if r.form != formHashed || strings.HasPrefix(string(h.Type), event.OwnTypePrefix) {
+		return k.at(r, rec.Position), nil
+	}
+	content, err := k.contents.Of(v, rec.Position, h)
+	if err != nil {
+		return "", err
+	}
+	e := ids.Event{Source: h.Source, ID: h.ID, Content: content, Stream: rec.Stream, From: origin.First(rec.Origin)}
+	e.Time, _ = h.Attribute("time")
+	return ids.Delivery(k.lineage.Cluster(), r.key, &e).String(), nil
+}
+
+// Maker returns the subscription whose handler of the event at cause gives its events such an id by
+// default. It returns nil if none of the list does.
+func Maker(v *core.View, list []Subscription, cause event.Position, id string) (*Subscription, error) {
+	for i := range list {
+		if strings.HasPrefix(id, countedKey(list[i].Generation, cause)+"/") {
+			return &list[i], nil
+		}
+	}
+	if v.Feature < feature.DeliveryIDs {
+		return nil, nil
+	}
+	rec, err := v.Journal().Get(cause)
+	if err != nil {
+		return nil, passing(err)
+	}
+	h, err := event.ScanHeader(rec.Event)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list {
+		if !matches(&list[i].Config, &h, rec.Stream) {
+			continue
+		}
+		key, err := effectKeyIn(v, list[i].Generation, &rec, &h)
+		if err != nil {
+			return nil, err
+		}
+		if strings.HasPrefix(id, key+"/") {
+			return &list[i], nil
+		}
+	}
+	return nil, nil
+}
+
+// effectKeyIn returns the key of an event's delivery in a generation.
+func effectKeyIn(v *core.View, generation uint64, rec *log.Record, h *event.Header) (string, error) {
+	k, err := newEffectKeys(v)
+	if err != nil {
+		return "", err
+	}
+	forms, err := k.forms(v, generation)
+	if err != nil {
+		return "", err
+	}
+	r, err := keptRecipe(v, forms.at(generation, rec.Position), rec.Position)
+	if err != nil {
+		return "", err
+	}
+	return k.of(v, r, rec, h)
+}
