@@ -3085,7 +3085,9 @@ func (x *ClaimRequest) GetDecline() bool {
 type RequestClaimed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Until the request's deadline, in nanoseconds.
-	TimeLeft      int64 `protobuf:"varint,1,opt,name=time_left,json=timeLeft,proto3" json:"time_left,omitempty"`
+	TimeLeft int64 `protobuf:"varint,1,opt,name=time_left,json=timeLeft,proto3" json:"time_left,omitempty"`
+	// The call of which the request is an attempt, for the link's idempotency key; empty: none.
+	Call          string `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3125,6 +3127,13 @@ func (x *RequestClaimed) GetTimeLeft() int64 {
 		return x.TimeLeft
 	}
 	return 0
+}
+
+func (x *RequestClaimed) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
 }
 
 // WithdrawRequest makes sure that a request from another cluster is never made here, unless it
@@ -3439,7 +3448,11 @@ type RequestSent struct {
 	// The request was there already.
 	Duplicate bool `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	// It was made before under the same idempotency key.
-	Replayed      bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	Replayed bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// The epoch in which the request was made, for Attach. Only of Send.
+	Epoch []byte `protobuf:"bytes,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// A restore has begun that epoch.
+	Restored      bool `protobuf:"varint,5,opt,name=restored,proto3" json:"restored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3491,6 +3504,20 @@ func (x *RequestSent) GetDuplicate() bool {
 func (x *RequestSent) GetReplayed() bool {
 	if x != nil {
 		return x.Replayed
+	}
+	return false
+}
+
+func (x *RequestSent) GetEpoch() []byte {
+	if x != nil {
+		return x.Epoch
+	}
+	return nil
+}
+
+func (x *RequestSent) GetRestored() bool {
+	if x != nil {
+		return x.Restored
 	}
 	return false
 }
@@ -8724,7 +8751,10 @@ type AttachRequest struct {
 	// The request's id.
 	Position uint64 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`
 	// How long to wait, in nanoseconds; 0: until the outcome, negative: not at all.
-	Wait          int64 `protobuf:"varint,2,opt,name=wait,proto3" json:"wait,omitempty"`
+	Wait int64 `protobuf:"varint,2,opt,name=wait,proto3" json:"wait,omitempty"`
+	// As in RequestSent; 16 zero bytes: the cluster's first epoch; empty: any. The error is epoch_changed if
+	// the position is of another epoch.
+	Epoch         []byte `protobuf:"bytes,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8771,6 +8801,13 @@ func (x *AttachRequest) GetWait() int64 {
 		return x.Wait
 	}
 	return 0
+}
+
+func (x *AttachRequest) GetEpoch() []byte {
+	if x != nil {
+		return x.Epoch
+	}
+	return nil
 }
 
 // CallFrame begins calls, and gives others up.
@@ -8993,7 +9030,9 @@ type RequestOutcome struct {
 	// In nanoseconds since 1970, by the cluster's time.
 	Deadline int64 `protobuf:"varint,4,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	// The request was made before under the same idempotency key. Only of Call.
-	Replayed      bool `protobuf:"varint,5,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	Replayed bool `protobuf:"varint,5,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// The epoch in which the request was made. Only of Attach.
+	Epoch         []byte `protobuf:"bytes,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9061,6 +9100,13 @@ func (x *RequestOutcome) GetReplayed() bool {
 		return x.Replayed
 	}
 	return false
+}
+
+func (x *RequestOutcome) GetEpoch() []byte {
+	if x != nil {
+		return x.Epoch
+	}
+	return nil
 }
 
 var File_edriv1_edri_proto protoreflect.FileDescriptor
@@ -9283,9 +9329,10 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\x04R\arequest\x12\x18\n" +
 	"\acluster\x18\x03 \x01(\fR\acluster\x12\x18\n" +
-	"\adecline\x18\x04 \x01(\bR\adecline\"-\n" +
+	"\adecline\x18\x04 \x01(\bR\adecline\"A\n" +
 	"\x0eRequestClaimed\x12\x1b\n" +
-	"\ttime_left\x18\x01 \x01(\x03R\btimeLeft\"Q\n" +
+	"\ttime_left\x18\x01 \x01(\x03R\btimeLeft\x12\x12\n" +
+	"\x04call\x18\x02 \x01(\tR\x04call\"Q\n" +
 	"\x0fWithdrawRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\atimeout\x18\x02 \x01(\x03R\atimeout\x12\x12\n" +
@@ -9303,11 +9350,13 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x05count\x18\x01 \x01(\rR\x05count\"9\n" +
 	"\aSettled\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x12\n" +
-	"\x04dead\x18\x02 \x01(\bR\x04dead\"c\n" +
+	"\x04dead\x18\x02 \x01(\bR\x04dead\"\x95\x01\n" +
 	"\vRequestSent\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12\x1a\n" +
-	"\breplayed\x18\x03 \x01(\bR\breplayed\";\n" +
+	"\breplayed\x18\x03 \x01(\bR\breplayed\x12\x14\n" +
+	"\x05epoch\x18\x04 \x01(\fR\x05epoch\x12\x1a\n" +
+	"\brestored\x18\x05 \x01(\bR\brestored\";\n" +
 	"\tResponded\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\"\xc7\x01\n" +
@@ -9712,10 +9761,11 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tgive_back\x18\x03 \x03(\v2\r.edri.v1.HeldR\bgiveBack\"I\n" +
 	"\x0eExtendResponse\x12!\n" +
 	"\x04lost\x18\x01 \x03(\v2\r.edri.v1.HeldR\x04lost\x12\x14\n" +
-	"\x05lease\x18\x02 \x01(\x03R\x05lease\"?\n" +
+	"\x05lease\x18\x02 \x01(\x03R\x05lease\"U\n" +
 	"\rAttachRequest\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x12\n" +
-	"\x04wait\x18\x02 \x01(\x03R\x04wait\"V\n" +
+	"\x04wait\x18\x02 \x01(\x03R\x04wait\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\fR\x05epoch\"V\n" +
 	"\tCallFrame\x12+\n" +
 	"\x05calls\x18\x01 \x03(\v2\x15.edri.v1.NumberedCallR\x05calls\x12\x1c\n" +
 	"\tcancelled\x18\x02 \x03(\x04R\tcancelled\"N\n" +
@@ -9728,13 +9778,14 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"CallResult\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\aoutcome\x18\x02 \x01(\v2\x17.edri.v1.RequestOutcomeR\aoutcome\x12$\n" +
-	"\x05error\x18\x03 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"\xfd\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"\x93\x02\n" +
 	"\x0eRequestOutcome\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x123\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1d.edri.v1.RequestOutcome.StateR\x05state\x124\n" +
 	"\tresponses\x18\x03 \x03(\v2\x16.edri.v1.RecordedEventR\tresponses\x12\x1a\n" +
 	"\bdeadline\x18\x04 \x01(\x03R\bdeadline\x12\x1a\n" +
-	"\breplayed\x18\x05 \x01(\bR\breplayed\",\n" +
+	"\breplayed\x18\x05 \x01(\bR\breplayed\x12\x14\n" +
+	"\x05epoch\x18\x06 \x01(\fR\x05epoch\",\n" +
 	"\x05State\x12\b\n" +
 	"\x04OPEN\x10\x00\x12\f\n" +
 	"\bANSWERED\x10\x01\x12\v\n" +
