@@ -173,4 +173,7 @@ const (
 	// UnreadSignals makes the end of a run name the signals that its code did not read, and hands
 	// signals that came with a start to the next run.
 	UnreadSignals = 5
+
+	// EpochInRunCursors makes the cursor of a list of runs name its epoch.
+	EpochInRunCursors = 5
 )
