@@ -17,7 +17,7 @@ import (
 )
 
 // releases are the versions with which nodes of today must get along, and their feature levels.
-var releases = map[string]uint32{"f55ea19": 1, "7da67d52": 3}
+var releases = map[string]uint32{"f55ea19": 1, "7da67d52": 3, "20dfe90b": 4}
 
 // A cluster of a released version is upgraded node by node under load. It stays at that
 // version's feature level until the last node is of today.
