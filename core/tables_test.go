@@ -18,7 +18,7 @@ import (
 // in the schema.
 var nodesOwn = []uint32{
 	ops.Fire, ops.Advance, ops.Fail, ops.Checkpoint, ops.Sweep, ops.Release, ops.Answer, ops.Forget, ops.EraseReasons,
-	ops.AdvanceSchedules, ops.LoseRuns, ops.Looked, ops.ServeVersion, ops.MoveRuns,
+	ops.AdvanceSchedules, ops.LoseRuns, ops.Looked, ops.ServeVersion, ops.MoveRuns, ops.SetRunRules,
 	ops.SetRole, ops.BindRole, ops.AddToken, ops.DeleteToken, ops.RevokeKey, ops.ApplyTypes,
 	ops.SetLink, ops.ControlLink, ops.JoinLink, ops.HoldForLink, ops.LoseTunnelEnd,
 }

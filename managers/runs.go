@@ -20,6 +20,7 @@ type RunChange struct {
 	Attributes  map[string]any
 	Priority    int
 	Correlation string // default: the correlation of the handled event, or of the step's run
+	Cause       string // default: the handler's or step's work, with the ID or else the start's index
 	// Signal is the name of the signal to send; empty: none.
 	Signal      string
 	SignalInput []byte // JSON

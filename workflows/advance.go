@@ -52,6 +52,9 @@ func (r *live) advance() *Advance {
 			m.blocks = nil
 		}
 	}
+	if !more || r.draining {
+		r.recordIDs(a)
+	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
 		r.forgetBatch()
 		r.batch = nil
@@ -353,5 +356,6 @@ func (r *live) act() (again bool) {
 			r.begin(o, nil)
 		}
 	}
+	r.recordIDsSoon()
 	return again
 }

@@ -7,7 +7,8 @@ import "fmt"
 //
 //   - highest, if the run reaches this point for the first time
 //   - the recorded version, in a replay
-//   - lowest, if the run passed this point before the code had this call
+//   - lowest, if the run passed this point before the code had this call. A run whose next step is
+//     under way has passed it.
 //
 // The code must keep a branch for each version from lowest to highest:
 //
@@ -48,7 +49,7 @@ func (m *machine) version(change string, lowest, highest int) int {
 
 func (m *machine) mark(change string, lowest, highest int) int {
 	r := &m.replay
-	if r.expects() {
+	if r.expects() || m.hasPassed() {
 		if len(r.expected) == 0 || r.expected[0].kind != KindVersionMarked {
 			return lowest
 		}

@@ -82,6 +82,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 		o.resolve(nil, err)
 		return child
 	}
+	m.identify(o, input, with.ID)
 	data := mustMarshal(ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose})
 	m.emitOpen(o, KindChildStarted, data, StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose})
 	return child

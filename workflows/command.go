@@ -72,6 +72,8 @@ type Record struct {
 	Data []byte // JSON
 	// Do is the command to the cluster that comes with it; nil: none.
 	Do Command
+	// CallIDs has the hashes of the code's new calls, for the event's attribute callids. It needs feature level 5.
+	CallIDs string
 }
 
 // Command is one of SetTimer, CancelTimer, SendRequest, DropRequest, AwaitEvent,
@@ -95,6 +97,8 @@ type SendRequest struct {
 	Stream  string
 	Event   event.Event // of kind request
 	Timeout time.Duration
+	// Call is the hash that all attempts of the call have; nil: the run has counted ids.
+	Call []byte
 }
 
 // DropRequest ends the wait for a response.

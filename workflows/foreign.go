@@ -124,7 +124,7 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	if m.cancelled && !c.cancelled {
 		c.cancelled, c.news = true, append(c.news, news{Cancel: &Note{Reason: m.root.err.Message}})
 	}
-	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects(), Signals: m.unread[c.shown:], News: c.news}
+	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.hasPassed(), Signals: m.unread[c.shown:], News: c.news}
 	if t.Replay {
 		t.Marks = c.marks
 	}

@@ -31,6 +31,8 @@ type StartOptions struct {
 	Signal *Signal
 	// Priority is the priority in queues of the run, its steps and its children: 1, the highest, to 5; 0: 3.
 	Priority int
+	// Cause is as in Start. By default, a spawned run has the call that spawns it as its cause.
+	Cause string
 }
 
 // RunOf is the handle of a run whose result is an Out.
@@ -68,7 +70,7 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 func (d *definition) start(in any, with StartOptions) (Start, error) {
 	s := Start{
 		ID: with.ID, Type: d.name, Reuse: with.Reuse, Conflict: with.Conflict, Delay: with.Delay, Timeout: with.Timeout,
-		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal, Priority: with.Priority,
+		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal, Priority: with.Priority, Cause: with.Cause,
 	}
 	err := d.err
 	if err == nil {

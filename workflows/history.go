@@ -60,6 +60,7 @@ const (
 	KindUpdateCompleted = "update.completed" // UpdateRecord, with FinishUpdate
 	KindVersionMarked   = "version.marked"   // VersionRecord
 	KindCalled          = "code.called"      // CallRecord; after the inputs of the call
+	KindIDsRecorded     = "ids.recorded"     // nothing; it carries Record.CallIDs if no other record can
 	KindAttributesSet   = "attributes.set"   // the attributes, with SetAttributes
 	KindPermitAsked     = "permit.asked"     // seq, name, attempt, queue, key; with AskPermit
 	KindPermitDropped   = "permit.dropped"   // Seq, with DropPermit
@@ -93,6 +94,8 @@ type Started struct {
 	// Seed is the seed of the run's random numbers and ids, in decimal.
 	Seed   string `json:"seed"`
 	Parent string `json:"parent,omitempty"` // ID/number
+	// Key is the run's key, from which the ids of its calls are made; absent below feature level 5.
+	Key string `json:"key,omitempty"`
 	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
 	ScheduledFor time.Time `json:"scheduled_for,omitzero"`
 	// Priority is the run's priority in queues; absent: the default.
@@ -272,4 +275,8 @@ type ResetRecord struct {
 	Failures []event.Revision `json:"failures,omitempty"`
 	// Children are the numbers of the children that are not started again. Their results come next.
 	Children []uint64 `json:"children,omitempty"`
+	// Retry says that the run continues with its key and all its ids.
+	Retry bool `json:"retry,omitempty"`
+	// Key is the fresh key of all calls that are unfinished at a reset, and of later ones.
+	Key string `json:"key,omitempty"`
 }

@@ -90,7 +90,10 @@ func (m *machine) apply(in input) {
 		into(m, in, func(r StepResolved) { m.applyResolved(in, r) })
 	case KindReset:
 		m.replay.reset = in.at
-		into(m, in, func(r ResetRecord) { m.applyReset(in.at, r.Children) })
+		into(m, in, func(r ResetRecord) {
+			m.cutIDs(in.at, &r)
+			m.applyReset(in.at, r.Children)
+		})
 	default:
 		m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, "", nil)
 	}
@@ -140,6 +143,7 @@ func (o *op) identity() []byte {
 
 func (m *machine) applyStarted(s Started) {
 	m.begun = s
+	m.ids.begin(&s)
 	m.unread = s.Signals
 	if m.code != nil {
 		m.code.starts = true

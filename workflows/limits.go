@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 )
 
 // These limits are the cluster's. They are checked here already, where the code can be told: an
@@ -65,6 +66,9 @@ func (s *Start) check() error {
 	err := event.CheckName("type of a run", s.Type)
 	if err == nil {
 		err = event.CheckName("source of the events of a run", sourceOf(s.Type))
+	}
+	if err == nil {
+		err = event.CheckText("cause", s.Cause, ids.MaxCauseBytes)
 	}
 	switch {
 	case err != nil:

@@ -49,6 +49,8 @@ type live struct {
 	steps   int              // as which the run counts, see load.go
 	trace   *runTrace        // nil: it has none, and the worker makes no spans
 
+	recording idRecording
+
 	sent     *Advance
 	batch    []pending // its inputs
 	retry    *time.Timer
@@ -331,6 +333,7 @@ func (r *live) end() bool {
 	if r.retry != nil {
 		r.retry.Stop()
 	}
+	r.recording.stop()
 	r.endPeriod(nil)
 	for _, t := range r.tasks {
 		t.cancel(errGone)

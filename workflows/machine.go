@@ -55,6 +55,7 @@ type machine struct {
 	ops         map[uint64]*op // open, by seq
 	underway    int            // steps that a worker has to run or runs
 	turns       turns
+	ids         callIDs
 	root        *scope
 	unread      []SignalReceived
 	mailed      bool // it has had signals or updates

@@ -35,6 +35,7 @@ type op struct {
 	state opState
 	seq   uint64
 	name  string
+	data  *callData // nil: it has no hash, or is done
 
 	done     bool
 	canceled bool
@@ -80,6 +81,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 		o.m.underway--
 	}
 	o.done, o.result, o.err = true, result, err
+	o.data = nil
 	delete(o.m.ops, o.seq)
 	o.m.leaveTurn(o)
 	if o.then != nil {

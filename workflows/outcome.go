@@ -32,16 +32,19 @@ func (a *Advance) level() uint32 {
 	for i := range a.Records {
 		switch c := a.Records[i].Do.(type) {
 		case AskPermit, DropPermit:
-			return feature.Queues
+			level = max(level, feature.Queues)
 		case Send:
-			return feature.RunsSend
+			if c.Start != nil && c.Start.Cause != "" {
+				return feature.RunKeys
+			}
+			level = max(level, feature.RunsSend)
 		case StartChild:
 			if c.Start.Priority != 0 {
-				return feature.Queues
+				level = max(level, feature.Queues)
 			}
 		case AwaitEvent:
 			if c.StreamPrefix != "" {
-				level = feature.AwaitStreamPrefix
+				level = max(level, feature.AwaitStreamPrefix)
 			} else if c.After != 0 {
 				level = max(level, feature.AwaitAfter)
 			}

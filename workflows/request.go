@@ -84,6 +84,7 @@ func (r Request[In, Out]) Start(ctx Context, in In) *Future[Out] {
 		return &Future[Out]{o}
 	}
 	o.request = &requestCall{r.typ, options, data}
+	m.identify(o, data, options.Stream, options.Subject)
 	o.attempt = 1
 	m.send(o)
 	return &Future[Out]{o}

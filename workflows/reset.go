@@ -18,7 +18,7 @@ type asked struct {
 
 // emitOpen is emit for a record that opens an op.
 func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
-	o.opened = asked{kind, data, do, m.emit(kind, data, do)}
+	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
 }
 
 // applyReset goes on where a reset cut the history: the ops that the code waited for at that

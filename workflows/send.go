@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -31,7 +30,7 @@ func SignalRun(ctx Context, run, name string, in any) error {
 }
 
 func sendSignal(ctx Context, run, name string, in any) *op {
-	return send(ctx, KindSignalSent, func(c *Send, r *sendRecord) error {
+	return send(ctx, KindSignalSent, func(_ *op, c *Send, r *sendRecord) error {
 		input, err := encode("input of signal "+name, in)
 		c.Run, c.Signal, r.ID, r.Name = run, &Signal{name, input}, run, name
 		return cmp.Or(err, checkRunID(run), checkName("signal", name))
@@ -54,9 +53,11 @@ func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (Run
 // sendStart gives the options their default ID.
 func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op {
 	m := ctx.s.m
-	return send(ctx, KindRunStarted, func(c *Send, r *sendRecord) error {
+	return send(ctx, KindRunStarted, func(o *op, c *Send, r *sendRecord) error {
+		chosenID := options.ID
 		options.ID = cmp.Or(options.ID, m.idOf(c.Seq))
 		start, err := (&definition{name: workflow}).start(in, *options)
+		m.identify(o, start.Input, KindRunStarted, workflow, chosenID)
 		c.Start, r.ID, r.Type = &start, start.ID, workflow
 		if err != nil {
 			return refusal(err)
@@ -77,12 +78,18 @@ func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
 
 func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 	m := ctx.s.m
-	return send(ctx, KindEventDelayed, func(c *Send, r *sendRecord) error {
+	return send(ctx, KindEventDelayed, func(o *op, c *Send, r *sendRecord) error {
 		var effects managers.Effects
 		effects.EmitAt(at, stream, typ, data)
 		c.Later, r.Type = &effects.Appends[0], typ
 		e := &c.Later.Event
-		e.ID, e.Source = fmt.Sprintf("%d/%d/later", m.run.Number, c.Seq), sourceOf(m.def.name)
+		// The time is left out: code that runs again after a restore reads a later clock.
+		if e.DataContentType == "application/json" {
+			m.identify(o, e.Data, KindEventDelayed, typ, stream)
+		} else {
+			m.identify(o, nil, KindEventDelayed, typ, stream, string(e.Data))
+		}
+		e.ID, e.Source = m.effectIDs(o).event("later"), sourceOf(m.def.name)
 		if m.run.Correlation != "" {
 			e.Extensions = map[string]event.Value{event.AttrCorrelation: event.String(m.run.Correlation)}
 		}
@@ -108,13 +115,13 @@ func checkName(what, name string) error {
 }
 
 // send has the cluster do the operation that describe makes.
-func send(ctx Context, kind string, describe func(*Send, *sendRecord) error) *op {
+func send(ctx Context, kind string, describe func(*op, *Send, *sendRecord) error) *op {
 	m := ctx.s.m
 	m.enterChanging()
 	o := m.open(ctx.s, opSend, "")
 	if !o.done {
 		c, r := Send{Seq: o.seq}, sendRecord{Seq: o.seq}
-		if err := describe(&c, &r); err != nil && !m.replay.recorded(kind, o.seq) {
+		if err := describe(o, &c, &r); err != nil && !m.replay.recorded(kind, o.seq) {
 			o.resolve(nil, err)
 		} else {
 			m.emitOpen(o, kind, mustMarshal(r), c)

@@ -24,6 +24,10 @@ type Start struct {
 	Signal *Signal
 	// Priority is the priority in queues of the run, its steps and its children: 1, the highest, to 5; 0: 3.
 	Priority int
+	// Cause says why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same cause,
+	// workflow and input give their steps the same EffectID, if their IDs are equal up to the first slash.
+	// Empty: the run is new work. It needs feature level 5.
+	Cause string
 }
 
 // Signal is a message to a run.

@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/edri-io/edri/managers"
 )
@@ -24,10 +23,11 @@ func taskOf(ctx context.Context) *task {
 func Effects(ctx context.Context) *managers.Effects { return &taskOf(ctx).effects }
 
 // EffectID returns an id that is unique to a step and the same for all its attempts. Use it as the
-// idempotency key in external systems.
+// idempotency key in external systems. It survives a deploy and a retry of the run. After a restore, a step
+// with the same name and input has the same id again. A reset gives unfinished steps other ids.
 func EffectID(ctx context.Context) string {
 	t := taskOf(ctx)
-	return fmt.Sprintf("%s/%d/%d", t.r.run.ID, t.r.run.Number, t.seq)
+	return t.ids.step(t.r.run.ID)
 }
 
 // Attempt returns the number of the step's current attempt, counting from 1.

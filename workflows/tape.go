@@ -132,6 +132,7 @@ func (m *machine) replayHistory(history iter.Seq2[event.Recorded, error], now ti
 		}
 		r := recorded{kind: kind, data: e.Data, time: e.Time, revision: e.Revision}
 		m.replay.seen = e.Revision
+		m.readIDs(kind, &e)
 		switch classOf(kind) {
 		case classNote:
 		case classAsked:

@@ -8,12 +8,15 @@ import (
 	"fmt"
 	"maps"
 	"runtime/debug"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
 )
@@ -44,6 +47,7 @@ type task struct {
 	seq     uint64
 	attempt int
 	step    *stepCall
+	ids     effectIDs
 	asked   time.Time
 	before  json.RawMessage  // details of heartbeats of the attempts before; nil: none
 	after   time.Duration    // that it waits first
@@ -125,7 +129,7 @@ func (r *live) begin(o *op, again *again) {
 }
 
 func (r *live) newTask(o *op) *task {
-	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
+	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, ids: o.m.effectIDs(o), asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
 	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
 	return t
 }
@@ -296,7 +300,7 @@ func (t *task) complete() error {
 	for i := range e.Appends {
 		made := &e.Appends[i].Event
 		if made.ID == "" {
-			made.ID = fmt.Sprintf("%d/%d/%d", t.r.run.Number, t.seq, i)
+			made.ID = t.ids.event(strconv.Itoa(i))
 		}
 		if made.Source == "" {
 			made.Source = sourceOf(t.r.run.Type)
@@ -315,7 +319,10 @@ func (t *task) complete() error {
 	}
 	for i := range e.Runs {
 		if c := &e.Runs[i]; c.Workflow != "" {
-			c.ID = cmp.Or(c.ID, fmt.Sprintf("effect/run/%d/%d/%d", t.r.run.Number, t.seq, i))
+			if c.Cause == "" && t.r.run.Feature >= feature.RunKeys {
+				c.Cause = ids.StartCause(t.ids.hash, c.ID, i)
+			}
+			c.ID = cmp.Or(c.ID, t.ids.run(i))
 			c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
 		}
 	}

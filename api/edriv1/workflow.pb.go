@@ -533,8 +533,11 @@ type StartRun struct {
 	// In queues, for the run, its steps and its children: 1, the highest, to 5; default 3. From feature level 4 on.
 	Priority uint32 `protobuf:"varint,13,opt,name=priority,proto3" json:"priority,omitempty"`
 	// The run's trace, as in W3C Trace Context; its first event has them as attributes. From feature level 4 on.
-	Traceparent   string `protobuf:"bytes,14,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
-	Tracestate    string `protobuf:"bytes,15,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
+	Traceparent string `protobuf:"bytes,14,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
+	Tracestate  string `protobuf:"bytes,15,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
+	// Why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same cause, workflow
+	// and input give their steps the same effect ids. Empty: the run is new work. From feature level 5 on.
+	Cause         string `protobuf:"bytes,16,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -670,6 +673,13 @@ func (x *StartRun) GetTraceparent() string {
 func (x *StartRun) GetTracestate() string {
 	if x != nil {
 		return x.Tracestate
+	}
+	return ""
+}
+
+func (x *StartRun) GetCause() string {
+	if x != nil {
+		return x.Cause
 	}
 	return ""
 }
@@ -1724,6 +1734,8 @@ type RunRecord struct {
 	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
 	Time int64  `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"`
 	Data string `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
+	// The hashes of the code's new calls, for the event's attribute callids. From feature level 5 on.
+	CallIds string `protobuf:"bytes,6,opt,name=call_ids,json=callIds,proto3" json:"call_ids,omitempty"`
 	// Types that are valid to be assigned to Do:
 	//
 	//	*RunRecord_SetTimer
@@ -1806,6 +1818,13 @@ func (x *RunRecord) GetTime() int64 {
 func (x *RunRecord) GetData() string {
 	if x != nil {
 		return x.Data
+	}
+	return ""
+}
+
+func (x *RunRecord) GetCallIds() string {
+	if x != nil {
+		return x.CallIds
 	}
 	return ""
 }
@@ -2264,11 +2283,13 @@ func (x *SetRunTimer) GetAfter() int64 {
 }
 
 type SendRunRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	Stream        string                 `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
-	Event         *CloudEvent            `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
-	Timeout       int64                  `protobuf:"varint,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Seq     uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Stream  string                 `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	Event   *CloudEvent            `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
+	Timeout int64                  `protobuf:"varint,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The 16 bytes of the call's hash, the same for all its attempts. From feature level 5 on.
+	Call          []byte `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2329,6 +2350,13 @@ func (x *SendRunRequest) GetTimeout() int64 {
 		return x.Timeout
 	}
 	return 0
+}
+
+func (x *SendRunRequest) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
 }
 
 type AwaitRunEvent struct {
@@ -2989,7 +3017,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04TIME\x10\x03\"B\n" +
 	"\x12SetWorkflowVersion\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"\xb2\x04\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\"\xc8\x04\n" +
 	"\bStartRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -3010,7 +3038,8 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\vtraceparent\x18\x0e \x01(\tR\vtraceparent\x12\x1e\n" +
 	"\n" +
 	"tracestate\x18\x0f \x01(\tR\n" +
-	"tracestate\"-\n" +
+	"tracestate\x12\x14\n" +
+	"\x05cause\x18\x10 \x01(\tR\x05cause\"-\n" +
 	"\x05Reuse\x12\n" +
 	"\n" +
 	"\x06ALWAYS\x10\x00\x12\r\n" +
@@ -3104,13 +3133,14 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\aversion\x18\x1e \x01(\rR\aversion\"<\n" +
 	"\bRunBlock\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\tR\adetails\"\x99\x06\n" +
+	"\adetails\x18\x02 \x01(\tR\adetails\"\xb4\x06\n" +
 	"\tRunRecord\x12\x14\n" +
 	"\x05entry\x18\x01 \x01(\x04R\x05entry\x12\x16\n" +
 	"\x06reject\x18\x02 \x01(\tR\x06reject\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\tR\x04data\x123\n" +
+	"\x04data\x18\x05 \x01(\tR\x04data\x12\x19\n" +
+	"\bcall_ids\x18\x06 \x01(\tR\acallIds\x123\n" +
 	"\tset_timer\x18\n" +
 	" \x01(\v2\x14.edri.v1.SetRunTimerH\x00R\bsetTimer\x12#\n" +
 	"\fcancel_timer\x18\v \x01(\x04H\x00R\vcancelTimer\x12<\n" +
@@ -3150,12 +3180,13 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x02op\"5\n" +
 	"\vSetRunTimer\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\x03R\x05after\"\x7f\n" +
+	"\x05after\x18\x02 \x01(\x03R\x05after\"\x93\x01\n" +
 	"\x0eSendRunRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x12)\n" +
 	"\x05event\x18\x03 \x01(\v2\x13.edri.v1.CloudEventR\x05event\x12\x18\n" +
-	"\atimeout\x18\x04 \x01(\x03R\atimeout\"\x9e\x01\n" +
+	"\atimeout\x18\x04 \x01(\x03R\atimeout\x12\x12\n" +
+	"\x04call\x18\x05 \x01(\fR\x04call\"\x9e\x01\n" +
 	"\rAwaitRunEvent\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +

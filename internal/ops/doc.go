@@ -78,7 +78,7 @@ const (
 	AdvanceSchedules = 58
 	StopBackfill     = 59
 
-	// Package workflows/engine. LoseRuns, Looked, ServeVersion and MoveRuns are the leader's own.
+	// Package workflows/engine. LoseRuns, Looked, ServeVersion, MoveRuns and SetRunRules are the leader's own.
 	DefineWorkflow     = 60
 	StartRun           = 61
 	SignalRun          = 62
@@ -95,6 +95,7 @@ const (
 	SetWorkflowVersion = 75
 	ServeVersion       = 76
 	MoveRuns           = 77
+	SetRunRules        = 136
 	CompleteStep       = 78
 	RetryStep          = 37
 

@@ -27,11 +27,15 @@ const (
 	// Permits replays a history with permits of steps, or with things that the code has sent to other runs
 	// or delayed. The code is still called by the run's own rules.
 	Permits = 4
+
+	// HashedIDs calls the code as AllInputs does, and makes the ids of steps and of other calls from the
+	// run's key. Under earlier rules, ids are counted. The leader offers these rules for a run that has a key.
+	HashedIDs = 5
 )
 
 const (
-	// Current are the rules that a worker chooses for a new run, and the newest that a run can have.
+	// Current are the rules that a worker chooses for a new run, unless the leader offers others.
 	Current = AllInputs
 	// Newest are the newest rules that this version's workers know.
-	Newest = Permits
+	Newest = HashedIDs
 )

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -49,8 +48,8 @@ func (w *work) advanceRun(o advanceOp) ([]byte, error) {
 	if err := w.unseen(r, &o); err != nil {
 		return nil, err
 	}
-	if o.rules == replayrules.AllInputs && r.rules() == 0 {
-		r.marks |= markRules2
+	if err := r.takeRules(o.rules); err != nil {
+		return nil, err
 	}
 	r.advance, r.nonce, r.dirty, r.came = o.advance, o.nonce, true, r.last
 	r.marks &= markKept
@@ -87,7 +86,7 @@ func (w *work) advanceBy(r *run, o *record) error {
 	if r.events >= maxEvents {
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, the most there may be: let it continue as new", r.name(), r.events)
 	}
-	if err := w.record(r, string(o.kind), o.time, clone(o.data)); err != nil {
+	if err := w.recordWith(r, string(o.kind), o.time, clone(o.data), callsAttribute(o)); err != nil {
 		return err
 	}
 	if err := w.noteStep(r, o); err != nil {
@@ -134,7 +133,7 @@ func (w *work) consume(r *run, o *record) error {
 			return err
 		}
 	}
-	return w.record(r, string(e.kind), e.time, e.data)
+	return w.recordWith(r, string(e.kind), e.time, e.data, callsAttribute(o))
 }
 
 // do executes the command of a record.

@@ -25,6 +25,9 @@ func (m *Machine) CheckStart(body []byte) error {
 		if len(o.id) == 0 {
 			o.id = []byte("any")
 		}
+		if o.cause != nil {
+			return invalid("cause: each fire of the schedule is the cause of its run; leave it out")
+		}
 		return checkStart(o)
 	})
 }

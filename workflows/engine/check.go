@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 )
 
 const (
@@ -166,6 +167,7 @@ func checkStart(o startOp) error {
 		checkID(o.id), checkType(o.typ), checkJSON("input", o.input), checkJSON("memo", o.memo),
 		checkAttributes(o.attributes), checkDuration("delay", o.delay), checkDuration("timeout", o.timeout),
 		event.CheckText("correlation", o.correlation, event.MaxNameBytes), checkPriority(o.priority),
+		event.CheckText("cause", o.cause, ids.MaxCauseBytes),
 	)
 	if err == nil && o.signal != nil {
 		err = checkSignal(o.signal)

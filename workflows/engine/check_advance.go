@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
@@ -18,8 +19,8 @@ var kinds = map[string]doing{
 	workflows.KindUpdateCompleted: doFinishUpdate, workflows.KindVersionMarked: doNothing, workflows.KindCalled: doNothing,
 	workflows.KindPermitAsked: doAskPermit, workflows.KindPermitDropped: doDropPermit,
 	workflows.KindRunStarted: doSend, workflows.KindSignalSent: doSend, workflows.KindEventDelayed: doSend,
-	workflows.KindAttributesSet: doSetAttributes,
-	workflows.KindCompleted:     doEnd, workflows.KindFailed: doEnd, workflows.KindCanceled: doEnd, workflows.KindContinued: doEnd,
+	workflows.KindAttributesSet: doSetAttributes, workflows.KindIDsRecorded: doNothing,
+	workflows.KindCompleted: doEnd, workflows.KindFailed: doEnd, workflows.KindCanceled: doEnd, workflows.KindContinued: doEnd,
 }
 
 func (m *Machine) checkAdvance(o advanceOp) error {
@@ -28,7 +29,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 		return invalid("advance: is missing")
 	case o.unreceived > 1<<32 || o.unreceivedBytes > 1<<48:
 		return invalid("unreceived: no history has %d signals of %d bytes", o.unreceived, o.unreceivedBytes)
-	case o.rules > replayrules.Current || o.rules != 0 && o.advance != 1:
+	case o.rules > replayrules.Current && o.rules != replayrules.HashedIDs || o.rules != 0 && o.advance != 1:
 		return invalid("rules: %d are not known, or do not come with the first advance", o.rules)
 	case o.version != 0 && o.rules == 0:
 		return invalid("version: comes with rules")
@@ -58,6 +59,9 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 }
 
 func (m *Machine) checkRecord(r *record) error {
+	if len(r.calls) > 0 && !ids.ValidCalls(string(r.calls)) {
+		return invalid("call_ids: is no list of SEQ:HASH:NAME within %d bytes", ids.MaxRecordedBytes)
+	}
 	if r.entry != 0 {
 		if len(r.kind) > 0 || len(r.data) > 0 || r.do != doNothing {
 			return invalid("an entry says by itself what it is")

@@ -49,6 +49,8 @@ type dispatcher struct {
 	troubles troubles
 	versions versions
 	looking  looking
+	// decided has the runs whose rules are to be committed, by these rules.
+	decided map[uint32][]uint64
 }
 
 // task is a run that needs a worker or has one.
@@ -62,6 +64,8 @@ type task struct {
 	paused  bool
 	unbegun bool // its code has recorded nothing
 	free    bool // and may be that of another version
+	// undecided: its first worker chooses the form of its ids. deciding: that choice is being committed.
+	undecided, deciding bool
 
 	holder *Session
 	sent   uint64 // entry, to the holder
@@ -135,6 +139,8 @@ func (d *dispatcher) add(n noteRun) *task {
 func (t *task) update(n noteRun) {
 	t.advance, t.last, t.ready, t.paused = n.advance, n.last, n.ready, n.paused
 	t.unbegun, t.free, t.rules = n.unbegun, n.free, n.rules
+	t.undecided = n.undecided
+	t.deciding = t.deciding && n.undecided
 }
 
 // Step does the work that is due, and returns when there is more to do, in cluster time, unless
@@ -206,6 +212,7 @@ func (d *dispatcher) tick(now int64) error {
 		return nil
 	}
 	d.endSilent(now)
+	d.commitRules()
 	d.loseAlone(now)
 	d.judgeVersions(now)
 	d.balance()

@@ -41,7 +41,7 @@ type queue struct {
 
 // enqueue lets a task wait for a worker.
 func (d *dispatcher) enqueue(t *task) {
-	if t.paused || t.holder != nil || !t.ready {
+	if t.paused || t.holder != nil || !t.ready || t.deciding {
 		return
 	}
 	q := d.queue(t.pool())
@@ -54,7 +54,7 @@ func (d *dispatcher) enqueue(t *task) {
 
 // waits reports whether a task that was queued still waits for a worker.
 func (d *dispatcher) waits(t *task) bool {
-	return d.tasks[t.number] == t && t.holder == nil && t.ready && !t.paused
+	return d.tasks[t.number] == t && t.holder == nil && t.ready && !t.paused && !t.deciding
 }
 
 func (d *dispatcher) queue(of pool) *queue {
@@ -94,6 +94,7 @@ func (d *dispatcher) wanted() bool {
 
 // giveOut gives tasks to workers, and reports whether there are more.
 func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
+	defer d.commitRules()
 	given := 0
 	for of, q := range d.queues {
 		for t := d.first(q); t != nil; t = d.first(q) {
@@ -107,7 +108,9 @@ func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
 			q.tasks = q.tasks[1:]
 			t.queued = nil
 			given++
-			if err := d.assign(v, t, s); err != nil {
+			if t.undecided && s.rules < replayrules.HashedIDs {
+				d.decideRules(t, s)
+			} else if err := d.assign(v, t, s); err != nil {
 				return false, err
 			}
 		}
@@ -140,6 +143,9 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 	s.assigned++
 	a := &workflows.Assign{Run: stateOf(r), Entries: entries}
 	a.Run.Feature = v.Feature
+	if r.undecided() {
+		a.Run.Rules = s.firstRules()
+	}
 	if a.Run.Rules == 0 && s.rules < replayrules.AllInputs {
 		a.Run.Rules = replayrules.EachInput // or a worker whose header was lost on its way would get no run that it began
 	}

@@ -240,6 +240,9 @@ func (d *dispatcher) leave(s *Session, graceful bool) {
 			d.unheld(t)
 			continue
 		}
+		if t.undecided {
+			d.decideRules(t, s)
+		}
 		d.leaveAlone(t, until)
 		t.instance = s.instance
 	}

@@ -22,6 +22,7 @@ type noteRun struct {
 	typ           string
 	version       uint32
 	rules         uint32 // that its worker must know; 0: none
+	undecided     bool   // see run.undecided
 }
 
 // standing is a run's status, or standingPaused.
@@ -48,7 +49,7 @@ type noteUpdate struct{ number uint64 }
 
 func noteOf(r *run) noteRun {
 	return noteRun{
-		rules: r.needs(), was: r.counted, is: r.standing(),
+		rules: r.needs(), undecided: r.undecided(), was: r.counted, is: r.standing(),
 		number: r.number, advance: r.advance, last: r.last,
 		ready: r.is(flagReady), paused: r.is(flagPaused), blocked: r.is(flagBlocked), ended: r.status != statusRunning,
 		unbegun: r.unbegun(), free: r.marked(markFree), typ: string(r.typ), version: r.version,

@@ -22,7 +22,7 @@ type startOp struct {
 	input, attributes, memo []byte // JSON
 	reuse, conflict         uint32
 	delay, timeout          int64
-	correlation             []byte
+	correlation, cause      []byte
 	signal                  *signal
 	priority                uint32
 	trace                   trace
@@ -114,6 +114,8 @@ func decodeStart(b []byte) (startOp, error) {
 			f.SetBytes(&o.trace.parent)
 		case 15:
 			f.SetBytes(&o.trace.state)
+		case 16:
+			f.SetBytes(&o.cause)
 		default:
 			f.Unknown()
 		}

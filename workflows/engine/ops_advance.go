@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -32,6 +33,7 @@ type record struct {
 	entry      uint64
 	reject     []byte
 	kind, data []byte
+	calls      []byte // see ids.CallsAttribute
 	time       int64
 	do         doing
 	seq        uint64 // of do
@@ -142,6 +144,8 @@ func decodeRecord(b []byte) (record, error) {
 			f.SetInt64(&r.time)
 		case 5:
 			f.SetBytes(&r.data)
+		case 6:
+			f.SetBytes(&r.calls)
 		default:
 			decodeDo(&f, &r)
 		}
@@ -192,6 +196,7 @@ type sendRequest struct {
 	stream  []byte
 	event   []byte
 	timeout int64
+	call    ids.Hash // zero: the run has counted ids
 }
 
 func decodeSendRequest(b []byte) (sendRequest, error) {
@@ -207,6 +212,13 @@ func decodeSendRequest(b []byte) (sendRequest, error) {
 			f.SetBytes(&c.event)
 		case 4:
 			f.SetInt64(&c.timeout)
+		case 5:
+			var call []byte
+			f.SetBytes(&call)
+			copy(c.call[:], call)
+			if len(call) != len(c.call) || c.call.IsZero() {
+				f.Failf("call: is no hash")
+			}
 		default:
 			f.Unknown()
 		}

@@ -141,6 +141,9 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	w.index(next, d.attributes)
 	var data jsonwrite.Object
 	data.Text("from", strconv.AppendUint(nil, r.number, 10)).Number("revision", o.revision).Text("reason", o.reason)
+	if err := w.passKey(r, next, len(o.failures) > 0, &data); err != nil {
+		return err
+	}
 	if len(o.failures) > 0 {
 		data.JSON("failures", numberList(o.failures))
 	}

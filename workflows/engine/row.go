@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/store"
@@ -15,7 +16,7 @@ import (
 // run, which was of version 1 when updates were not counted, and of version 2 when signals
 // that were not received were not. awaitingVersion is that of a run whose code waits for
 // signals, from feature level 2 on, and markedVersion that of a run with marks, from there on
-// too. A run's details have rootedVersion if the run is a child,
+// too. keyedVersion is that of a run with a key. A run's details have rootedVersion if the run is a child,
 // scheduledVersion if a schedule started it (from feature level 2 on), and rankedVersion
 // if it has a priority.
 const (
@@ -23,6 +24,7 @@ const (
 	runVersion       = 3
 	awaitingVersion  = 4
 	markedVersion    = 5
+	keyedVersion     = 6
 	rootedVersion    = 2
 	scheduledVersion = 3
 	rankedVersion    = 4
@@ -69,29 +71,32 @@ const (
 	markUnbegun  = 1 << iota // no worker has committed an advance of it
 	markFree                 // nobody asked for its version, and its code was never called
 	markMoved                // its version is not that of its first event
-	markRules1               // it was reset from a run of rules 1
+	markRules1               // it has rules 1, even before its first advance
 	markRules2               // the worker that began it calls the code by rules 2
 	markRepaired             // only workers that know rules 3 can replay its history
 	markFailing              // it has rows 'F'
 	markQueued               // its chain may have a claim of a permit
 	markNewKinds             // only workers that know rules 4 can replay its history
+	markHashed               // its calls have hashed ids, by rules 5
 )
 
 // markKept are those that hold for good.
-const markKept = markMoved | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds
+const markKept = markMoved | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds | markHashed
 
 // run is the row of a run, all that an advance changes:
 //
 //	version | status | flags | uvarints: version, advance, nonce, last, read, mail, bytes,
 //	events, started, ended, parent, seq, first, next, pin, open, from version 2 on updates,
 //	answers, from version 3 on unreceived, its bytes | count of ranges, each from, length | texts: id, type, correlation |
-//	from version 4 on uvarint count, texts: names of signals | in version 5 uvarint marks
+//	from version 4 on uvarint count, texts: names of signals | from version 5 on uvarint marks |
+//	in version 6 text: key
 type run struct {
 	number  uint64
 	status  status
 	flags   byte
 	marks   uint16
 	version uint32
+	key     ids.Hash // zero: it began below feature.RunKeys
 
 	advance uint64 // the last one
 	nonce   uint64 // of it
@@ -132,6 +137,8 @@ func (r *run) marked(mark uint16) bool { return r.marks&mark != 0 }
 // rules are those by which the run's code is called; 0: its first advance says it.
 func (r *run) rules() uint32 {
 	switch {
+	case r.marked(markHashed):
+		return replayrules.HashedIDs
 	case r.marked(markRules2):
 		return replayrules.AllInputs
 	case r.marked(markRules1), r.advance > 0:
@@ -143,6 +150,8 @@ func (r *run) rules() uint32 {
 // needs are the rules that a worker must know to have the run; 0: any worker does.
 func (r *run) needs() uint32 {
 	switch {
+	case r.marked(markHashed):
+		return replayrules.HashedIDs
 	case r.marked(markNewKinds):
 		return replayrules.Permits
 	case r.marked(markRepaired):
@@ -176,6 +185,8 @@ func (r *run) name() string { return fmt.Sprintf("%s/%d", r.id, r.number) }
 func (r *run) append(dst []byte) []byte {
 	layout := byte(runVersion)
 	switch {
+	case !r.key.IsZero():
+		layout = keyedVersion
 	case r.marks != 0:
 		layout = markedVersion
 	case len(r.signals) > 0:
@@ -202,8 +213,11 @@ func (r *run) append(dst []byte) []byte {
 			dst = wire.AppendText(dst, name)
 		}
 	}
-	if layout == markedVersion {
+	if layout >= markedVersion {
 		dst = binary.AppendUvarint(dst, uint64(r.marks))
+	}
+	if layout == keyedVersion {
+		dst = wire.AppendText(dst, r.key[:])
 	}
 	return dst
 }
@@ -225,7 +239,7 @@ func parseRun(number uint64, row []byte) (*run, error) {
 		r.uncounted = r.is(flagUpdated)
 	case 2:
 		r.updates, r.answers = b.Uvarint(), b.Uvarint()
-	case runVersion, awaitingVersion, markedVersion:
+	case runVersion, awaitingVersion, markedVersion, keyedVersion:
 		r.updates, r.answers = b.Uvarint(), b.Uvarint()
 		r.unreceived, r.unreceivedBytes = b.Uvarint(), b.Uvarint()
 	default:
@@ -252,8 +266,11 @@ func parseRun(number uint64, row []byte) (*run, error) {
 			r.signals = append(r.signals, b.Text())
 		}
 	}
-	if layout == markedVersion {
+	if layout >= markedVersion {
 		r.marks = uint16(b.Uvarint())
+	}
+	if layout == keyedVersion && copy(r.key[:], b.Text()) != len(r.key) {
+		b.Fail()
 	}
 	return r, b.Done(errRow, "run")
 }

@@ -16,10 +16,10 @@ import (
 
 // origin says where a run comes from.
 type origin struct {
-	parent *run // that starts it as a child
-	seq    uint64
-	before *run // that it continues
-	sender *run // that starts it, but not as a child
+	parent *run   // that starts it as a child
+	seq    uint64 // of the parent's or the sender's call
+	before *run   // that it continues
+	sender *run   // that starts it, but not as a child
 	// scheduled is the time for which a schedule starts it; 0: none does.
 	scheduled int64
 	// signals were not read by the run that it continues, attributes are those that it had,
@@ -167,6 +167,9 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 		id: clone(o.id), typ: clone(o.typ), correlation: clone(o.correlation),
 	}
 	r.first = r.number
+	if err := w.giveKey(r, o, from); err != nil {
+		return nil, err
+	}
 	if w.tx.Feature() >= feature.WorkflowVersions {
 		r.marks = markUnbegun
 		if from.anyVersion {
@@ -192,7 +195,10 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	var data jsonwrite.Object
 	data.Text("type", r.typ).Number("version", uint64(r.version)).JSON("input", o.input)
 	data.JSON("attributes", o.attributes).JSON("memo", o.memo)
-	data.Text("seed", strconv.AppendUint(nil, mix(r.number, uint64(w.tx.Stamp())), 10))
+	data.Text("seed", strconv.AppendUint(nil, r.seed(), 10))
+	if !r.key.IsZero() {
+		data.String("key", r.key.String())
+	}
 	switch {
 	case from.parent != nil:
 		r.parent, r.seq = from.parent.number, from.seq

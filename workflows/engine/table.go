@@ -4,6 +4,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/workflows"
 )
 
 // StateMachine returns the machine with its table of operations.
@@ -54,6 +56,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter),
 		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(feature.WorkflowVersions),
 		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(feature.WorkflowVersions),
+		core.Op(ops.SetRunRules, "set_run_rules", decodeSetRules, nil, execute(m, (*work).setRules)).Since(feature.RunKeys),
 	}
 }
 
@@ -87,6 +90,9 @@ func levelOfDefinition(d definition) uint32 {
 }
 
 func levelOfStart(o startOp) uint32 {
+	if o.cause != nil {
+		return feature.RunKeys
+	}
 	if o.trace.given() {
 		return feature.Traces
 	}
@@ -97,11 +103,13 @@ func levelOfStart(o startOp) uint32 {
 }
 
 func levelOfAdvance(o advanceOp) uint32 {
-	if o.trace.given() {
-		return feature.Traces
-	}
 	level := uint32(feature.First)
-	if len(o.signals) > 0 || o.rules != 0 || o.strict {
+	switch {
+	case o.rules == replayrules.HashedIDs:
+		level = feature.RunKeys
+	case o.trace.given():
+		level = feature.Traces
+	case len(o.signals) > 0 || o.rules != 0 || o.strict:
 		level = max(feature.AwaitedSignals, feature.ReplayRules)
 	}
 	for i := range o.records {
@@ -112,11 +120,22 @@ func levelOfAdvance(o advanceOp) uint32 {
 
 // levelOfRecord ignores errors of decoding, since check refuses such a record.
 func levelOfRecord(r *record) uint32 {
+	if r.calls != nil || string(r.kind) == workflows.KindIDsRecorded {
+		return feature.RunKeys
+	}
 	switch r.do {
 	case doAskPermit, doDropPermit:
 		return feature.Queues
 	case doSend:
+		if c, _ := decodeSending(r.command); c.op == ops.StartRun {
+			o, _ := decodeStart(c.body)
+			return max(feature.RunsSend, levelOfStart(o))
+		}
 		return feature.RunsSend
+	case doSendRequest:
+		if c, _ := decodeSendRequest(r.command); !c.call.IsZero() {
+			return feature.RunKeys
+		}
 	case doStartChild:
 		c, _ := decodeStartChild(r.command)
 		return levelOfStart(c.start)

@@ -32,7 +32,7 @@ func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
 }
 
 func recordMessage(r *workflows.Record) (*edriv1.RunRecord, error) {
-	m := &edriv1.RunRecord{Entry: r.Entry}
+	m := &edriv1.RunRecord{Entry: r.Entry, CallIds: r.CallIDs}
 	var err error
 	if r.Entry != 0 {
 		m.Reject, err = ErrorText(r.Reject)
@@ -52,7 +52,7 @@ func setCommand(m *edriv1.RunRecord, command workflows.Command) (err error) {
 	case workflows.SendRequest:
 		var e *edriv1.CloudEvent
 		if e, err = eventMessage(&c.Event); err == nil {
-			m.Do = &edriv1.RunRecord_SendRequest{SendRequest: &edriv1.SendRunRequest{Seq: c.Seq, Stream: c.Stream, Event: e, Timeout: int64(c.Timeout)}}
+			m.Do = &edriv1.RunRecord_SendRequest{SendRequest: &edriv1.SendRunRequest{Seq: c.Seq, Stream: c.Stream, Event: e, Timeout: int64(c.Timeout), Call: c.Call}}
 		}
 	case workflows.DropRequest:
 		m.Do = &edriv1.RunRecord_DropRequest{DropRequest: c.Seq}

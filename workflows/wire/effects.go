@@ -82,6 +82,7 @@ func encodeRunChange(c *managers.RunChange) ([]byte, error) {
 	}
 	start := workflows.Start{
 		ID: c.ID, Type: c.Workflow, Input: c.Input, Attributes: c.Attributes, Priority: c.Priority, Correlation: c.Correlation, Signal: signal,
+		Cause: c.Cause,
 	}
 	if signal != nil {
 		start.Conflict = workflows.ConflictUse

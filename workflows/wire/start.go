@@ -13,7 +13,7 @@ import (
 func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	m := &edriv1.StartRun{
 		Id: s.ID, Type: s.Type, Version: s.Version, Input: string(s.Input), Delay: int64(s.Delay), Timeout: int64(s.Timeout),
-		Memo: string(s.Memo), Correlation: s.Correlation, Signal: SignalMessage(s.Signal), Priority: uint32(s.Priority),
+		Memo: string(s.Memo), Correlation: s.Correlation, Signal: SignalMessage(s.Signal), Priority: uint32(s.Priority), Cause: s.Cause,
 	}
 	var ok bool
 	if m.Reuse, ok = reuses[s.Reuse]; !ok {
@@ -39,7 +39,7 @@ func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
 	s := workflows.Start{
 		ID: m.Id, Type: m.Type, Version: m.Version, Input: []byte(m.Input), Delay: time.Duration(m.Delay),
-		Timeout: time.Duration(m.Timeout), Memo: []byte(m.Memo), Correlation: m.Correlation, Priority: int(m.Priority),
+		Timeout: time.Duration(m.Timeout), Memo: []byte(m.Memo), Correlation: m.Correlation, Priority: int(m.Priority), Cause: m.Cause,
 	}
 	for policy, number := range reuses {
 		if number == m.Reuse && policy != "" {

@@ -1,0 +1,82 @@
+package ids
+
+import (
+	"encoding/hex"
+	"hash/crc32"
+	"iter"
+	"strconv"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+)
+
+// CallsAttribute is the attribute in which the events of a history record the hashes of calls.
+// Spaces separate the calls:
+//
+//	SEQ:HASH:NAME    the call's number in decimal, its hash, and its NameSum in hexadecimal
+const CallsAttribute = "callids"
+
+// One attribute has at most MaxRecordedCalls, which take at most MaxRecordedBytes.
+const (
+	MaxRecordedCalls = 1000
+	MaxRecordedBytes = 63 * MaxRecordedCalls
+)
+
+// RecordedCall is a call of a run's code, as the history records it.
+type RecordedCall struct {
+	Seq  uint64
+	Hash Hash
+	// Name is the NameSum. It shows whether new code makes another call with this number.
+	Name uint32
+}
+
+// NameSum returns the checksum of a call's name.
+func NameSum(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) }
+
+// FormatCalls returns the value of CallsAttribute.
+func FormatCalls(calls []RecordedCall) string {
+	b := make([]byte, 0, 128)
+	for i, c := range calls {
+		if i > 0 {
+			b = append(b, ' ')
+		}
+		b = strconv.AppendUint(b, c.Seq, 10)
+		b = hex.AppendEncode(append(b, ':'), c.Hash[:])
+		b = strconv.AppendUint(append(b, ':'), uint64(c.Name), 16)
+	}
+	return string(b)
+}
+
+// ValidCalls reports whether text can be the value of CallsAttribute.
+func ValidCalls(text string) bool {
+	for field := range strings.SplitSeq(text, " ") {
+		if _, ok := parseCall(field); !ok {
+			return false
+		}
+	}
+	return len(text) <= MaxRecordedBytes
+}
+
+// CallsOf returns the calls that an event of a history records.
+func CallsOf(e *event.Event) iter.Seq[RecordedCall] {
+	return func(yield func(RecordedCall) bool) {
+		value, ok := e.Extensions[CallsAttribute]
+		if !ok {
+			return
+		}
+		for field := range strings.SplitSeq(value.String(), " ") {
+			if c, ok := parseCall(field); ok && !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+func parseCall(field string) (RecordedCall, bool) {
+	seqText, rest, _ := strings.Cut(field, ":")
+	hashText, nameText, _ := strings.Cut(rest, ":")
+	seq, seqErr := strconv.ParseUint(seqText, 10, 64)
+	name, nameErr := strconv.ParseUint(nameText, 16, 32)
+	hash, ok := Parse(hashText)
+	return RecordedCall{seq, hash, uint32(name)}, ok && seqErr == nil && nameErr == nil
+}

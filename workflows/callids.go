@@ -1,0 +1,166 @@
+package workflows
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/replayrules"
+)
+
+// callIDs has the hashes of a run's steps, requests, children, spawns and delayed events.
+//
+//  1. A call that the history records keeps its hash, even if new code changes its input.
+//  2. Any other call gets ids.Call with the lowest count whose hash no call of the run has.
+//  3. After a reset, all unfinished calls get hashes from the reset's key.
+//
+// A run with counted ids has hashes too, as the causes of the runs that its steps start.
+type callIDs struct {
+	key ids.Hash
+	// number is the run's number before its retries, for counted ids; 0: it was not retried.
+	number uint64
+	bySeq  map[uint64]callID
+	taken  map[ids.Hash]bool
+	counts map[ids.Hash]uint64 // by digest; all lower counts are taken
+	// unrecorded has the numbers of the calls that the next advance records.
+	unrecorded []uint64
+	// highest is the number of the last call that the replayed history records.
+	highest uint64
+}
+
+type callID struct {
+	hash ids.Hash
+	name uint32         // ids.NameSum
+	at   event.Revision // where the replayed history records it; 0: nowhere
+}
+
+// callData tells a call from the run's other calls of the same kind and name.
+type callData struct {
+	input  []byte // JSON
+	chosen []string
+}
+
+// callKinds are parts of hashes, and never change.
+var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "child", opSend: "send"}
+
+// identify gives a call its hash. chosen has any id, stream or subject that the code chose.
+func (m *machine) identify(o *op, input []byte, chosen ...string) {
+	o.data = &callData{input, chosen}
+	m.ids.give(o)
+}
+
+// hashOf returns the hash of an identified call. All its attempts have the same.
+func (m *machine) hashOf(o *op) ids.Hash { return m.ids.bySeq[o.seq].hash }
+
+// hashed reports whether the run's ids are hashed. Otherwise they are counted.
+func (m *machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
+
+// hasPassed reports whether the history records a call that the code has not come to yet.
+func (m *machine) hasPassed() bool { return m.seq < m.ids.highest }
+
+func (c *callIDs) give(o *op) {
+	name := ids.NameSum(o.name)
+	if known, ok := c.bySeq[o.seq]; ok {
+		if known.name == name {
+			return
+		}
+		// New code has put this call before the recorded ones. They find their hashes again by their inputs.
+		for seq, id := range c.bySeq {
+			if seq >= o.seq && id.at <= known.at {
+				c.forget(seq)
+			}
+		}
+	}
+	digest := ids.CallDigest(callKinds[o.kind], o.name, o.data.input, o.data.chosen...)
+	count := c.counts[digest]
+	hash := ids.Call(c.key, digest, count)
+	for c.taken[hash] {
+		count++
+		hash = ids.Call(c.key, digest, count)
+	}
+	c.set(o.seq, callID{hash: hash, name: name})
+	if count > 0 {
+		c.counts[digest] = count + 1
+	}
+	c.unrecorded = append(c.unrecorded, o.seq)
+}
+
+func (c *callIDs) set(seq uint64, id callID) {
+	if c.bySeq == nil {
+		c.bySeq = map[uint64]callID{}
+		c.taken = map[ids.Hash]bool{}
+		c.counts = map[ids.Hash]uint64{}
+	}
+	c.bySeq[seq] = id
+	c.taken[id.hash] = true
+}
+
+func (c *callIDs) forget(seq uint64) {
+	delete(c.taken, c.bySeq[seq].hash)
+	delete(c.bySeq, seq)
+	clear(c.counts)
+}
+
+// begin takes the key of the run's first event, unless the replay has read a reset already.
+func (c *callIDs) begin(s *Started) {
+	if c.key.IsZero() {
+		c.key = keyOr(s.Key, s.Seed, 0)
+	}
+}
+
+// keyOr parses a key. An event from before runs had keys has none, and one of its numbers stands in.
+func keyOr(key, number string, at int64) ids.Hash {
+	if parsed, ok := ids.Parse(key); ok {
+		return parsed
+	}
+	n, _ := strconv.ParseUint(number, 10, 64) // the cluster wrote it
+	return ids.KeylessRun(n, at)
+}
+
+// readIDs takes an event when a replay reads it, which is before it is played. So a reset's key also
+// reaches the calls that the reset has cut off from their input.
+func (m *machine) readIDs(kind string, e *event.Recorded) {
+	c := &m.ids
+	for call := range ids.CallsOf(&e.Event) {
+		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == call.Name {
+			c.set(call.Seq, callID{call.Hash, call.Name, e.Revision})
+		}
+		c.highest = max(c.highest, call.Seq)
+	}
+	if kind != KindReset {
+		return
+	}
+	var reset ResetRecord
+	_ = decode(e.Data, &reset) // apply reports an error
+	if reset.Retry {
+		if c.number == 0 {
+			c.number, _ = strconv.ParseUint(reset.From, 10, 64)
+		}
+		return
+	}
+	*c = callIDs{key: keyOr(reset.Key, reset.From, e.Time.UnixNano())}
+	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
+		if o := m.ops[seq]; o.data != nil {
+			c.give(o)
+		}
+	}
+}
+
+// cutIDs is called when a reset is played. It forgets the hashes that belong to no work of the new run.
+func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
+	c := &m.ids
+	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
+	c.highest = 0
+	for seq, id := range c.bySeq {
+		switch {
+		case !reset.Retry && id.at == 0 && m.ops[seq] == nil: // it was finished under the earlier key
+			c.forget(seq)
+		case seq > m.seq && firstFailure <= id.at && id.at < cut: // it followed a failure that counts no more
+			c.forget(seq)
+		case id.at != 0:
+			c.highest = max(c.highest, seq)
+		}
+	}
+}

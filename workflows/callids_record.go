@@ -1,0 +1,88 @@
+package workflows
+
+import (
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ids"
+)
+
+// recordIDsAfter is how long steps that began without a commit may run before their hashes get a commit of their own.
+const recordIDsAfter = time.Second
+
+// idRecording is a live run's state of recording the hashes of calls.
+type idRecording struct {
+	begun uint64      // no step with a higher number has begun on this worker
+	timer *time.Timer // sets due; nil: no step runs with an unrecorded hash
+	due   bool
+}
+
+// recordIDs adds the unrecorded hashes to an advance. They go with its last input, which a retry keeps.
+func (r *live) recordIDs(a *Advance) {
+	m := r.m
+	if r.run.Feature < feature.RunKeys {
+		m.ids.unrecorded = nil
+		return
+	}
+	place := carrierOf(a.Records)
+	if place < 0 && !r.recording.due && !(r.draining && len(r.tasks) > 0) {
+		return
+	}
+	r.recording.stop()
+	for calls := range slices.Chunk(m.takeUnrecorded(r.recording.begun), ids.MaxRecordedCalls) {
+		switch {
+		case place < 0:
+			place = 0
+			fallthrough
+		case a.Records[place].CallIDs != "":
+			a.Records = slices.Insert(a.Records, place, Record{Kind: KindIDsRecorded, Time: r.h.clock.now(), Data: []byte("{}")})
+		}
+		a.Records[place].CallIDs = ids.FormatCalls(calls)
+	}
+}
+
+// carrierOf returns the index of the last input, or else of the first record that becomes an event; -1: none does.
+func carrierOf(records []Record) int {
+	place := -1
+	for i := range records {
+		if records[i].Reject == nil && (place < 0 || classOf(records[i].Kind) == classInput) {
+			place = i
+		}
+	}
+	return place
+}
+
+// takeUnrecorded returns the calls to record. Those after begun will never begin if the machine has halted.
+func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
+	c := &m.ids
+	for _, seq := range c.unrecorded {
+		id, ok := c.bySeq[seq]
+		switch {
+		case !ok || id.at != 0:
+		case m.halted() && seq > begun:
+		case !m.hashed() && m.ops[seq] == nil: // an older worker may have finished thousands
+		default:
+			calls = append(calls, ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name})
+		}
+	}
+	c.unrecorded = c.unrecorded[:0]
+	return calls
+}
+
+// recordIDsSoon is called when steps have begun.
+func (r *live) recordIDsSoon() {
+	r.recording.begun = r.m.seq
+	if len(r.m.ids.unrecorded) > 0 && len(r.tasks) > 0 && r.recording.timer == nil {
+		r.recording.timer = time.AfterFunc(recordIDsAfter, func() {
+			r.post(func() { r.recording.due = true })
+		})
+	}
+}
+
+func (s *idRecording) stop() {
+	if s.timer != nil {
+		s.timer.Stop()
+	}
+	s.timer, s.due = nil, false
+}

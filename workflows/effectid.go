@@ -1,0 +1,73 @@
+package workflows
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+
+	"github.com/edri-io/edri/internal/ids"
+)
+
+// effectIDs makes the ids of one call's effects.
+type effectIDs struct {
+	hashed      bool
+	hash        ids.Hash
+	number, seq uint64 // for counted ids
+}
+
+func (m *machine) effectIDs(o *op) effectIDs {
+	return effectIDs{hashed: m.hashed(), hash: m.hashOf(o), number: cmp.Or(m.ids.number, m.run.Number), seq: o.seq}
+}
+
+// step returns the EffectID.
+func (e effectIDs) step(run string) string {
+	if e.hashed {
+		return ids.Step(run, e.hash)
+	}
+	return fmt.Sprintf("%s/%d/%d", run, e.number, e.seq)
+}
+
+// event returns the id of one of the call's events.
+func (e effectIDs) event(which string) string {
+	if e.hashed {
+		return e.hash.String() + "/" + which
+	}
+	return fmt.Sprintf("%d/%d/%s", e.number, e.seq, which)
+}
+
+// run returns the default id of a run that a step starts. It is always counted: the cluster stores
+// runs by their ids, and neighbouring ids cost fewer writes.
+func (e effectIDs) run(index int) string {
+	return fmt.Sprintf("%srun/%d/%d/%d", ids.DefaultRunPrefix, e.number, e.seq, index)
+}
+
+// withIDs returns the command of a call with the cause of its run, or the id of its event. If the
+// ids are counted, the cluster makes the cause, because an older worker may send the same command.
+func (m *machine) withIDs(o *op, do Command) Command {
+	switch c := do.(type) {
+	case StartChild:
+		if m.hashed() {
+			c.Start.Cause = m.hashOf(o).String()
+		}
+		return c
+	case SendRequest:
+		if hash := m.hashOf(o); m.hashed() {
+			c.Call = hash[:]
+			c.Event.ID = m.effectIDs(o).event(strconv.Itoa(o.attempt))
+		}
+		return c
+	case Send:
+		if c.Start != nil && c.Start.Cause == "" && m.hashed() {
+			start := *c.Start
+			start.Cause = m.hashOf(o).String()
+			c.Start = &start
+		}
+		if c.Later != nil {
+			later := *c.Later
+			later.Event.ID = m.effectIDs(o).event("later")
+			c.Later = &later
+		}
+		return c
+	}
+	return do
+}
