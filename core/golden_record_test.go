@@ -55,7 +55,8 @@ func TestRecordEntries(t *testing.T) {
 		if err := g.record(t, []byte(raw)); err != nil {
 			t.Logf("%s ends at entry %d: %v", g.Name, len(g.Entries)+1, err)
 		}
-		if len(g.Entries) > 1 && len(packGolden(t, []goldenCore{g})) < maxGoldenBytes {
+		chosen := strings.HasPrefix(name, "server ") // for operations that only whole nodes use
+		if len(g.Entries) > 1 && (chosen || len(packGolden(t, []goldenCore{g})) < maxGoldenBytes) {
 			cores = append(cores, g)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // level is the feature level of edri-server.
-const level = 4
+const level = 5
 
 var nextLevel = fmt.Sprint(level + 1)
 
