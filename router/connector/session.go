@@ -137,6 +137,9 @@ func (s *session) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkCluster(l, peer.Cluster()); err != nil {
+		return err
+	}
 	if err := prepareJoin(g, l, own, peer, found); err != nil {
 		return err
 	}
@@ -152,7 +155,7 @@ func (s *session) join(ctx context.Context) error {
 		return err
 	}
 	if !g.Join {
-		return s.checkJournals(welcome)
+		return s.checkJournals(l, welcome)
 	}
 	if err := links.CheckName(welcome.Name); err != nil {
 		return err
@@ -174,9 +177,6 @@ func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage
 	g.Epoch = epoch[:]
 	restored := epoch != l.Peer.Current()
 	switch {
-	case len(l.Peer) > 0 && peer.Cluster() != l.Peer.Cluster():
-		return event.Errorf(event.CodeInvalid, "another cluster is at the address: %s, and not %s; correct the address, or remove the link and create it again",
-			peer.Cluster(), l.Peer.Cluster())
 	case peer.Cluster() == own.Cluster():
 		return errSelf
 	case len(l.Peer) == 0:
@@ -185,7 +185,7 @@ func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage
 	case restored && !l.Resumed && !found.Resumed:
 		return event.Errorf(event.CodeEpochChanged, "the other side was restored; to go on from the last position that both sides share, run 'edri links resume %s'", l.Name)
 	case found.Name == "" && !l.Resumed:
-		return event.Errorf(event.CodeNotFound, "the other side has removed the link; remove it here too, or run 'edri links resume %s'", l.Name)
+		return event.Errorf(event.CodeNotFound, "the other side has removed the link; run 'edri links resume %s' to send its backlog, or remove it here too, which drops the backlog", l.Name)
 	}
 	g.Join = restored || l.Resumed
 	g.Cursor = proto.Uint64(uint64(min(l.Cursor, l.Peer.Shared(peer))))
@@ -255,7 +255,7 @@ func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 		return nil, err
 	}
 	s.state.received.reaches(event.Position(welcome.End))
-	if err := s.checkJournals(welcome); err != nil {
+	if err := s.checkJournals(l, welcome); err != nil {
 		return nil, err
 	}
 	return welcome, s.hold(ctx, l, event.Position(welcome.Cursor))
@@ -263,7 +263,7 @@ func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 
 // checkJournals stops a link if a side has lost events without a new epoch. The link would pass that side's
 // next events in silence.
-func (s *session) checkJournals(welcome *edriv1.LinkWelcome) error {
+func (s *session) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) error {
 	v := s.cfg.Node.View()
 	defer v.Close()
 	here, err := wasPutBack(v, event.Position(welcome.Cursor), welcome.Stamp)
@@ -274,7 +274,8 @@ func (s *session) checkJournals(welcome *edriv1.LinkWelcome) error {
 	if here {
 		side = "this cluster"
 	}
-	return invalid("%s lacks events that the link has copied, as after its data directory was put back; remove the link at both sides, and create it again", side)
+	return invalid("%s lacks events that the link has copied, as after its data directory was put back; remove the link at both sides, and create it again with --from %s to keep the backlog",
+		side, backlogStart(v, l, min(l.Held, event.Position(welcome.Cursor))))
 }
 
 // hold notes the other side's cursor, if the link keeps events for it.

@@ -153,7 +153,7 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	defer s.mu.Unlock()
 	k := condition{state: s.name, since: s.since}
 	switch {
-	case l.Epoch != c.cfg.Node.Epoch():
+	case l.Epoch != c.cfg.Node.Epoch() && !l.Paused:
 		k.state, k.alarms = statePaused, true
 		k.reason = fmt.Sprintf("this cluster was restored; unless it is a copy and the original still runs, run 'edri links resume %s'", l.Name)
 	case l.Paused:
@@ -211,6 +211,17 @@ func (c *Connector) alarm(list []*links.Link) {
 		}
 	}
 	c.cfg.Node.ClearAlarms(alarmKind, subjects)
+}
+
+// Waiting names the links that a restore has paused, and that no person has resumed or paused since.
+func Waiting(v *core.View) (names []string, err error) {
+	all, err := links.All(v)
+	for _, l := range all {
+		if l.Epoch != v.Epoch && !l.Paused {
+			names = append(names, l.Name)
+		}
+	}
+	return names, err
 }
 
 // describe returns a link's status.
