@@ -70,6 +70,10 @@ func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
 	if err == nil {
 		err = im.in.checkUnchanged()
 	}
+	if err == nil {
+		err = o.confirm(ctx)
+	}
+	err = total.nameLost(err)
 	total.Producer = im.producer
 	return total, err
 }

@@ -82,11 +82,19 @@ type opener struct {
 	// anew: the first open begins the input at its first line again.
 	anew bool
 
+	epoch  event.Epoch // in which the import began
 	opened bool
 	begun  uint64 // of the marks of this import
 }
 
 func (o *opener) open(ctx context.Context) (producer, error) {
+	if o.epoch.IsZero() {
+		epoch, err := o.client.Epoch(ctx)
+		if err != nil {
+			return nil, err
+		}
+		o.epoch = epoch
+	}
 	p, err := o.client.Producer(ctx, o.name)
 	if err != nil {
 		return nil, err
@@ -108,6 +116,9 @@ func (o *opener) open(ctx context.Context) (producer, error) {
 		err = errOtherImport
 	case last.begun < o.begun:
 		last = mark{begun: o.begun}
+	}
+	if err == nil {
+		err = o.checkEpoch(ctx, last.line)
 	}
 	if err != nil {
 		p.Close()

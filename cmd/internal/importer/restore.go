@@ -1,0 +1,61 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// lastLookWithin bounds the question for the epoch at the end of an import.
+const lastLookWithin = 5 * time.Second
+
+// errRestored ends an import whose cluster has another epoch. If it went on, its next commit would save
+// a progress beyond the lines that the restore has lost, and no later import would store them.
+var errRestored = errors.New("the cluster was restored or replaced during the import")
+
+// restoredError is errRestored with the last line that the cluster still has.
+type restoredError struct{ kept uint64 }
+
+// Error implements error.
+func (e *restoredError) Error() string { return errRestored.Error() }
+
+// checkEpoch is called after the producer was opened at a line.
+func (o *opener) checkEpoch(ctx context.Context, line uint64) error {
+	epoch, err := o.client.Epoch(ctx)
+	if err == nil && epoch != o.epoch {
+		return &restoredError{line}
+	}
+	return err
+}
+
+// confirm notices a restore after the last commit, as while a pipe was idle. If the cluster does not
+// answer, its acknowledgements stand.
+func (o *opener) confirm(ctx context.Context) error {
+	within, cancel := context.WithTimeout(ctx, lastLookWithin)
+	defer cancel()
+	if epoch, err := o.client.Epoch(within); err != nil || epoch == o.epoch {
+		return nil
+	}
+	p, err := o.open(ctx)
+	if err == nil {
+		p.Close()
+	}
+	return err
+}
+
+// nameLost turns a restoredError into the error for the user, and takes the lost progress back.
+func (s *Summary) nameLost(err error) error {
+	var restored *restoredError
+	if !errors.As(err, &restored) {
+		return err
+	}
+	read := max(s.Lines, s.sent, s.Last)
+	s.Last = restored.kept
+	if restored.kept >= read {
+		return fmt.Errorf("%w; it has all %s so far; import the whole input again to continue", errRestored, event.FormatCount(read, s.unit))
+	}
+	return fmt.Errorf("%w, and lacks %ss %d to %d; import the whole input again to store them", errRestored, s.unit, restored.kept+1, read)
+}
