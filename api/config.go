@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/registry"
@@ -27,6 +28,8 @@ type Config struct {
 	Router *router.Router
 	// TargetError returns why this node cannot hand events to a subscription's target; nil: it never says.
 	TargetError func(subscription string) string
+	// WaitingLinks names the links that a restore has paused. It may be nil.
+	WaitingLinks func(*core.View) ([]string, error)
 	// Keys says that the node has the state machine of keys; false: they are not served.
 	Keys bool
 	// Schedules is the node's scheduler; nil: schedules are not served.

@@ -41,6 +41,7 @@ type service struct {
 	sleepers  *wake.Watcher // has the tails and watches that have read everything
 	parking   parking
 	readiness atomic.Pointer[readiness]
+	epochText atomic.Pointer[string]
 }
 
 // Handler returns the handler of a node's whole HTTP interface.
@@ -119,6 +120,7 @@ func (s *service) bounded(next http.Handler) http.Handler {
 			refuse(w, r, e)
 			return
 		}
+		s.tellEpoch(w.Header())
 		if r.ContentLength <= limit {
 			r = r.WithContext(withResponse(withTrace(r.Context(), r.Header), w))
 			if r.ContentLength < 0 && r.ProtoMajor == 1 { // in HTTP/2 it may be a stream of many messages

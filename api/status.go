@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -47,7 +48,21 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 		})
 	}
 	addChanges(response, status)
+	if status.Paused && s.cfg.WaitingLinks != nil {
+		return response, s.addWaitingLinks(response)
+	}
 	return response, nil
+}
+
+// addWaitingLinks is for a paused cluster, in which no connector runs to raise these alarms.
+func (s *service) addWaitingLinks(response *edriv1.StatusResponse) error {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	names, err := s.cfg.WaitingLinks(v)
+	for _, name := range names {
+		response.Alarms = append(response.Alarms, fmt.Sprintf("link %s is paused: this cluster was restored; it waits for 'edri links resume %[1]s'", name))
+	}
+	return err
 }
 
 // wayToLeader is the part of the status without which no client finds the cluster's nodes.

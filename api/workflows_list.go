@@ -42,11 +42,15 @@ func (s *service) listRuns(ctx context.Context, f *wire.Frame[edriv1.ListRunsReq
 	v := s.cfg.Node.View()
 	defer v.Close()
 	hides := callerOf(ctx).hides(core.Read, core.Workflows)
-	page, more, err := engine.ListVisible(v, time.Unix(0, s.cfg.Node.Now()), hides, m.Filter, limit, m.Cursor)
+	cursor, err := unbindCursor(v, m.Cursor)
 	if err != nil {
 		return nil, err
 	}
-	response := &edriv1.ListRunsResponse{Cursor: more}
+	page, more, err := engine.ListVisible(v, time.Unix(0, s.cfg.Node.Now()), hides, m.Filter, limit, cursor)
+	if err != nil {
+		return nil, err
+	}
+	response := &edriv1.ListRunsResponse{Cursor: bindCursor(v, more)}
 	for i := range page {
 		response.Runs = append(response.Runs, runMessage(&page[i].Run, &page[i].Details))
 	}

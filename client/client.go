@@ -28,6 +28,7 @@ type Client struct {
 	// checking: the program only replays histories, and reaches no cluster: see noCluster.
 	checking bool
 	servers  *servers
+	epochs   epochs
 	pool     pool
 	reads    keyReads
 	tunnels  tunnelLine
@@ -58,6 +59,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, lookoutPatience: leastPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
+	c.epochs.logger = cfg.Logger
 	c.pool.client, c.servers.client = c, c
 	c.reads.client, c.reads.wake, c.reads.first = c, make(chan struct{}, 1), &c.silenceAfter
 	return c, nil

@@ -80,6 +80,13 @@
 // member must have the epoch that the configured servers reported last. Otherwise its URL now
 // belongs to another cluster, and the client stops using it.
 //
+// # After a restore
+//
+// A restored cluster gives old revisions to new changes. A client that finds another epoch logs a
+// warning. From then on it refuses an expected revision above 0 with epoch_changed, until it has read
+// or written that stream or key in the new epoch. A commit in doubt stays outcome_unknown, since the
+// backup may have it.
+//
 // # Who calls
 //
 // A cluster knows its callers by a certificate ([Config.TLS], [TLSFolder]), by a token

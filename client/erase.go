@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -33,9 +34,10 @@ func (c *Client) Erase(ctx context.Context) (position event.Position, err error)
 // down, WaitErased waits until it returns or is removed.
 func (c *Client) WaitErased(ctx context.Context, position event.Position, waiting func(servers []string)) error {
 	told := -1
+	stayed := c.epochs.stay("it may have the events again; purge and erase them again")
 	for {
 		status, err := c.Status(ctx)
-		if err != nil {
+		if err := cmp.Or(err, stayed()); err != nil {
 			return err
 		}
 		var left []string

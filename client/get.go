@@ -36,6 +36,7 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 			return err
 		}
 		recorded, err = runwire.DecodeRecorded(response.Bytes)
+		c.epochs.saw(c.epochs.of(n), revisedStream(recorded.Stream))
 		return err
 	})
 	return recorded, err
@@ -107,6 +108,10 @@ func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsReq
 		response, err := eventsListStreams.call(ctx, n, request)
 		if err == nil {
 			page = response
+		}
+		epoch := c.epochs.of(n)
+		for _, s := range page.GetStreams() {
+			c.epochs.saw(epoch, revisedStream(s.Name))
 		}
 		return err
 	})

@@ -31,6 +31,7 @@ type Handled struct {
 // or the position does not exist.
 func (c *Client) WaitHandled(ctx context.Context, subscription string, position event.Position) (h Handled, err error) {
 	request := &edriv1.WaitSubscriptionRequest{Name: subscription, Position: uint64(position)}
+	stayed := c.epochs.stay("the position may belong to another event")
 	err = c.await(ctx, c.servers.towardsLeader, func(ctx context.Context, n *server) error {
 		response, err := subscriptionsWait.call(ctx, n, request)
 		if err != nil {
@@ -47,5 +48,8 @@ func (c *Client) WaitHandled(ctx context.Context, subscription string, position 
 		}
 		return nil
 	})
+	if moved := stayed(); moved != nil && position != 0 {
+		return Handled{}, moved
+	}
 	return h, err
 }

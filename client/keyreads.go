@@ -29,6 +29,7 @@ type keyReads struct {
 	client *Client
 	wake   chan struct{} // capacity 1: there may be something to send
 	patience
+	epoch event.Epoch // of the present stream; its receiver owns it
 
 	mu      sync.Mutex
 	started bool
@@ -140,6 +141,9 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	r.resetPatience()
 	r.mu.Unlock()
 	for i := range found {
+		if found[i].Entry != nil {
+			r.client.epochs.saw(r.epoch, revisedKey(batch[i].bucket, batch[i].key))
+		}
 		batch[i].settle(&found[i])
 	}
 	r.signal()

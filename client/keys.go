@@ -149,10 +149,16 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 		response, err := keysGet.call(ctx, n, request)
 		if err == nil {
 			e = newKeyEntry(response)
+			b.saw(n, e)
 		}
 		return err
 	})
 	return e, err
+}
+
+// saw notes that a server has just told the revisions of keys.
+func (b *Bucket) saw(n *server, entries ...KeyEntry) {
+	b.client.epochs.sawKeys(b.client.epochs.of(n), b.name, entries...)
 }
 
 // ReadKey is Get for managers.
@@ -201,6 +207,7 @@ func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, l
 			return event.Errorf(event.CodeUnavailable, "the node cannot list keys in reverse order: upgrade it")
 		}
 		page = KeyPage{Keys: newKeyEntries(m.Keys), More: m.More, Position: event.Position(m.Position)}
+		b.saw(n, page.Keys...)
 		return nil
 	})
 	return page, err
@@ -241,6 +248,7 @@ func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (lis
 			response, err := keysHistory.call(ctx, n, request)
 			if err == nil {
 				page = response
+				b.saw(n, KeyEntry{Key: key})
 			}
 			return err
 		})

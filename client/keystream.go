@@ -56,6 +56,9 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, f failure) {
 			if found, err = wire.SplitFound(found[:0], frame); err != nil {
 				return err
 			}
+			if !progress {
+				r.epoch = r.client.epochs.of(n)
+			}
 			if bad := r.accept(found); bad != nil {
 				return bad
 			}

@@ -52,6 +52,7 @@ type KeyWatch struct {
 	cancel  func()
 
 	server *server
+	epoch  event.Epoch // of the first answer; the cursor keeps the watch there
 	stream *connect.ServerStreamForClient[edriv1.WatchKeysResponse]
 
 	changes  []KeyEntry
@@ -102,6 +103,10 @@ func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
 	w.pause.succeeded()
 	w.tried = tries{}
 	w.changes, w.position = newKeyEntries(m.Changes), event.Position(m.Position)
+	if w.epoch.IsZero() {
+		w.epoch = w.client.epochs.of(w.server)
+	}
+	w.client.epochs.sawKeys(w.epoch, w.request.Bucket, w.changes...)
 	w.request.From, w.request.Cursor = 0, m.Cursor
 	// Another server must have come as far as this one.
 	w.request.MinPosition = max(w.request.MinPosition, m.Position)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
 )
 
 // Limits of a lane's unanswered calls. The cluster keeps 256 results and 64 KiB of results
@@ -51,6 +52,8 @@ type lane struct {
 	startAt uint64  // a producer's last sequence when it was opened
 	dead    error   // set: takes no more calls
 	server  *server // that the last stream went to
+	// located is the epoch of that server. It refuses a session of another epoch.
+	located event.Epoch
 	// draining: nothing more is written to this stream, and run wants to know when all results have come.
 	draining bool
 	// refused: this stream is given up for a commit that the server does not take.
@@ -135,10 +138,34 @@ func (l *lane) empty(c *call) {
 // take appends a CommitFrame of the unwritten calls to dst; empty when there are none.
 func (l *lane) take(dst []byte) []byte {
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.draining {
-		return dst
+	before := len(l.queue)
+	if !l.draining {
+		l.refuseStaleLocked()
+		dst = l.takeLocked(dst)
 	}
+	room := len(l.queue) < before
+	l.mu.Unlock()
+	if room {
+		l.onRoom()
+	}
+	return dst
+}
+
+// refuseStaleLocked fails the calls without a sequence that may expect a revision of another epoch.
+// A producer checks its commits itself, since its sequences must have no gaps.
+func (l *lane) refuseStaleLocked() {
+	if l.producer != "" || !l.client.epochs.moved() {
+		return
+	}
+	for _, c := range slices.Clone(l.queue[l.assigned:]) {
+		if err := l.client.epochs.checkRevisions(l.located, c.ops); err != nil {
+			c.finish(Result{}, err)
+			l.removeLocked(c)
+		}
+	}
+}
+
+func (l *lane) takeLocked(dst []byte) []byte {
 	head := wire.CommitHead{Epoch: l.epoch, Session: l.session, AckedThrough: l.acked}
 	for ; l.sent < len(l.queue); l.sent++ {
 		c := l.queue[l.sent]

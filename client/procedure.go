@@ -39,12 +39,12 @@ func clientOf[Req, Res any](n *server, via connect.HTTPClient, procedure string)
 }
 
 func (p download[Req, Res]) open(ctx context.Context, n *server, request *Req) (*connect.ServerStreamForClient[Res], error) {
-	return clientOf[Req, Res](n, n.lookout.over(n.http), string(p)).CallServerStream(ctx, connect.NewRequest(request))
+	return clientOf[Req, Res](n, n.over(n.http), string(p)).CallServerStream(ctx, connect.NewRequest(request))
 }
 
 // open returns a stream that is aborted when ctx ends.
 func (p duplex[Req, Res]) open(ctx context.Context, n *server) *connect.BidiStreamForClient[Req, Res] {
-	stream := clientOf[Req, Res](n, n.lookout.over(abort.Client{Next: n.http}), string(p)).CallBidiStream(ctx)
+	stream := clientOf[Req, Res](n, n.over(abort.Client{Next: n.http}), string(p)).CallBidiStream(ctx)
 	stream.RequestHeader().Set(abort.Header, "true")
 	return stream
 }
@@ -54,7 +54,7 @@ type anyFrame = wire.Frame[struct{}]
 
 func (p unary[Req, Res]) call(ctx context.Context, n *server, request *Req) (*Res, error) {
 	response := new(Res)
-	if err := exchange(ctx, clientOf[anyFrame, anyFrame](n, n.lookout.over(n.http), string(p)), request, response); err != nil {
+	if err := exchange(ctx, clientOf[anyFrame, anyFrame](n, n.over(n.http), string(p)), request, response); err != nil {
 		return nil, err
 	}
 	return response, nil

@@ -15,10 +15,11 @@ import (
 // Use a name in one producer at a time. If two producers send the same sequences with the same
 // content, both get the same results. If they differ, one producer fails with invalid.
 type Producer struct {
-	name string
-	lane *lane
-	last uint64 // when it was opened
-	room chan struct{}
+	name  string
+	lane  *lane
+	last  uint64 // when it was opened
+	epoch event.Epoch
+	room  chan struct{}
 	// checking: it accepts each commit and sends none, see noCluster.
 	checking bool
 
@@ -58,7 +59,7 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 	}
 	p.lane.mu.Lock()
 	defer p.lane.mu.Unlock()
-	p.last = p.lane.startAt
+	p.last, p.epoch = p.lane.startAt, epochOf(p.lane.epoch)
 	p.next = p.last + 1
 	return p, nil
 }
@@ -94,6 +95,9 @@ func (p *Producer) CommitSearched(ctx context.Context, searched event.Position, 
 func (p *Producer) commit(ctx context.Context, unsearched event.Position, first, last uint64, each bool, ops []Op) (*Pending, error) {
 	encoded, err := joinOps(ops)
 	if err != nil {
+		return nil, err
+	}
+	if err := p.lane.client.epochs.checkRevisions(p.epoch, encoded); err != nil {
 		return nil, err
 	}
 	if spans.On() && !p.checking {

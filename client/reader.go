@@ -54,6 +54,7 @@ type Reader struct {
 	cancel func()
 
 	server *server
+	epoch  event.Epoch // of the first batch; the cursor keeps the read there
 	stream *connect.ServerStreamForClient[responseFrame]
 
 	// batch[at:] was received and not yet returned; query.Cursor stands after it,
@@ -115,8 +116,8 @@ func (r *Reader) Err() error { return r.err }
 
 // Cursor lets another reader with the same filter continue from here, without skipping an event.
 // The cursor advances only after the last event of each batch from the server. So a cursor from the
-// middle of a batch repeats that batch. To continue a forward read exactly after one event, set
-// From to its position + 1.
+// middle of a batch repeats that batch. To continue a forward read exactly after one event, also set
+// From to its position + 1. A position alone would not notice a restore.
 func (r *Reader) Cursor() string {
 	if r.at < len(r.batch) {
 		return r.before
@@ -159,6 +160,7 @@ func (r *Reader) decode() bool {
 		return false
 	}
 	r.current = recorded
+	r.client.epochs.saw(r.epoch, revisedStream(recorded.Stream))
 	r.at++
 	return true
 }
@@ -224,6 +226,9 @@ func (r *Reader) accept(b []byte) bool {
 	}
 	r.pause.succeeded()
 	r.tried = tries{}
+	if r.epoch.IsZero() {
+		r.epoch = r.client.epochs.of(r.server)
+	}
 	r.batch, r.at, r.looked = batch, 0, event.Position(looked)
 	r.before, r.query.Cursor = r.query.Cursor, cursor
 	if !r.query.Reverse {

@@ -102,6 +102,7 @@ func (l *lane) serve(ctx context.Context) (progress bool, f failure) {
 func (l *lane) open(ctx context.Context, n *server, epoch []byte) error {
 	l.mu.Lock()
 	session := l.session
+	l.located = epochOf(epoch)
 	l.mu.Unlock()
 	if session != 0 {
 		return nil

@@ -39,6 +39,8 @@ type server struct {
 	url string
 	// heeded is when the node last said that it belongs to the client's cluster; under servers.mu.
 	heeded time.Time
+	epochs *epochs     // nil: its answers do not move the client
+	epoch  event.Epoch // of its last answer; under epochs.mu
 
 	http connect.HTTPClient
 	base string // URL before the procedures' names; for a socket it differs from url
@@ -104,6 +106,9 @@ func (s *servers) atLocked(url string) *server {
 	if !ok {
 		n = newServer(s.callers, url)
 		n.lookout = newLookout(s.client, n)
+		if s.client != nil {
+			n.epochs = &s.client.epochs
+		}
 		s.known[url] = n
 	}
 	return n
@@ -114,6 +119,9 @@ func (s *servers) heed(n *server, status *edriv1.StatusResponse) *event.Error {
 	if err := s.speaksForCluster(n, status); err != nil {
 		s.failedAt(n)
 		return err
+	}
+	if n.epochs != nil {
+		n.epochs.meet(n, epochOf(status.Epoch))
 	}
 	s.learn(status.Members)
 	s.level.Store(status.FeatureLevel)

@@ -56,7 +56,9 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	c := l.queue[i]
 	c.heard = c.sends
 	if r.Error == nil {
-		c.finish(newResult(r))
+		result, err := newResult(r)
+		l.client.epochs.sawResult(epochOf(l.epoch), c.ops, result.Results)
+		c.finish(result, err)
 		return true, nil
 	}
 	e := decodeError(r.Error)

@@ -114,6 +114,7 @@ func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Er
 		if err != nil {
 			return nil, fromRPC(err)
 		}
+		m.client.epochs.saw(m.epoch, revisedStream(recorded.Stream))
 		d := &delivery{Delivery: managers.Delivery{
 			Recorded: recorded, Subscription: m.subscription, EffectKey: w.EffectKey, EventKey: w.EventKey,
 			Generation: w.Generation, Attempt: int(w.Attempt), Last: w.Last, Lease: now.Add(time.Duration(w.Lease)),

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"iter"
+	"log/slog"
 	"reflect"
 	"strings"
 	"time"
@@ -202,6 +203,7 @@ func (c *Client) SeekSubscription(ctx context.Context, name string, start manage
 // DeleteSubscription deletes a subscription and its pending deliveries. After outcome_unknown it
 // may still exist. Check before you retry: a subscription with that name may also be a new one.
 func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
+	c.warnOfMembers(ctx, name)
 	request := &edriv1.DeleteSubscription{Name: name}
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
 		_, err := subscriptionsDelete.call(ctx, n, request)
@@ -210,6 +212,19 @@ func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
 		_, err := c.Subscription(ctx, name, Linearizable)
 		return err
 	})
+}
+
+// warnOfMembers ignores errors: a caller may delete a subscription that it cannot read.
+func (c *Client) warnOfMembers(ctx context.Context, name string) {
+	if !c.cfg.Logger.Enabled(ctx, slog.LevelWarn) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
+	defer cancel()
+	if s, err := c.Subscription(ctx, name, Linearizable); err == nil && s.Members > 0 && s.Target == nil {
+		c.cfg.Logger.Warn("deleting a subscription that has members; if their program creates it again, it may handle all events again",
+			"subscription", name, "members", s.Members)
+	}
 }
 
 // changeSubscription is repeat for calls that answer with the subscription. unsure: an

@@ -40,7 +40,7 @@ type BatchResult struct {
 //
 // After an interruption, start again from the beginning or from a cursor; do must then be safe to
 // repeat for a run. The sequence ends after the first error in listing the runs. If ctx ends, the
-// results of the remaining runs have its error.
+// results of the remaining runs have its error. After a restore, the error is epoch_changed.
 func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do func(context.Context, RunID) error) iter.Seq2[BatchPage, error] {
 	workers := o.Concurrency
 	if workers <= 0 {
@@ -54,7 +54,12 @@ func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do fu
 				yield(BatchPage{}, err)
 				return
 			}
+			stayed := c.epochs.stay("earlier changes may be lost; begin again without a cursor")
 			if !yield(BatchPage{doAll(ctx, page.Runs, workers, do), page.Cursor}, nil) {
+				return
+			}
+			if err := stayed(); err != nil {
+				yield(BatchPage{}, err)
 				return
 			}
 		}

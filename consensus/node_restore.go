@@ -53,13 +53,18 @@ func refuseHalfRestored(dir string) error {
 	return fmt.Errorf("look for an unfinished restore: %w", err)
 }
 
-// RestoreConfig configures Restore. All but Paused, Machines, Seam and Logger are required.
+// RestoreConfig configures Restore. Dir, Name, RaftAddress and Fill are required.
 type RestoreConfig struct {
 	Dir         string // data directory: empty, or not there
 	Name        string // node name
 	RaftAddress string // host:port where others will dial the node's raft port
 	// Paused keeps the cluster from acting by itself until Node.Resume.
 	Paused bool
+	// NewSite gives the cluster an id of its own.
+	NewSite bool
+	// Inspect sees the restored state. If it returns an *event.Error check_failed, the restore is
+	// refused, and leaves the directory ready for another.
+	Inspect func(*core.View) error
 	// Machines are told of the restore, see core.StateMachine.Restored.
 	Machines *core.Mux
 	// Fill writes state.db and journal/ of the backup into a directory.
@@ -145,6 +150,9 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 		return Restored{}, err
 	}
 	restored, term, err := cfg.begin(generation, id.ServerID())
+	if event.CodeOf(err) == event.CodeCheckFailed {
+		return Restored{}, errors.Join(err, cfg.undo(generation, marker))
+	}
 	if err != nil {
 		return Restored{}, fmt.Errorf("begin a new lineage: %w", err)
 	}
@@ -158,6 +166,17 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 		return Restored{}, err
 	}
 	return restored, store.Remove(cfg.Seam, marker)
+}
+
+// undo takes back the first steps of a restore, the marker last.
+func (cfg *RestoreConfig) undo(generation, marker string) error {
+	if err := cfg.Seam.Do(fault.OpRemove, generation, func() error { return os.RemoveAll(generation) }); err != nil {
+		return fmt.Errorf("remove generation: %w", err)
+	}
+	if err := store.Remove(cfg.Seam, filepath.Join(cfg.Dir, identityFile)); err != nil {
+		return err
+	}
+	return store.Remove(cfg.Seam, marker)
 }
 
 // begin opens the state, which cuts the journal to it, and makes it that of a new
@@ -188,7 +207,12 @@ func (cfg *RestoreConfig) begin(generation string, id raft.ServerID) (r Restored
 	if r.Sessions, r.Producers, err = state.BeginLineage(lineage); err != nil {
 		return r, 0, err
 	}
-	return r, before.Term, state.Freeze().Run()
+	if err := state.Freeze().Run(); err != nil || cfg.Inspect == nil {
+		return r, before.Term, err
+	}
+	view := state.View()
+	defer view.Close()
+	return r, before.Term, cfg.Inspect(view)
 }
 
 func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lineage, error) {
@@ -203,6 +227,9 @@ func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lin
 		Configuration: raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{
 			Suffrage: raft.Voter, ID: id, Address: raft.ServerAddress(id), // see transport.Config.ID
 		}}}),
+	}
+	if cfg.NewSite {
+		l.Site = event.Epoch(uuid.New())
 	}
 	for _, s := range former {
 		l.Former = append(l.Former, string(s))

@@ -83,6 +83,9 @@ func (n *Node) Status() (Status, error) {
 	s.AppliedIndex, _ = n.progress.get()
 	s.Alarms = n.alarms.list()
 	s.FeatureLevel, s.Diverged, s.Paused = meta.Feature, n.health.diverged.Load(), n.Paused() != nil
+	if s.Paused {
+		s.Alarms = append(s.Alarms, errPaused.Message)
+	}
 	s.Scrub, s.WindowAge = n.repair.scrub.status(), n.windowAge()
 	if err := n.Ready(); err != nil {
 		s.NotReady = err.Error()

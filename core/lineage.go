@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/store"
 )
 
@@ -21,6 +22,8 @@ type Lineage struct {
 	// Former are the server ids of the cluster that the state comes from, as Raft knew them.
 	Former []string
 	Paused bool // see SettingPaused
+	// Site, unless it is zero, replaces the cluster's id and its earlier epochs.
+	Site event.Epoch
 }
 
 // BeginLineage makes the state that of a new cluster, as of the last applied entry. It
@@ -50,8 +53,15 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	if err := c.branch(l.Epoch); err != nil {
 		return 0, 0, err
 	}
+	if !l.Site.IsZero() {
+		c.put(c.tables.meta, lineageKey, origin.Lineage{{Epoch: l.Site}, {Epoch: l.Epoch, After: c.meta.Mark.Last}}.Append(nil))
+	}
 	c.meta.Epoch, c.meta.Leader = l.Epoch, ""
 	c.meta.Incarnation += incarnationGap
+	// At an older level, the first new work would get the ids of work that the restore has lost.
+	if err := c.raiseFeature(uint64(c.featureLevel)); err != nil {
+		return 0, 0, err
+	}
 	if err := c.tellRestored(); err != nil {
 		return 0, 0, err
 	}

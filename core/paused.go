@@ -1,7 +1,5 @@
 package core
 
-import "github.com/edri-io/edri/internal/feature"
-
 // Paused reports whether the state was restored and nobody has let it go on. It holds also
 // for what is applied and not yet published. Any goroutine may call it.
 func (c *State) Paused() bool { return c.paused.Load() }
@@ -13,7 +11,6 @@ func (c *State) pause(paused bool) {
 		return
 	}
 	c.put(c.tables.settings, []byte(SettingPaused), be8(1))
-	c.meta.Feature = max(c.meta.Feature, feature.PausedRestore)
 }
 
 func (c *State) loadPaused() error {

@@ -86,6 +86,12 @@ func (d *dispatcher) remove(q *queue) {
 	}
 }
 
+// deletedUnderMember ends a member's program, which a service manager is likely to restart.
+func deletedUnderMember(name string) *event.Error {
+	return event.Errorf(event.CodeNotFound, "subscription %q does not exist any more: it was deleted with its progress; "+
+		"a program that creates it again from the first event handles all events again, with new effect ids", name)
+}
+
 // reload takes over a change of a subscription: of its config, pause or generation, or its
 // deletion.
 func (d *dispatcher) reload(v *core.View, name string) error {
@@ -99,7 +105,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		if old != nil {
 			d.remove(old)
 			for _, m := range old.members {
-				m.end(noSubscription(name))
+				m.end(deletedUnderMember(name))
 			}
 		}
 		return nil

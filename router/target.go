@@ -187,6 +187,9 @@ func redefines(v *core.View, name, config []byte) ([]core.Right, error) {
 // restoredNote is why the pushes of a restored cluster are paused.
 const restoredNote = "the cluster was restored, and the original may still push"
 
+// PausedByRestore reports whether a restore has paused the subscription, and no person has decided since.
+func (s *Subscription) PausedByRestore() bool { return s.Paused && s.Note == restoredNote }
+
 // pausePushes implements core.StateMachine.Restored.
 func pausePushes(tx *core.Tx) error {
 	var names [][]byte

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/host"
+	"github.com/edri-io/edri/router/connector"
 )
 
 // openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the
@@ -33,22 +34,24 @@ func (s *Server) openHTTP(hosts []string) error {
 		Node:        s.node,
 		Router:      s.machines.Router,
 		TargetError: s.targets.trouble,
-		Keys:        true,
-		Schedules:   s.machines.Schedules,
-		Workflows:   s.machines.Workflows,
-		Access:      s.machines.Access,
-		Types:       s.machines.Types,
-		Links:       s.connector,
-		Tunnels:     s.machines.Tunnels,
-		Rates:       s.rates.list,
-		Host:        s.serveWorker,
-		Limits:      s.cfg.Limits,
-		Version:     ReadBuild().Version,
-		Registerer:  registry,
-		Metrics:     s.metricsHandler(registry),
-		Lifetime:    streams,
-		Corrupt:     s.node.Damaged,
-		Logger:      s.logger,
+
+		WaitingLinks: connector.Waiting,
+		Keys:         true,
+		Schedules:    s.machines.Schedules,
+		Workflows:    s.machines.Workflows,
+		Access:       s.machines.Access,
+		Types:        s.machines.Types,
+		Links:        s.connector,
+		Tunnels:      s.machines.Tunnels,
+		Rates:        s.rates.list,
+		Host:         s.serveWorker,
+		Limits:       s.cfg.Limits,
+		Version:      ReadBuild().Version,
+		Registerer:   registry,
+		Metrics:      s.metricsHandler(registry),
+		Lifetime:     streams,
+		Corrupt:      s.node.Damaged,
+		Logger:       s.logger,
 	})
 	if err != nil {
 		endStreams()

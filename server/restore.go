@@ -29,6 +29,9 @@ type RestoreOptions struct {
 	// Progress, if not nil, is called with the bytes written so far and the total.
 	Progress func(written, all int64)
 	Seam     fault.Seam // for tests
+	// NewSite gives the cluster an id of its own, so that its work has other ids than the original's,
+	// and the two can be linked. A backup with open runs is refused with check_failed.
+	NewSite bool
 }
 
 // RestoreInfo is the result of a restore.
@@ -44,6 +47,9 @@ type RestoreInfo struct {
 	Sessions  int            `json:"sessions_ended"`
 	Producers int            `json:"producers"`
 	Paused    bool           `json:"paused"`
+	NewSite   bool           `json:"new_site"`
+	// Waiting is nil if no push and no link waits.
+	Waiting *RestoreWaiting `json:"waiting,omitempty"`
 }
 
 // Restore makes the data directory of one node from a backup. The node forms a new cluster with a
@@ -63,8 +69,17 @@ func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 		return RestoreInfo{}, fmt.Errorf("set up state machines: %w", err)
 	}
 	written, all := int64(0), chain.Size()
+	var waiting *RestoreWaiting
 	r, err := consensus.Restore(ctx, consensus.RestoreConfig{
 		Dir: o.DataDir, Name: o.NodeID, RaftAddress: o.RaftAdvertise, Paused: o.Paused, Machines: mux, Seam: o.Seam, Logger: o.Logger,
+		NewSite: o.NewSite,
+		Inspect: func(v *core.View) (err error) {
+			waiting, err = waitingAfterRestore(v)
+			if err == nil && o.NewSite {
+				return refuseOpenRuns(v)
+			}
+			return err
+		},
 		Fill: func(ctx context.Context, seam fault.Seam, dir string) error {
 			return chain.Extract(ctx, seam, dir, func(n int) {
 				if written += int64(n); o.Progress != nil {
@@ -79,6 +94,7 @@ func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 	return RestoreInfo{
 		DataDir: o.DataDir, ServerID: r.ServerID, Backup: chain.ID, Before: r.Before.String(), Epoch: r.Epoch.String(),
 		Index: r.Index, First: r.First, Last: r.Last, Sessions: r.Sessions, Producers: r.Producers, Paused: o.Paused,
+		NewSite: o.NewSite, Waiting: waiting,
 	}, nil
 }
 

@@ -229,6 +229,8 @@ func (m *targetMember) troubleLocked() (what string, alarm bool) {
 	switch {
 	case m.Paused && m.Note == goneNote:
 		return "is paused because " + goneNote + "; change its URL and resume it, or remove it", true
+	case m.PausedByRestore():
+		return "its push is paused because " + m.Note + "; resume it, or pause it yourself to end this alarm", true
 	case m.err != nil:
 		return m.err.Error(), true
 	case m.push != nil:

@@ -44,7 +44,8 @@ node does not answer, its row shows the reason. If no node answers, the exit cod
 Alarms follow the tables, and then the dead letters of the subscriptions that you may read.
 
 With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
-not ready. Dead letters alone do not fail the check.`,
+not ready. Dead letters alone do not fail the check. Nodes of different epochs do, such as
+an original and its restored copy. So does all that waits for a person after a restore.`,
 		Example: `  edri cluster status
   edri cluster status --output json
   edri cluster status --check`,
@@ -153,6 +154,9 @@ func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo
 		for i, n := range answers {
 			if infos[i] = newNodeInfo(n); n.Status.Role == "leader" {
 				infos[i].DeadLetters = deadByName(dead)
+			}
+			for _, alarm := range explain.EpochAlarms(answers) {
+				infos[i].Alarms = append(infos[i].Alarms, alarm.Text)
 			}
 		}
 		return a.writeJSON(infos)

@@ -123,7 +123,7 @@ func (s access) clientConfig() (cfg client.Config, err error) {
 // connect returns a client whose calls give up after a time without any server.
 // The caller closes it.
 func (a *app) connect(giveUpAfter time.Duration) (*client.Client, error) {
-	return a.connectLogging(giveUpAfter, a.logger())
+	return a.connectLogging(giveUpAfter, a.clientLogger())
 }
 
 // connectToStay is connect for a command that runs until it is interrupted: it waits for a

@@ -91,6 +91,7 @@ func (a *app) showLast(ctx context.Context, c *client.Client, q *client.Query, l
 	}
 	// Events behind this position are new. Other nodes may not have reached it yet.
 	end := status.LastPosition
+	q.Epoch = status.Epoch
 	if q.To > 0 && q.To < end {
 		end = q.To
 	}

@@ -32,7 +32,11 @@ old one with epoch_changed. The old nodes are not its members.
 As soon as the node runs, schedules fire, delayed events are appended, subscriptions
 deliver and workflows run. If the old cluster still runs, both do this work. With
 --paused, the work waits for 'edri cluster resume'. Clients can read and write
-meanwhile.
+meanwhile. Pushes and links always wait until you resume each.
+
+The cluster keeps its id, so work that repeats keeps its effect ids. To clone a site, use
+--new-site. It refuses a backup with open runs. The feature level rises to that of this
+program, so the nodes must not be older.
 
 If a restore is interrupted, no node can start on the directory. Empty it and restore
 again.`,
@@ -49,6 +53,7 @@ again.`,
 	flags.StringVar(&f.options.NodeID, "node-id", "", "the node's name (required)")
 	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "HOST:PORT at which other nodes reach this one (required)")
 	flags.BoolVar(&f.options.Paused, "paused", false, "pause schedules, delayed events, subscriptions and workflows until 'edri cluster resume'")
+	flags.BoolVar(&f.options.NewSite, "new-site", false, "give the cluster an id of its own, to run as another site beside the original")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not show progress")
 	return cmd
 }
@@ -66,6 +71,7 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 		return err
 	}
 	if a.output != outputText {
+		fmt.Fprint(a.stderr, restoreNotes(info))
 		return a.writeJSON(info)
 	}
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
@@ -77,14 +83,6 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 	if err := table.Flush(); err != nil {
 		return wrapWrite(err)
 	}
-	_, err = fmt.Fprintln(a.stdout, "\n"+whenStarted(info.Paused))
+	_, err = fmt.Fprint(a.stdout, restoreNotes(info))
 	return wrapWrite(err)
-}
-
-func whenStarted(paused bool) string {
-	if paused {
-		return "Paused: schedules, delayed events, subscriptions and workflows wait for 'edri cluster resume'."
-	}
-	return "Schedules, delayed events, subscriptions and workflows go on as soon as the node runs, also if the\n" +
-		"original still does. To look at a copy beside it, restore with --paused."
 }

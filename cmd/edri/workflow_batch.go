@@ -56,8 +56,8 @@ func (a *app) changeAll(ctx context.Context, b batchFlags, do func(context.Conte
 
 // goOn says how a change of many runs goes on after an error.
 func goOn(err error, cursor string) error {
-	if cursor == "" || event.CodeOf(err) == event.CodeInvalid {
-		return err // nothing was done, or the cursor or the filter is none
+	if code := event.CodeOf(err); cursor == "" || code == event.CodeInvalid || code == event.CodeEpochChanged {
+		return err // nothing was done, or the cursor would not help
 	}
 	return fmt.Errorf("%w; to continue, repeat the command with --cursor %s", err, cursor)
 }

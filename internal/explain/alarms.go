@@ -54,7 +54,7 @@ var alarmKinds = []struct {
 
 // Alarms returns the alarms of the nodes, each once.
 func Alarms(nodes []Node) []Alarm {
-	var list []Alarm
+	list := EpochAlarms(nodes)
 	for _, n := range nodes {
 		for _, text := range n.Status.Alarms {
 			if !slices.ContainsFunc(list, func(a Alarm) bool { return a.Text == text }) {

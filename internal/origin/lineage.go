@@ -8,6 +8,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
+// MovedWarning is the message that a client logs when it finds another epoch.
+const MovedWarning = "the client has moved to another epoch: the cluster was restored or replaced, or the addresses are of separate clusters"
+
 // Lineage has the epochs of a cluster, oldest first. It is empty if the cluster is not known.
 type Lineage []Branch
 

@@ -1,0 +1,48 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+)
+
+// tellEpoch names the epoch in an answer, so that a client notices a restore at its first call.
+func (s *service) tellEpoch(header http.Header) {
+	text := s.epochText.Load()
+	if text == nil {
+		epoch := s.epoch()
+		if epoch.IsZero() {
+			return
+		}
+		text = new(epoch.String())
+		s.epochText.Store(text) // a running node never leaves its epoch
+	}
+	header.Set(epochHeader, *text)
+}
+
+// bindCursor adds the epoch to the cursor of a list of runs. A restore may undo the work that a
+// batch has done before the cursor.
+func bindCursor(v *core.View, cursor string) string {
+	if cursor == "" || v.Feature < feature.EpochInRunCursors {
+		return cursor
+	}
+	return cursor + "." + v.Epoch.String()
+}
+
+// unbindCursor is the inverse of bindCursor. It refuses a cursor of another epoch.
+func unbindCursor(v *core.View, bound string) (string, error) {
+	cursor, text, _ := strings.Cut(bound, ".")
+	epoch, err := event.ParseEpoch(text)
+	switch {
+	case err != nil:
+		return bound, nil // from an older node, or no cursor at all
+	case v.Epoch.IsZero():
+		return "", event.Errorf(event.CodeUnavailable, "the node has not joined a cluster")
+	case epoch != v.Epoch:
+		return "", event.Errorf(event.CodeEpochChanged, "cursor of epoch %s: the cluster was restored or replaced; begin again without the cursor", epoch)
+	}
+	return cursor, nil
+}

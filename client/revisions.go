@@ -1,0 +1,133 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+)
+
+// revised names something that has revisions: a key, or a stream if bucket is empty.
+type revised struct{ bucket, name string }
+
+func revisedStream(name string) revised { return revised{name: name} }
+
+func revisedKey(bucket, key string) revised { return revised{cmp.Or(bucket, "default"), key} }
+
+// String names the stream or key in an error.
+func (r revised) String() string {
+	if r.bucket == "" {
+		return fmt.Sprintf("stream %q", r.name)
+	}
+	return fmt.Sprintf("key %q of bucket %q", r.name, r.bucket)
+}
+
+// expectation is the revision that an operation expects; 0: any, or none yet.
+type expectation struct {
+	of       revised
+	revision uint64
+}
+
+// checkRevisions refuses operations for an epoch if they expect a revision that may be from another.
+func (e *epochs) checkRevisions(epoch event.Epoch, encoded []byte) error {
+	if !e.moved() {
+		return nil
+	}
+	for _, op := range decodeOps(encoded) {
+		for _, x := range expectationsOf(op) {
+			if x.revision > 0 && !e.hasSeen(epoch, x.of) {
+				return event.Errorf(event.CodeEpochChanged,
+					"the cluster was restored or replaced, so revision %d of %s may mean another state; read it again with this client", x.revision, x.of)
+			}
+		}
+	}
+	return nil
+}
+
+// sawResult notes the revisions that the result of a commit tells.
+func (e *epochs) sawResult(epoch event.Epoch, encoded []byte, results []OpResult) {
+	if !e.moved() {
+		return
+	}
+	ops := decodeOps(encoded)
+	for i, r := range results[:min(len(results), len(ops))] {
+		switch txn := ops[i].GetKeyTransaction(); {
+		case r.Txn != nil && r.Txn.Succeeded:
+			e.sawSteps(epoch, txn.GetThen(), r.Txn.Steps)
+		case r.Txn != nil:
+			e.sawSteps(epoch, txn.GetOtherwise(), r.Txn.Steps)
+		case r.Revision > 0 || r.Key.Revision > 0:
+			for _, x := range expectationsOf(ops[i]) {
+				e.saw(epoch, x.of)
+			}
+		}
+	}
+}
+
+func (e *epochs) sawSteps(epoch event.Epoch, steps []*edriv1.KeyOp, results []KeyStepResult) {
+	for i, r := range results[:min(len(results), len(steps))] {
+		if r.Revision > 0 || r.Entry != nil {
+			e.saw(epoch, stepExpectation(steps[i]).of)
+		}
+	}
+}
+
+func (e *epochs) sawKeys(epoch event.Epoch, bucket string, entries ...KeyEntry) {
+	for i := range entries {
+		e.saw(epoch, revisedKey(bucket, entries[i].Key))
+	}
+}
+
+func decodeOps(encoded []byte) []*edriv1.Op {
+	var commit edriv1.Commit
+	_ = proto.Unmarshal(encoded, &commit) // the node refuses a commit that cannot be decoded
+	return commit.Ops
+}
+
+func expectationsOf(op *edriv1.Op) (list []expectation) {
+	switch op := op.Op.(type) {
+	case *edriv1.Op_Append:
+		e := op.Append.GetEvent()
+		stream := cmp.Or(op.Append.Stream, e.GetAttributes()["subject"].GetCeString(), e.GetSource())
+		list = append(list, expectation{revisedStream(stream), op.Append.GetRevision()})
+	case *edriv1.Op_PutKey:
+		list = append(list, keyExpectation(op.PutKey))
+	case *edriv1.Op_DeleteKey:
+		list = append(list, keyExpectation(op.DeleteKey))
+	case *edriv1.Op_CompareKey:
+		list = append(list, keyExpectation(op.CompareKey))
+	case *edriv1.Op_KeyTransaction:
+		for _, condition := range op.KeyTransaction.Compare {
+			list = append(list, keyExpectation(condition))
+		}
+		for _, step := range slices.Concat(op.KeyTransaction.Then, op.KeyTransaction.Otherwise) {
+			list = append(list, stepExpectation(step))
+		}
+	}
+	return list
+}
+
+func stepExpectation(step *edriv1.KeyOp) expectation {
+	switch {
+	case step.GetPut() != nil:
+		return keyExpectation(step.GetPut())
+	case step.GetDelete() != nil:
+		return keyExpectation(step.GetDelete())
+	}
+	return expectation{of: revisedKey(step.GetGet().GetBucket(), step.GetGet().GetKey())}
+}
+
+// conditionalKeyOp is a put, a delete or a comparison.
+type conditionalKeyOp interface {
+	GetBucket() string
+	GetKey() string
+	GetRevision() uint64
+}
+
+func keyExpectation(op conditionalKeyOp) expectation {
+	return expectation{revisedKey(op.GetBucket(), op.GetKey()), op.GetRevision()}
+}

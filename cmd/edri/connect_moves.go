@@ -1,0 +1,27 @@
+package main
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/edri-io/edri/internal/origin"
+)
+
+// onlyMoves is the log of a command without --verbose. It keeps the client's warning that it has moved
+// to another epoch, because the command's output then mixes two histories.
+type onlyMoves struct{ slog.Handler }
+
+// Handle implements slog.Handler.
+func (h onlyMoves) Handle(ctx context.Context, r slog.Record) error {
+	if r.Message != origin.MovedWarning {
+		return nil
+	}
+	return h.Handler.Handle(ctx, r)
+}
+
+func (a *app) clientLogger() *slog.Logger {
+	if a.verbose {
+		return a.logger()
+	}
+	return slog.New(onlyMoves{slog.NewTextHandler(a.stderr, nil)})
+}

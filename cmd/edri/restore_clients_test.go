@@ -1,0 +1,137 @@
+package main
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+)
+
+func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
+	r, ctx := newRestorable(t), t.Context()
+	booked := event.Event{Source: "/bank", Type: "booked", Subject: "account"}
+	// The same writes get the same revisions in both epochs.
+	write := func(c *client.Client) event.Position {
+		sure(c.Append(ctx, "account", 0, booked))
+		return sure(c.Bucket("default").Put(ctx, "lock", nil, client.PutOptions{}))
+	}
+	backup := r.backup()
+	var log transcript
+	writer := r.client(&log)
+	lock := write(writer)
+	holds := client.CompareKeyOp(client.KeyAt("default", "lock", lock))
+	cases := map[string]struct {
+		see func(*client.Client)
+		op  client.Op
+	}{
+		"get":       {func(c *client.Client) { sure(c.ReadKey(ctx, "default", "lock")) }, holds},
+		"stale get": {func(c *client.Client) { sure(c.Bucket("default").Get(ctx, "lock", client.KeyReadOptions{Stale: true})) }, holds},
+		"list":      {func(c *client.Client) { sure(c.Bucket("default").Page(ctx, "", "", 0, client.KeyReadOptions{})) }, holds},
+		"transaction": {func(c *client.Client) {
+			sure(c.Txn(ctx, client.KeyTxn{Then: []client.KeyStep{client.GetKey("default", "lock")}}))
+		}, holds},
+		"watch": {func(c *client.Client) {
+			w := c.Bucket("default").Watch(ctx, client.WatchOptions{From: lock})
+			defer w.Close()
+			for w.Next() && len(w.Changes()) == 0 {
+			}
+		}, holds},
+		"stream": {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 7, booked)},
+		"read": {func(c *client.Client) {
+			for e, err := range c.Read(ctx, client.Query{Stream: "account"}) {
+				sure(e, err)
+			}
+		}, client.AppendOp("", 7, booked)},
+	}
+	clients := map[string]*client.Client{}
+	for name, c := range cases {
+		clients[name] = r.client(io.Discard)
+		c.see(clients[name])
+	}
+	r.restore(backup)
+	if again := write(r.client(io.Discard)); again != lock {
+		t.Fatalf("the lock has revision %d, want %d again", again, lock)
+	}
+
+	for i, op := range []client.Op{
+		client.AppendOp("account", 1, booked), holds,
+		client.PutKeyOp("default", "lock", nil, client.PutOptions{Expected: &lock}),
+		client.DeleteKeyOp("default", "lock", client.DeleteOptions{Expected: &lock}),
+		client.KeyTxnOp(client.KeyTxn{If: []client.KeyCondition{client.KeyAt("default", "lock", lock)}}),
+		client.KeyTxnOp(client.KeyTxn{Then: []client.KeyStep{client.DeleteKey("default", "lock", client.DeleteOptions{Expected: &lock})}}),
+	} {
+		if _, err := writer.Commit(ctx, op); event.CodeOf(err) != event.CodeEpochChanged {
+			t.Errorf("operation %d: %v", i, err)
+		}
+	}
+	if _, err := sure(writer.Producer(ctx, "p")).Commit(ctx, 1, 1, false, []client.Op{holds}); event.CodeOf(err) != event.CodeEpochChanged {
+		t.Errorf("a producer: %v", err)
+	}
+	sure(writer.Append(ctx, "new", 0, booked))
+	sure(writer.Append(ctx, "new", 1, booked))
+	if n := strings.Count(log.String(), "moved to another epoch"); n != 1 {
+		t.Errorf("got %d warnings, want 1:\n%s", n, &log)
+	}
+	for name, c := range cases {
+		if _, err := clients[name].Commit(ctx, c.op); event.CodeOf(err) != event.CodeEpochChanged {
+			t.Errorf("before the %s: %v", name, err)
+		}
+		c.see(clients[name])
+		if _, err := clients[name].Commit(ctx, c.op); err != nil && event.CodeOf(err) != event.CodeRevisionConflict {
+			t.Errorf("after the %s: %v", name, err)
+		}
+	}
+}
+
+func TestCursorsAndWaitsEndAtARestore(t *testing.T) {
+	r, ctx := newRestorable(t), t.Context()
+	r.startRuns("a", "b", "c")
+	r.says(exitOK, "subscriptions create billing --type order")
+	backup := r.backup()
+	_, cursor, _ := strings.Cut(r.says(exitOK, "workflow ls --limit 1", "go on with"), "go on with")
+	r.says(exitOK, "workflow ls"+cursor)
+	eraser, waiter, batcher := r.client(io.Discard), r.client(io.Discard), r.client(io.Discard)
+	erasure := sure(eraser.Erase(ctx))
+	sure(waiter.WaitHandled(ctx, "billing", 1))
+	errs := map[string]error{}
+	for _, err := range batcher.Batch(ctx, "", client.BatchOptions{Concurrency: 1}, func(ctx context.Context, run client.RunID) error {
+		if run.ID == "b" {
+			r.restore(backup)
+		}
+		_, err := batcher.Run(ctx, run, client.Linearizable)
+		return err
+	}) {
+		errs["Batch"] = err
+	}
+	errs["WaitErased"] = eraser.WaitErased(ctx, erasure, nil)
+	_, errs["WaitHandled"] = waiter.WaitHandled(ctx, "billing", 1)
+	for name, err := range errs {
+		if event.CodeOf(err) != event.CodeEpochChanged {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if out, code := r.try(nil, "workflow ls"+cursor); code == exitOK || !strings.Contains(out, "begin again without the cursor") {
+		t.Errorf("the old cursor: exit code %d:\n%s", code, out)
+	}
+}
+
+func TestDeletingASubscriptionUnderAMemberWarnsBothSides(t *testing.T) {
+	r := newRestorable(t)
+	r.says(exitOK, "subscriptions create billing --type order")
+	var log transcript
+	c, ended := r.client(&log), make(chan error, 1)
+	go func() {
+		ended <- c.Consume(t.Context(), "billing", managers.Consumer{Handle: func(context.Context, managers.Delivery) (s managers.Settlement) { return s }})
+	}()
+	r.awaits(exitOK, "subscriptions show billing -o json", `"members": 1`)
+	if err := c.DeleteSubscription(t.Context(), "billing"); err != nil || !strings.Contains(log.String(), "all events again") {
+		t.Fatalf("got %v, and the log %q", err, &log)
+	}
+	if err := <-ended; event.CodeOf(err) != event.CodeNotFound || !strings.Contains(err.Error(), "all events again") {
+		t.Errorf("the member ends with %v", err)
+	}
+}

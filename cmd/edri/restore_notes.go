@@ -1,0 +1,63 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/server"
+)
+
+const (
+	restoreGoesOn = `
+Schedules, delayed events, workflows and subscriptions other than pushes go on as soon as the node
+runs, also if the original still does. To look at a copy beside it, restore with --paused.
+`
+	restoreValidAgain = `
+Valid again, if they changed after the backup. Make these changes again:
+  deleted tokens, removed roles and bindings, revoked certificates
+  old passwords, ended logins and deleted accounts of sites
+  purged and erased events, deleted keys, canceled runs and delayed events
+`
+	restoreMayRepeat = `
+May repeat, if they were done after the backup:
+  deliveries, pushes, requests, fires of schedules, delayed events and steps, even at-most-once steps
+`
+	restoreKeepsIDs = `  The same cause with the same data has the same effect id, so other systems can drop the repeat.
+  Other data gets a new id. So does a seek, reset, trigger, backfill or start that you repeat.
+`
+	restoreChangesIDs = `  This is a new site, so its work gets other effect ids than the original's.
+`
+	restoreClients = `
+Programs may hold positions and revisions that now mean other events:
+  Restart the programs that use an older client library. They would not notice the restore.
+  Rebuild read models, and run the imports since the backup again.
+`
+)
+
+// restoreNotes says what a person must know and do after a restore.
+func restoreNotes(info server.RestoreInfo) string {
+	var b strings.Builder
+	if !info.Paused {
+		b.WriteString(restoreGoesOn)
+	}
+	if info.Paused || info.Waiting != nil {
+		b.WriteString("\nWaits for you, and 'edri cluster status' says so until you decide:\n")
+	}
+	if info.Paused {
+		b.WriteString("  Paused: schedules, delayed events, subscriptions and workflows wait for 'edri cluster resume'.\n")
+	}
+	if w := info.Waiting; w != nil {
+		for _, name := range w.Pushes {
+			fmt.Fprintf(&b, "  push %s: edri subscriptions resume %s\n", printable(name), printable(explain.ShellWord(name)))
+		}
+		for _, name := range w.Links {
+			fmt.Fprintf(&b, "  link %s: edri links resume %s\n", name, name)
+		}
+	}
+	ids := restoreKeepsIDs
+	if info.NewSite {
+		ids = restoreChangesIDs
+	}
+	return b.String() + restoreValidAgain + restoreMayRepeat + ids + restoreClients
+}
