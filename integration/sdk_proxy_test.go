@@ -20,6 +20,7 @@ import (
 //	/servers                 returns the nodes' URLs, the leader's first
 //	/kill-leader             kills the leader, the first time only
 //	/freeze-leader           stops the leader's process
+//	/restore                 restores another cluster to its beginning, and returns its URL and a token
 //	/thaw                    lets all stopped processes go on
 //	/faults?path=P&plan=A,B  plans faults for the next requests whose path ends in P, and returns
 //	                         the unused faults of the last plan
@@ -41,6 +42,7 @@ import (
 //	cut-change  a watch breaks after its first changes
 type sdkProxy struct {
 	cluster *cluster.Cluster
+	other   *sdkRestorable
 	nodes   http.RoundTripper
 	kill    sync.Once
 
@@ -56,6 +58,8 @@ func (p *sdkProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, err = io.WriteString(w, p.replan(r.FormValue("path"), r.FormValue("plan")))
 	case "/servers", "/kill-leader", "/freeze-leader":
 		err = p.serveLeader(w, r)
+	case "/restore":
+		err = p.other.restore(r.Context(), w)
 	case "/thaw":
 		for _, n := range p.cluster.Nodes() {
 			if n.Paused() {

@@ -138,7 +138,7 @@ func runSDKTests(t *testing.T, dir, program string, args ...string) {
 
 	config, err := c.Nodes()[0].TLS()
 	must(t, err)
-	proxy := httptest.NewServer(&sdkProxy{cluster: c, nodes: &http.Transport{TLSClientConfig: config}})
+	proxy := httptest.NewServer(&sdkProxy{cluster: c, other: newSDKRestorable(t), nodes: &http.Transport{TLSClientConfig: config}})
 	defer proxy.Close()
 
 	cmd := exec.CommandContext(ctx, program, args...)

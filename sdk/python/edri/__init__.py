@@ -37,7 +37,7 @@ from ._served import HandlerTunnel
 from ._subscribe import Target
 from ._tunnel import File
 from ._types import event
-from ._values import Entry, Event, Recorded, Run
+from ._values import Batch, Entry, Event, Recorded, Run
 
 __all__ = [
     "App",
@@ -47,6 +47,7 @@ __all__ = [
     "AsyncClient",
     "AsyncTunnel",
     "Attempt",
+    "Batch",
     "Cancel",
     "CancelLater",
     "Change",

@@ -26,6 +26,7 @@ class _Background:
     def __init__(self, blocking: Transport, name: str) -> None:
         self.transport = Transport(blocking.servers, blocking.timeout, OnLoop())
         self.transport.current = blocking.current
+        self.transport.epochs = blocking.epochs
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name=name, daemon=True)
         self._thread.start()

@@ -11,13 +11,14 @@ from . import _traces
 from ._errors import Error, Problem
 from ._json import to_json
 from ._ops import Append, Appended, AppendLater, CancelLater, Op, digest, encode_op
-from ._reader import read_events
+from ._reader import read_batches, read_events
 from ._sessions import Sessions
 from ._transport import Transport, Tries, encode
 from ._types import Types, definition, type_name, type_names
 from ._values import (
     PROBLEM_TYPE,
     AnyEvent,
+    Batch,
     Expected,
     Message,
     Recorded,
@@ -135,6 +136,44 @@ class EventCalls(Base):
         """Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable."""
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
         return read_events(self._transport, {**query, "follow": True}, None)
+
+    def read_batches(
+        self,
+        stream: str = "",
+        *,
+        stream_prefix: str = "",
+        types: Types = (),
+        type_prefix: str = "",
+        subject: str = "",
+        correlation: str = "",
+        start: int = 0,
+        reverse: bool = False,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> AsyncGenerator[Batch, None]:
+        """Like read, in batches. A batch's cursor continues a read with the same filter after that batch.
+
+        A cursor from before a restore raises Error "epoch_changed".
+        """
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        query = {**query, "reverse": reverse, "consistency": "linearizable"}
+        return read_batches(self._transport, query, limit, cursor or "")
+
+    def follow_batches(
+        self,
+        stream: str = "",
+        *,
+        stream_prefix: str = "",
+        types: Types = (),
+        type_prefix: str = "",
+        subject: str = "",
+        correlation: str = "",
+        start: int = 0,
+        cursor: str | None = None,
+    ) -> AsyncGenerator[Batch, None]:
+        """Like follow, in batches as in read_batches. While no event matches, an empty batch comes every 5 s."""
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        return read_batches(self._transport, {**query, "follow": True}, None, cursor or "")
 
     async def call(
         self, event: AnyEvent, *, stream: str = "", timeout: float = 30, idempotency_key: str = ""

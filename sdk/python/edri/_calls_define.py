@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from typing import Any, Literal
 
@@ -10,7 +11,7 @@ from ._calls import Base
 from ._errors import Error
 from ._ops import Append, Delete, Put, Start, encode_op, encode_start
 from ._subscribe import Selection, Target, subscribe, target_settings
-from ._transport import Tries
+from ._transport import Tries, logger
 from ._types import Types, type_names, type_of
 from ._values import Event, Message, encode_event, encode_time, nanoseconds
 
@@ -82,6 +83,14 @@ class DefiningCalls(Base):
 
     async def unsubscribe(self, name: str) -> bool:
         """Deletes a subscription with its progress and dead letters, and reports whether it existed."""
+        with suppress(Error):  # a caller may delete a subscription that it cannot read
+            found = await self._transport.call("Subscriptions/Get", {"name": name, **_LINEARIZABLE}, Tries(2))
+            if found.get("members") and not found["config"].get("target"):
+                logger.warning(
+                    "deleting subscription %s, which has members; "
+                    "if their program creates it again, it may handle all events again",
+                    name,
+                )
         return await self._remove({"deleteSubscription": {"name": name}})
 
     async def wait_handled(self, subscription: str, position: int = 0, *, timeout: float = 30) -> list[int]:
@@ -93,7 +102,10 @@ class DefiningCalls(Base):
         while True:
             wait = max(0.001, min(_WAIT_SECONDS, tries.left()))
             request = {"name": subscription, "position": position, "wait": nanoseconds(wait)}
+            moves = self._transport.epochs.moves
             answer = await self._transport.call("Subscriptions/Wait", request, wait=wait)
+            if position and moves != self._transport.epochs.moves:
+                raise Error("epoch_changed", "the cluster was restored, so the position may belong to another event")
             position = int(answer.get("position", 0))
             if answer.get("handled"):
                 return sorted(map(int, answer.get("dead", []) + answer.get("held", [])))

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from ._calls import Base
+from ._epochs import key_name
 from ._errors import Error
 from ._http import envelope, take_envelope
 from ._ops import Delete, Put
@@ -75,6 +76,7 @@ class KeyCalls(Base):
                         unread += piece
                         while (message := take_message(unread)) is not None:
                             for change in message.get("changes", []):
+                                self._transport.epochs.saw(attempt.epoch, key_name(bucket, change.get("key", "")))
                                 yield _decode_change(change)
                             place, tries = {"cursor": message["cursor"]}, Tries(math.inf)
                     raise Error("unavailable", "the watch was cut")

@@ -81,6 +81,8 @@ class Client:
     cancel_later = _call(Calls.cancel_later)
     read = _iterator(Calls.read)
     follow = _iterator(Calls.follow)
+    read_batches = _iterator(Calls.read_batches)
+    follow_batches = _iterator(Calls.follow_batches)
     call = _call(Calls.call)
     apply_types = _call(Calls.apply_types)
 

@@ -13,11 +13,12 @@ from collections.abc import AsyncGenerator
 from datetime import datetime
 from urllib.parse import urlencode
 
+from ._epochs import stream_name
 from ._errors import Error
 from ._http import Response
 from ._json import from_json
 from ._transport import Attempt, Transport, Tries
-from ._values import Message, Recorded
+from ._values import Batch, Message, Recorded
 
 # A node sends a cursor this often, even without events.
 _PROGRESS_SECONDS = 5
@@ -27,8 +28,21 @@ _BATCH = {"Accept": "application/cloudevents-batch+json"}
 
 
 async def read_events(transport: Transport, query: Message, limit: int | None) -> AsyncGenerator[Recorded, None]:
+    batches = read_batches(transport, query, limit, "", whole=False)
+    try:
+        async for batch in batches:
+            for event in batch.events:
+                yield event
+    finally:
+        await batches.aclose()
+
+
+async def read_batches(
+    transport: Transport, query: Message, limit: int | None, cursor: str, whole: bool = True
+) -> AsyncGenerator[Batch, None]:
+    """whole keeps the events that were appended after the read began: the batch's cursor has passed them."""
     timeout = math.inf if query.get("follow") else transport.timeout
-    tries, cursor = Tries(timeout), ""
+    tries = Tries(timeout)
     reached, goal = -math.inf, math.inf  # see _place
     while limit != 0 and reached < goal:
         path = _path({**query, "cursors": True, "cursor": cursor, "limit": limit})
@@ -41,10 +55,12 @@ async def read_events(transport: Transport, query: Message, limit: int | None) -
                     first = False
                     for event in events:
                         reached = _place(query, event.position)
-                        if reached > goal:
-                            return  # it was appended after the read began
-                        yield event
+                        transport.epochs.saw(attempt.epoch, stream_name(event.stream))
                     cursor = mark["cursor"]
+                    if reached > goal:
+                        yield Batch([e for e in events if whole or _place(query, e.position) <= goal], cursor)
+                        return
+                    yield Batch(list(events), cursor)
                     goal = reached if mark.get("end") else goal
                     limit = None if limit is None else limit - len(events)
                     tries = Tries(timeout)

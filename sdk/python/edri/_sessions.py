@@ -11,6 +11,7 @@ never be executed.
 
 from __future__ import annotations
 
+import base64
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -41,6 +42,7 @@ _RESULTS = {
 @dataclass
 class _Session:
     epoch: str  # a cluster that was restored from a backup gives the same ids to other sessions
+    epoch_hex: str
     id: str
     done: int = 0  # the last sequence that is known to be used
 
@@ -61,13 +63,18 @@ class Sessions:
         tries = Tries(self._transport.timeout)
         while True:
             session = await self._take(tries)
+            if refusal := self._transport.epochs.refusal(session.epoch_hex, ops):
+                self._idle.own().append(session)
+                raise refusal
             try:
                 result = await self._send(session, ops, tries, each)
             except Error as error:
                 if error.code in _SESSION_ENDED and not tries.in_doubt and tries.left() > 0:
                     continue
-                return await self._fence(session, error, tries)
-            self._release(session)
+                result = await self._fence(session, error, tries)
+            else:
+                self._release(session)
+            self._transport.epochs.saw_result(session.epoch_hex, ops, result)
             return result
 
     async def close(self) -> None:
@@ -94,14 +101,18 @@ class Sessions:
 
     async def _take(self, tries: Tries) -> _Session:
         with suppress(IndexError):
-            return self._idle.own().pop()
+            while True:
+                session = self._idle.own().pop()
+                if session.epoch_hex == self._transport.epochs.current:
+                    return session
         opening = Tries(tries.left())  # an unused session does no harm, so its doubt does not count
         # The epoch comes first: a session must never be paired with a later epoch than its own.
         while not (epoch := (await self._transport.call("Cluster/Status", {}, opening)).get("epoch")):
             self._transport.fail_over(self._transport.current)
             await self._transport.back_off(opening, Error("unavailable", "the node has not joined a cluster"))
+        epoch_hex = self._transport.epochs.meet(base64.b64decode(epoch).hex())
         result = await self._transport.call("Events/Commit", {"epoch": epoch, "ops": [{"openSession": {}}]}, opening)
-        return _Session(epoch, result["results"][0]["sessionOpened"]["session"])
+        return _Session(epoch, epoch_hex, result["results"][0]["sessionOpened"]["session"])
 
     async def _send(self, session: _Session, ops: list[bytes], tries: Tries, each: bool = False) -> Message:
         turn = {"session": session.id, "sequence": session.done + 1, "ackedThrough": session.done}

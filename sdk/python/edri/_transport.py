@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import TypeVar
 
+from ._epochs import Epochs
 from ._errors import Error, NoToken, OutcomeUnknown
 from ._http import Response, request
 from ._io import IO, UNLIMITED, Connection
@@ -96,6 +97,7 @@ class Transport:
     def __init__(self, servers: list[Server], timeout: float, io: IO) -> None:
         self.servers, self.timeout, self.io = servers, timeout, io
         self.current = servers[0]
+        self.epochs = Epochs()
 
     async def call(
         self, procedure: str, request: Message | bytes, tries: Tries | None = None, wait: float = 0
@@ -111,6 +113,7 @@ class Transport:
                     with Attempt(self, tries) as attempt:
                         response = await attempt.send("/edri.v1." + procedure, body, _JSON, wait)
                         answer: Message = json.loads(await response.read())
+                        self.epochs.saw_answer(attempt.epoch, procedure, body, answer)
                         return answer
             except Error as error:
                 await self.back_off(tries, error)
@@ -160,6 +163,7 @@ class Attempt:
         self._process = this_process()  # a reader may be forked before its response ends
         self._connection: Connection | None = None
         self._response: Response | None = None
+        self.epoch = ""  # of the answer
 
     def __enter__(self) -> Attempt:
         return self
@@ -199,6 +203,7 @@ class Attempt:
         with suppress(OSError):  # a node may refuse a request before it has read all of it
             await connection.send(request(server, path, body, {**headers, **credentials}), limit)
         await response.begin()
+        self.epoch = self._transport.epochs.meet(response.headers.get("edri-epoch"))
         if response.status == 200:
             return response
         refusal = _refusal(response, await response.read(), tries)

@@ -86,6 +86,14 @@ class Recorded:
 
 
 @dataclass(frozen=True)
+class Batch:
+    """A part of a read, perhaps without events. Save the cursor once you have handled them."""
+
+    events: list[Recorded]
+    cursor: str
+
+
+@dataclass(frozen=True)
 class Entry:
     """A key with its value: decoded JSON, text or bytes."""
 

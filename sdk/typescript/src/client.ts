@@ -7,17 +7,18 @@ import { hasCode } from "./errors.js";
 import { register } from "./hosts.js";
 import { commitOnce } from "./once.js";
 import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./queues.js";
-import { readEvents } from "./reader.js";
+import { readBatches, readEvents } from "./reader.js";
 import { call } from "./requests.js";
 import * as runs from "./runs.js";
 import { setSchedule } from "./schedules.js";
 import { readToken, rereading, Server } from "./server.js";
 import { Sessions } from "./sessions.js";
-import { subscribe, waitHandled } from "./subscribe.js";
+import { subscribe, waitHandled, warnOfMembers } from "./subscribe.js";
 import { sending } from "./traces.js";
 import { Transport } from "./transport.js";
 import type {
   Appended,
+  Batch,
   BucketOptions,
   CallOptions,
   Change,
@@ -36,6 +37,7 @@ import type {
   Query,
   ReadQuery,
   Recorded,
+  Resume,
   Run,
   RunState,
   Schedule,
@@ -127,6 +129,16 @@ export class Client {
     return readEvents(this.#transport, query, true);
   }
 
+  /** Like read, in batches with cursors. */
+  readBatches<T = unknown>(query: ReadQuery & Resume = {}): AsyncGenerator<Batch<T>, void> {
+    return readBatches(this.#transport, query, false);
+  }
+
+  /** Like follow, in batches with cursors. While no event matches, an empty batch comes every 5 s. */
+  followBatches<T = unknown>(query: Query & Resume = {}): AsyncGenerator<Batch<T>, void> {
+    return readBatches(this.#transport, query, true);
+  }
+
   /** Returns a key, or undefined if the key or its bucket does not exist. */
   async get<T = unknown>(key: string, { bucket = "default" }: InBucket = {}): Promise<Entry<T> | undefined> {
     const message = await this.#find("Keys/Get", { bucket, key });
@@ -216,7 +228,8 @@ export class Client {
   }
 
   /** Deletes a subscription, and reports whether it existed. */
-  unsubscribe(name: string): Promise<boolean> {
+  async unsubscribe(name: string): Promise<boolean> {
+    await warnOfMembers(this.#transport, name);
     return existed(this.#sessions.commit([{ deleteSubscription: { name } }]));
   }
 

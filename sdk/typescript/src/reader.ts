@@ -9,7 +9,7 @@ import { EdriError } from "./errors.js";
 import { fromJSON } from "./json.js";
 import { join } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
-import type { ReadQuery, Recorded } from "./types.js";
+import type { Batch, ReadQuery, Recorded, Resume } from "./types.js";
 import { fromBase64, type Message } from "./wire.js";
 
 // A node sends a cursor this often, even without events.
@@ -20,11 +20,26 @@ export async function* readEvents<T>(
   query: ReadQuery,
   follow: boolean,
 ): AsyncGenerator<Recorded<T>, void> {
-  const { stream, streamPrefix, types = [], start, reverse, signal } = query;
+  for await (const { events } of readBatches<T>(transport, query, follow, false)) {
+    for (const event of events) {
+      query.signal?.throwIfAborted();
+      yield event;
+    }
+  }
+}
+
+/** whole keeps the events that were appended after the read began: the batch's cursor has passed them. */
+export async function* readBatches<T>(
+  transport: Transport,
+  query: ReadQuery & Resume,
+  follow: boolean,
+  whole = true,
+): AsyncGenerator<Batch<T>, void> {
+  const { stream, streamPrefix, types = [], start, reverse, cursor, signal } = query;
   const parameters = new URLSearchParams(types.map((type) => ["type", nameOf(type)]));
   const { typePrefix, subject, source, correlation } = query;
   const selected = { stream, stream_prefix: streamPrefix, type_prefix: typePrefix, subject, source, correlation };
-  const others = { ...selected, from: start, reverse, follow, cursors: true };
+  const others = { ...selected, from: start, reverse, follow, cursor, cursors: true };
   for (const [name, value] of Object.entries(others)) if (value) parameters.set(name, String(value));
   if (!follow) parameters.set("consistency", "linearizable");
 
@@ -46,11 +61,13 @@ export async function* readEvents<T>(
         }
         first = false;
         for (const event of events) {
-          signal?.throwIfAborted();
           reached = place(event);
-          if (reached > goal) return; // it was appended after the read began
-          yield decode<T>(event);
+          transport.epochs.sawStream(options.tries.epoch, event.edristream);
         }
+        signal?.throwIfAborted();
+        const wanted = whole ? events : events.filter((event) => place(event) <= goal);
+        yield { events: wanted.map((event) => decode<T>(event)), cursor: mark.cursor };
+        if (reached > goal) return;
         parameters.set("cursor", mark.cursor);
         if (mark.end) goal = reached;
         left -= events.length;

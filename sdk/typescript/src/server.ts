@@ -42,6 +42,8 @@ export interface Exchange {
   onDoubt(): void;
   /** Reports whether an attempt whose token has ended may be repeated with a newer one. */
   mayRenew: () => boolean;
+  /** Called when the answer begins. Older nodes name no epoch. */
+  onEpoch?: (epoch?: string) => void;
 }
 
 /** The data that another thread or protocol needs to reach a node. */
@@ -103,6 +105,7 @@ export class Server {
         request.end(body);
       });
       this.heard = performance.now();
+      exchange.onEpoch?.(response.headers["edri-epoch"]);
       response.setEncoding(typeof body === "object" && response.statusCode === 200 ? "latin1" : "utf8");
       if (response.statusCode !== 200) {
         const refused = await refusal(response, onDoubt);

@@ -10,7 +10,7 @@
 
 import { EdriError, hasCode, OutcomeUnknown } from "./errors.js";
 import { type Transport, Tries } from "./transport.js";
-import type { Message } from "./wire.js";
+import { fromBase64, type Message } from "./wire.js";
 
 // Further commits wait for their turn. Each one under way needs a session and a connection.
 const maxCommits = 64;
@@ -31,6 +31,7 @@ const results = [
 interface Session {
   /** A cluster that was restored from a backup gives the same ids to other sessions. */
   epoch: string;
+  epochHex: string;
   id: string;
   /** The last sequence that is known to be used. */
   done: number;
@@ -63,14 +64,23 @@ export class Sessions {
     while (tries.leftMs > 0) {
       // An unused session does no harm, so doubt about opening one does not count.
       const session = this.#idle.pop() ?? (await this.#open(new Tries(tries.leftMs)));
-      try {
-        const result = await this.#send(session, ops, tries, each);
-        this.#release(session);
-        return result;
-      } catch (error) {
-        if (tries.inDoubt || !hasCode(error, "session_expired", "epoch_changed"))
-          return this.#fence(session, error, tries);
+      const { epochs } = this.transport;
+      if (session.epochHex !== epochs.current) continue;
+      const refusal = epochs.refusal(ops);
+      if (refusal) {
+        this.#idle.push(session);
+        throw refusal;
       }
+      let result;
+      try {
+        result = await this.#send(session, ops, tries, each);
+        this.#release(session);
+      } catch (error) {
+        if (!tries.inDoubt && hasCode(error, "session_expired", "epoch_changed")) continue;
+        result = await this.#fence(session, error, tries);
+      }
+      epochs.sawResult(session.epochHex, ops, result);
+      return result;
     }
     throw new EdriError("unavailable", "the commit got no session in time");
   }
@@ -97,8 +107,10 @@ export class Sessions {
       // The epoch comes first: a session must never be paired with a later epoch than its own.
       const { epoch } = await this.transport.call("Cluster/Status", {}, { tries });
       if (epoch) {
+        const epochHex = Array.from(fromBase64(epoch), (byte) => byte.toString(16).padStart(2, "0")).join("");
+        this.transport.epochs.meet(epochHex);
         const opened = await this.transport.call("Events/Commit", { epoch, ops: [{ openSession: {} }] }, { tries });
-        return { epoch, id: opened.results[0].sessionOpened.session, done: 0 };
+        return { epoch, epochHex, id: opened.results[0].sessionOpened.session, done: 0 };
       }
       this.transport.failOver();
       await this.transport.backOff(tries, new EdriError("unavailable", "the node has not joined a cluster"));

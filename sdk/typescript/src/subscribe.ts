@@ -89,14 +89,26 @@ export async function subscribe(
 export async function waitHandled(transport: Transport, name: string, position: number, signal?: AbortSignal) {
   const waitMs = 10_000;
   for (;;) {
+    const { moves } = transport.epochs;
     const answer = await transport.call(
       "Subscriptions/Wait",
       { name, position, wait: nanoseconds(waitMs) },
       { waitMs, signal },
     );
+    if (position && moves !== transport.epochs.moves)
+      throw new EdriError("epoch_changed", "the cluster was restored, so the position may belong to another event");
     if (answer.handled) return { dead: (answer.dead ?? []).map(Number), held: (answer.held ?? []).map(Number) };
     position = answer.position;
   }
+}
+
+/** Comes before a deletion. It ignores errors: a caller may delete a subscription that it cannot read. */
+export async function warnOfMembers(transport: Transport, name: string): Promise<void> {
+  const request = { name, consistency: "CONSISTENCY_LINEARIZABLE" };
+  const found = await transport.call("Subscriptions/Get", request, { tries: new Tries(2000) }).catch(() => undefined);
+  if (!found?.members || found.config.target) return;
+  const risk = new Error("if their program creates it again, it may handle all events again");
+  transport.warn(`edri: deleting subscription ${name}, which has members`, risk);
 }
 
 /** Returns the settings that stay as they are unless they are given. */

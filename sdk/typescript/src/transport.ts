@@ -1,6 +1,7 @@
 // Calls with retries and failover. Any node takes any call.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { Epochs } from "./epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./json.js";
 import { watchNode } from "./lookout.js";
@@ -18,6 +19,8 @@ export const retryable = ["unavailable", "not_leader", "overloaded", "outcome_un
 export class Tries {
   /** An attempt may have been executed, although no result came. */
   inDoubt = false;
+  /** The epoch of the last answer. */
+  epoch = "";
   failures = 0;
   /** Attempts whose token was refused. */
   refusals = 0;
@@ -48,13 +51,16 @@ interface CallOptions {
 
 /** Stays with one node until that one fails. */
 export class Transport {
+  readonly epochs: Epochs;
   #current = 0;
 
   constructor(
     readonly servers: Server[],
     readonly timeoutMs: number,
     readonly warn: (message: string, error: unknown) => void,
-  ) {}
+  ) {
+    this.epochs = new Epochs(warn);
+  }
 
   get server(): Server {
     return this.servers[this.#current];
@@ -73,7 +79,10 @@ export class Transport {
     for (;;) {
       try {
         const headers = { "Content-Type": "application/json" };
-        return JSON.parse(await join(this.attempt("/edri.v1." + procedure, body, { ...options, tries, headers })));
+        const text = await join(this.attempt("/edri.v1." + procedure, body, { ...options, tries, headers }));
+        const answer = JSON.parse(text);
+        this.epochs.sawAnswer(tries.epoch, procedure, request, answer);
+        return answer;
       } catch (error) {
         if (error instanceof SyntaxError) tries.inDoubt = true;
         await this.backOff(tries, error);
@@ -95,7 +104,8 @@ export class Transport {
     try {
       const onDoubt = () => (tries.inDoubt = true);
       const mayRenew = () => tries.refusals++ === 0;
-      const exchange = { path, body, headers, silenceMs, signal, onDoubt, mayRenew };
+      const onEpoch = (epoch?: string) => (tries.epoch = this.epochs.meet(epoch));
+      const exchange = { path, body, headers, silenceMs, signal, onDoubt, mayRenew, onEpoch };
       yield* this.servers[index].exchange(exchange);
     } catch (error) {
       if (error instanceof EdriError) tries.reasons.set(this.servers[index], error.detail);

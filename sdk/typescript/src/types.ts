@@ -85,6 +85,17 @@ export interface ReadQuery extends Query {
   limit?: number;
 }
 
+/** A part of a read, perhaps without events. Save the cursor once you have handled them. */
+export interface Batch<T = unknown> {
+  events: Recorded<T>[];
+  cursor: string;
+}
+
+export interface Resume {
+  /** Continues a read with the same filter after a batch. After a restore it fails with "epoch_changed". */
+  cursor?: string;
+}
+
 /** A key with its value: decoded JSON, a string or a Uint8Array. */
 export interface Entry<T = unknown> {
   key: string;

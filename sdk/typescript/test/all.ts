@@ -5,4 +5,5 @@ import "./consume.js";
 import "./values.js";
 import "./features.js";
 import "./handlers.js";
+import "./restore.js";
 import "./faults.js";
