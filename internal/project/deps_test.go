@@ -77,7 +77,7 @@ var layers = map[string][]string{
 	"workflows/workflowstest":      {"event", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
 	"api/edriv1/...":               {"api/edriv1/..."},
 	"api":                          {"event", "internal/host", "internal/...", "internal/story", "internal/wake", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"client":                       {"event", "internal/abort", "internal/feature", "internal/spans", "internal/foreign", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
+	"client":                       {"event", "internal/abort", "internal/feature", "internal/spans", "internal/foreign", "internal/forward", "internal/frames", "internal/hosted", "internal/ops", "internal/origin", "internal/pki", "internal/redact", "internal/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
 	"gateway/internal/...":         {"event"},
 	"gateway/live":                 {"event", "internal/...", "client"},
 	"gateway":                      {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
@@ -86,7 +86,7 @@ var layers = map[string][]string{
 	"server": {"event", "internal/console", "internal/host", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":         {"internal/freeport", "server"},
-	"cmd/...":                   {"event", "internal/checking", "internal/console", "internal/host", "internal/explain", "internal/linkfields", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "traces", "cmd/internal/..."},
+	"cmd/...":                   {"event", "internal/checking", "internal/console", "internal/host", "internal/explain", "internal/linkfields", "internal/origin", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "traces", "cmd/internal/..."},
 	"cmd/internal/...":          {"internal/spelling"},
 	"cmd/internal/certs":        {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/testnode":     {"internal/freeport", "internal/virtual", "consensus", "server"},
@@ -136,7 +136,7 @@ var testLayers = map[string][]string{
 	"integration/...":     {"internal/console/consoletest", "internal/linkfields", "managers", "managers/managerstest"},
 	"server":              {"internal/explain", "schema", "integration/line", "managers/managerstest", "client/clienttest"},
 	"examples/...":        {"workflows/workflowstest", "server/servertest", "gateway"},
-	"cmd/...":             {"api/edriv1/...", "server/servertest"},
+	"cmd/...":             {"api/edriv1/...", "internal/freeport", "server/servertest"},
 }
 
 // testSupport are the folders that only tests may import: their code is a test's.
