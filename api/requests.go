@@ -34,7 +34,10 @@ func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.Reques
 	if err != nil {
 		return nil, err
 	}
-	return r.GetRequestSent(), nil
+	sent := r.GetRequestSent()
+	epoch, restored, err := s.epochAt(event.Position(sent.Position))
+	sent.Epoch, sent.Restored = epoch[:], restored
+	return sent, committed(err)
 }
 
 // call sends a request that asks for a responder, and waits. Where the answer to the
@@ -139,7 +142,12 @@ func (s *service) attach(ctx context.Context, f *wire.Frame[edriv1.AttachRequest
 	if request.Position == 0 {
 		return nil, event.Errorf(event.CodeInvalid, "position 0: positions begin at 1")
 	}
-	if err := s.awaitExisting(ctx, event.Position(request.Position)); err != nil {
+	p := event.Position(request.Position)
+	err = s.awaitExisting(ctx, p)
+	if err == nil || event.CodeOf(err) == event.CodeNotFound {
+		err = cmp.Or(s.checkRequestEpoch(p, request.Epoch), err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	wait, stop := s.untilStop(ctx)
@@ -149,11 +157,13 @@ func (s *service) attach(ctx context.Context, f *wire.Frame[edriv1.AttachRequest
 		wait, cancel = context.WithTimeout(wait, max(time.Duration(request.Wait), 0))
 		defer cancel()
 	}
-	outcome, err := s.outcome(wait, event.Position(request.Position), false)
+	outcome, err := s.outcome(wait, p, false)
 	if err != nil {
 		return nil, err
 	}
-	return &outcomeFrame{Bytes: outcome.Encode()}, nil
+	epoch, _, err := s.epochAt(p)
+	outcome.Epoch = epoch[:]
+	return &outcomeFrame{Bytes: outcome.Encode()}, err
 }
 
 // awaitExisting waits until this node has applied a position, which may be newer than
@@ -220,13 +230,23 @@ func (s *service) outcome(ctx context.Context, p event.Position, sent bool) (*wi
 	v := s.cfg.Node.View()
 	defer v.Close()
 	c := callerOf(ctx)
+	gone := 0
 	for _, p := range q.Responses {
 		switch r, err := v.Journal().Get(p); {
 		case event.CodeOf(err) == event.CodeCompacted:
+			gone++
 		case err != nil:
 			return nil, err
 		case c.isSender(&q, sent) || c.may(core.Read, core.Streams, r.Stream):
 			m.Responses = append(m.Responses, encodeRecord(&r))
+		}
+	}
+	if gone > 0 && gone == len(q.Responses) {
+		return nil, router.ResponseGone(p)
+	}
+	if q.State == router.RequestExpired && len(q.Responses) == 0 {
+		if _, err := v.Journal().Get(p); event.CodeOf(err) == event.CodeCompacted {
+			return nil, event.Errorf(event.CodeCompacted, "a purge or retention has deleted request %d, and no handler has answered it", p)
 		}
 	}
 	return m, nil

@@ -32,6 +32,7 @@ type Client struct {
 	pool     pool
 	reads    keyReads
 	tunnels  tunnelLine
+	sent     sentRequests
 
 	ctx     context.Context // the client's own lifetime
 	cancel  context.CancelCauseFunc

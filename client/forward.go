@@ -45,6 +45,16 @@ func (f forwarding) Claim(ctx context.Context, subscription string, request even
 	return result.Results[0].timeLeft, nil
 }
 
+// ClaimCall implements forward.Calls.
+func (f forwarding) ClaimCall(ctx context.Context, subscription string, request event.Position, cluster event.Epoch) (time.Duration, string, error) {
+	m := &edriv1.ClaimRequest{Subscription: subscription, Request: uint64(request), Cluster: cluster[:]}
+	result, err := f.client.Commit(ctx, keyOp(ops.ClaimRequest, m))
+	if err != nil {
+		return 0, "", err
+	}
+	return result.Results[0].timeLeft, result.Results[0].call, nil
+}
+
 // Withdraw implements forward.Calls.
 func (f forwarding) Withdraw(ctx context.Context, r *forward.Request) (event.Position, error) {
 	m := &edriv1.WithdrawRequest{Key: r.Key, Timeout: int64(timeLeft(ctx)), Link: r.Link}

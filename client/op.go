@@ -57,6 +57,7 @@ type OpResult struct {
 	Err     *event.Error
 
 	timeLeft time.Duration // of a claimed request
+	call     string        // the same
 }
 
 // Result is the result of a commit.
@@ -85,7 +86,7 @@ func newResult(r *wire.CommitResult) (Result, error) {
 		}
 		result.Results[i].Key = KeyChanged{event.Position(op.KeyRevision), event.Position(op.KeyPrevious)}
 		result.Results[i].Run, result.Results[i].Started = op.Run, op.Started
-		result.Results[i].timeLeft = time.Duration(op.TimeLeft)
+		result.Results[i].timeLeft, result.Results[i].call = time.Duration(op.TimeLeft), op.Call
 		if op.Transaction != nil {
 			var err error
 			if result.Results[i].Txn, err = newKeyTxnResult(op.Transaction); err != nil {

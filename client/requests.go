@@ -64,6 +64,8 @@ type Outcome struct {
 	// Replayed is true if the idempotency key was used before. This same call may have used it, if
 	// the client resent it after a lost answer. Only CallOutcome sets Replayed.
 	Replayed bool
+
+	epoch []byte // of the request; nil if the node did not say
 }
 
 // Call sends e as a request and returns the first response. It sets the event's kind itself. If the
@@ -74,6 +76,7 @@ type Outcome struct {
 //     itself: the handlers failed and will not be called again.
 //   - no_responder: no subscription would receive the request.
 //   - deadline_exceeded: nobody answered within the timeout.
+//   - compacted: a purge or retention has deleted the response, or the unanswered request.
 func (c *Client) Call(ctx context.Context, stream string, e event.Event, o CallOptions) (event.Recorded, error) {
 	outcome, err := c.call(ctx, stream, e, o, 1)
 	if err != nil {
@@ -99,22 +102,41 @@ func (c *Client) Gather(ctx context.Context, stream string, e event.Event, n int
 }
 
 // Send sends a request and at once returns its id, by which anyone may Attach to it. The
-// request waits for a subscription that receives it until its timeout is over.
+// request waits for a subscription that receives it until its timeout is over. To store the id or to pass
+// it on, use SendID.
 func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallOptions) (id event.Position, err error) {
+	sent, err := c.sendID(ctx, stream, e, o, c.sent.add)
+	return sent.Position, err
+}
+
+// SendID is like Send. Its id never names another request, not even after a restore.
+func (c *Client) SendID(ctx context.Context, stream string, e event.Event, o CallOptions) (RequestID, error) {
+	return c.sendID(ctx, stream, e, o, func(RequestID) {})
+}
+
+// sendID sends a request, and calls remember if the node has told its epoch.
+func (c *Client) sendID(ctx context.Context, stream string, e event.Event, o CallOptions, remember func(RequestID)) (id RequestID, err error) {
 	if spans.On() {
 		end := startSending(ctx, "send", spans.Producer, &e)
 		defer func() { end(err) }()
 	}
 	request, _, err := sendRequest(stream, e, o, 1, false)
 	if err != nil {
-		return 0, err
+		return id, err
 	}
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := requestsSend.call(ctx, n, request)
-		if err == nil {
-			id = event.Position(response.Position)
+		if err != nil {
+			return err
 		}
-		return err
+		id = RequestID{Position: event.Position(response.Position)}
+		if response.Restored {
+			copy(id.Epoch[:], response.Epoch)
+		}
+		if len(response.Epoch) > 0 {
+			remember(id)
+		}
+		return nil
 	})
 	return id, err
 }
@@ -122,8 +144,14 @@ func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallO
 // Attach waits for the response to a request that was sent before, by anyone, and returns the same
 // as Call. The cluster keeps an outcome until one hour after the deadline. After that the error is
 // not_found. It is also not_found if the position has no request or is beyond the journal's end.
+//
+// If a restore loses the request during the wait, or after this client has sent it, the error is
+// epoch_changed. Otherwise the position is taken as it is now: see AttachID.
 func (c *Client) Attach(ctx context.Context, request event.Position) (event.Recorded, error) {
-	outcome, err := c.attach(ctx, request, 0)
+	outcome, err := c.RequestOutcome(ctx, request)
+	if err == nil && outcome.State == RequestOpen {
+		outcome, err = c.attach(ctx, request, outcome.epoch, 0)
+	}
 	if err != nil {
 		return event.Recorded{}, err
 	}
@@ -132,21 +160,7 @@ func (c *Client) Attach(ctx context.Context, request event.Position) (event.Reco
 
 // RequestOutcome returns the current state and responses of a request, without waiting.
 func (c *Client) RequestOutcome(ctx context.Context, request event.Position) (Outcome, error) {
-	return c.attach(ctx, request, -1)
-}
-
-func (c *Client) attach(ctx context.Context, request event.Position, wait time.Duration) (outcome Outcome, err error) {
-	err = c.await(ctx, c.servers.any, func(ctx context.Context, n *server) error {
-		response, err := requestsAttach.call(ctx, n, &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait)})
-		if err == nil {
-			outcome, err = newOutcome(response.Bytes)
-		}
-		if err == nil && wait == 0 {
-			err = outcome.openError(event.CodeUnavailable)
-		}
-		return err
-	})
-	return outcome, err
+	return c.attach(ctx, request, c.sent.epochOf(request), -1)
 }
 
 func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallOptions, n int) (outcome Outcome, err error) {
@@ -211,7 +225,7 @@ func newOutcome(b []byte) (Outcome, error) {
 	if err := w.Decode(b); err != nil {
 		return Outcome{}, event.Errorf(event.CodeInternal, "decode outcome: %v", err)
 	}
-	o := Outcome{Request: event.Position(w.Position), State: RequestState(w.State), Deadline: time.Unix(0, w.Deadline).UTC(), Replayed: w.Replayed}
+	o := Outcome{Request: event.Position(w.Position), State: RequestState(w.State), Deadline: time.Unix(0, w.Deadline).UTC(), Replayed: w.Replayed, epoch: w.Epoch}
 	if o.State < RequestOpen || o.State > RequestExpired {
 		return Outcome{}, event.Errorf(event.CodeInternal, "decode outcome: state %d is unknown", w.State)
 	}
@@ -236,6 +250,9 @@ func (o *Outcome) openError(code event.Code) error {
 
 // response is the first of the outcome, or why there is none.
 func (o *Outcome) response() (event.Recorded, error) {
+	if len(o.Responses) == 0 && o.State == RequestAnswered {
+		return event.Recorded{}, event.Errorf(event.CodeNotFound, "request %d was answered, but you may not read its response, or it is deleted", o.Request)
+	}
 	if len(o.Responses) == 0 {
 		request := "the request"
 		if o.Request != 0 {

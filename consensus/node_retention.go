@@ -97,6 +97,9 @@ func (n *Node) PurgeStream(ctx context.Context, stream string, before event.Revi
 	if err != nil || through == 0 {
 		return err
 	}
+	if err := n.purgeDependents(ctx, stream, through); err != nil {
+		return err
+	}
 	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.PurgeCommit(stream, before, through, waiter) })
 }
 

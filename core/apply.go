@@ -243,6 +243,10 @@ func (c *State) execute(m *commit, s *session) ([]byte, error) {
 	c.opResults = c.opResults[:0]
 	c.principal, c.cause, c.first = string(m.principal), 0, 0
 	c.copies.origins = nil
+	c.together = m.ops
+	if m.each {
+		c.together = nil
+	}
 	began := c.savepoint()
 	var violations []event.Violation
 	appends, executed := 0, len(m.ops)

@@ -96,6 +96,7 @@
 //	members       server id -> see member_row.go
 //	settings      name -> BE8 value; rules of retention, see rules.go
 //	purges        stream -> BE8 position of the last event that is purged
+//	              0xff, BE8 position -> the same position: a single purged event
 //	pins          see pins.go
 //
 // and one table for each StateMachine, under its name.

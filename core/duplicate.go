@@ -45,7 +45,7 @@ func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Finger
 		if !c.mayHold(stream, f, found, first) {
 			return false, idConflict(encoded, first, event.IDConflictStream)
 		}
-		if first <= max(stream.purged, c.purges.Through(stream.name)) {
+		if first <= max(stream.purged, c.purges.Through(stream.name)) || c.purges.HasEvent(first) {
 			return false, nil
 		}
 	}

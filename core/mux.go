@@ -48,6 +48,8 @@ type StateMachine struct {
 	// edri.v1.OpResult has stored data of the machine. See leftovers.go. Apply calls Quotes.
 	Leftovers func(v *View, erasure event.Position) ([]Leftover, error)
 	Quotes    func(result []byte) bool
+	// Dependents returns operations that purge the events which go with a stream's events up to a position.
+	Dependents func(v *View, stream string, through event.Position) ([]Leftover, error)
 	// Rules returns the present rules for events, see refusal.go. One machine may have some.
 	Rules func() EventRules
 	// Admits and Admit are the leader's check of operations, see admit.go.

@@ -82,6 +82,10 @@ func (c *State) loadPurges() error {
 		if len(it.Value()) != 8 {
 			return fmt.Errorf("%w: purge of stream %q has %d bytes", errRow, it.Key(), len(it.Value()))
 		}
+		if isPurgedEventKey(it.Key()) {
+			c.purges.SetEvent(event.Position(be64(it.Value())))
+			continue
+		}
 		c.purges.Set(string(it.Key()), event.Position(be64(it.Value())))
 	}
 	if err := it.Err(); err != nil {

@@ -35,6 +35,9 @@ func (c *State) retain(first event.Position) error {
 	for _, stream := range c.purges.Forget(first) {
 		c.delete(c.tables.purges, []byte(stream))
 	}
+	for _, p := range c.purges.ForgetEvents(first) {
+		c.delete(c.tables.purges, purgedEventKey(p))
+	}
 	return c.forgetRules(first)
 }
 

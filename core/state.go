@@ -112,6 +112,7 @@ type State struct {
 	// Of the entry in execution.
 	now          int64
 	principal    string         // of the commit that is executed
+	together     []op           // see Tx.Beside
 	cause        event.Position // see Tx.Settles
 	first        event.Position // of the commit's events, see guard.go
 	refusals     []Refusal      // of the operation that is executed

@@ -37,6 +37,17 @@ func (t *Tx) Principal() string { return t.core.principal }
 // caused by it.
 func (t *Tx) Settles(p event.Position) { t.core.cause = p }
 
+// Beside returns the message of the commit's first operation with a number. It returns nil if there is
+// none, or if each operation of the commit stands for itself.
+func (t *Tx) Beside(number uint32) []byte {
+	for _, o := range t.core.together {
+		if o.number == number {
+			return o.body
+		}
+	}
+	return nil
+}
+
 // Position is that of the last event, with those of this commit so far.
 func (t *Tx) Position() event.Position { return t.core.lastPosition() }
 

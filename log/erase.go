@@ -72,7 +72,7 @@ func (s *snapshot) erasable() *erasable { return &erasable{s.purges, s.first()} 
 
 func (e *erasable) has(r *Record) bool { return r.Position < e.first || e.purges.hides(r) }
 
-// queries yields queries that together select these records, and no others.
+// queries yields queries that together select these records, except single events.
 func (e *erasable) queries() iter.Seq[Query] {
 	return func(yield func(Query) bool) {
 		if e.first == 1 || yield(Query{To: e.first - 1}) {
@@ -87,6 +87,11 @@ func (s *snapshot) hidden(segment *segmentState) (bool, error) {
 	all.purges, all.mark.First = nil, segment.header.first
 	v := View{snapshot: &all}
 	defer v.Close()
+	for _, p := range s.purges.eventsIn(segment.header.first, segment.header.last) {
+		if _, err := v.Get(p); event.CodeOf(err) != event.CodeCompacted {
+			return err == nil, err
+		}
+	}
 	for q := range s.erasable().queries() {
 		q.From, q.To = segment.header.first, min(q.To, segment.header.last)
 		if q.To < q.From {

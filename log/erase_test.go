@@ -254,3 +254,26 @@ func TestNothingIsErasedFromFilesThatAreBeingCopied(t *testing.T) {
 		})
 	}
 }
+
+func TestSinglePurgedEventsLeaveTheDisk(t *testing.T) {
+	t.Parallel()
+	p, _ := purgedPlay(t)
+	purges := new(Purges)
+	for _, position := range []event.Position{3, 31, 32, 60} {
+		purges.SetEvent(position)
+	}
+	if gone := purges.ForgetEvents(purgedPlayFirst); !slices.Equal(gone, []event.Position{3}) {
+		t.Errorf("retention has passed %v", gone)
+	}
+	if hidden := len(p.left(nil)) - len(p.left(purges)); hidden != 3 {
+		t.Errorf("%d events are hidden, want 3", hidden)
+	}
+	j := p.openPurged(t, nil, purges.Copy())
+	p.requireLeft(t, j, purges)
+	segments := j.current.Load().segments
+	if err := j.Erase(t.Context(), segments[len(segments)-1].first, nil); err != nil {
+		t.Fatal(err)
+	}
+	p.requireErased(t, j, purges)
+	p.requireLeft(t, j, purges)
+}

@@ -17,8 +17,9 @@ import (
 // any more may be read by any.
 type Purges struct {
 	through btree.Map[string, event.Position]
-	rules   []Rule         // replaced, never changed
-	ruled   event.Position // the highest Through of rules
+	events  btree.Set[event.Position] // single ones
+	rules   []Rule                    // replaced, never changed
+	ruled   event.Position            // the highest Through of rules
 }
 
 // Rule ends the events up to a position whose streams and types begin so. An empty prefix is
@@ -61,7 +62,7 @@ func (p *Purges) Through(stream string) event.Position {
 // hides reports whether reads leave a record out. Most records lie above all that rules have
 // ended, so that their names are not looked at.
 func (p *Purges) hides(r *Record) bool {
-	return r.erased || p != nil && (r.Position <= p.Through(r.Stream) || r.Position <= p.ruled && p.ends(r) != nil)
+	return r.erased || p != nil && (r.Position <= p.Through(r.Stream) || p.HasEvent(r.Position) || r.Position <= p.ruled && p.ends(r) != nil)
 }
 
 // ends returns a rule that has ended a record, nil if there is none. The type, for which the
@@ -93,6 +94,11 @@ func (p *Purges) ends(r *Record) *Rule {
 func (p *Purges) ended(r *Record) *event.Error {
 	if through := p.Through(r.Stream); r.Position <= through {
 		return purged(r.Position, r.Stream, through)
+	}
+	if p.HasEvent(r.Position) {
+		e := event.Errorf(event.CodeCompacted, "position %d was purged together with a request", r.Position)
+		e.First = r.Position + 1
+		return e
 	}
 	through := r.Position
 	if rule := p.ends(r); rule != nil {
@@ -137,7 +143,7 @@ func (p *Purges) ruledOf(q *Query, typ string) (through event.Position) {
 	return through
 }
 
-// queries yields queries that together select all records that are purged, and no others.
+// queries yields queries that together select all records of purged streams and rules, and no others.
 func (p *Purges) queries() iter.Seq[Query] {
 	return func(yield func(Query) bool) {
 		if p == nil {
@@ -180,5 +186,5 @@ func (p *Purges) Forget(first event.Position) []string {
 // Copy returns a copy, which shares memory until one of the two changes: it costs
 // the same however many there are.
 func (p *Purges) Copy() *Purges {
-	return &Purges{through: *p.through.Copy(), rules: p.rules, ruled: p.ruled}
+	return &Purges{through: *p.through.Copy(), events: *p.events.Copy(), rules: p.rules, ruled: p.ruled}
 }

@@ -66,7 +66,12 @@ func (c *claim) announce(config *event.Subscription) error {
 	if own || err != nil {
 		return err
 	}
-	return announce(c.tx, config, deadType, c.deadData(config.Name))
+	before := c.tx.Position()
+	err = announce(c.tx, config, deadType, c.deadData(config.Name))
+	if c.tx.Position() > before {
+		c.purgeWith(c.tx, c.position, c.tx.Position())
+	}
+	return err
 }
 
 // deadData is the data of a dead letter's event. It is part of the replicated history

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/internal/wire"
 )
@@ -41,7 +42,7 @@ type claims struct {
 // allows reports whether a cluster may have the request.
 func (c *claims) allows(cluster event.Epoch) bool {
 	if !c.holder.IsZero() {
-		return cluster == c.holder
+		return cluster == c.holder && !slices.Contains(c.declined, cluster)
 	}
 	return len(c.declined) < maxDeclined && !slices.Contains(c.declined, cluster)
 }
@@ -115,15 +116,23 @@ func checkClaim(o claimOp) error {
 
 // claimRequest executes claim_request. A repeat changes nothing and succeeds.
 func claimRequest(tx *core.Tx, o claimOp) ([]byte, error) {
+	c, err := getCall(tx, o.request)
+	if err != nil {
+		return nil, err
+	}
 	r, ok, err := getRequest(tx, o.request)
 	switch {
 	case err != nil:
 		return nil, err
-	case !ok || r.state != requestOpen || tx.Now() >= r.deadline:
+	case !ok || r.state != requestOpen || tx.Now() >= r.deadline || c != nil && c.isClosed(tx.Now()):
 		return nil, event.Errorf(event.CodeAlreadyAnswered, "request %d takes no more responses", o.request)
 	case o.decline && slices.Contains(r.declined, o.cluster):
 	case !r.allows(o.cluster):
 		return nil, event.Errorf(event.CodeExists, "request %d is claimed by another cluster, or cluster %s has declined it", o.request, o.cluster)
+	case o.decline && c != nil && c.claimedBy != 0 && c.claimedBy != o.request:
+		// The cluster stays the holder: it may have begun an earlier attempt.
+		r.declined = append(r.declined, o.cluster)
+		putRequest(tx, o.request, &r)
 	case o.decline:
 		r.holder, r.declined = event.Epoch{}, append(r.declined, o.cluster)
 		putRequest(tx, o.request, &r)
@@ -132,7 +141,12 @@ func claimRequest(tx *core.Tx, o claimOp) ([]byte, error) {
 		r.holder = o.cluster
 		putRequest(tx, o.request, &r)
 	}
-	return wire.AppendMessage(nil, 88, wire.AppendUint(nil, 1, uint64(r.deadline-tx.Now()))), nil
+	claimed := wire.AppendUint(nil, 1, uint64(r.deadline-tx.Now()))
+	if c != nil {
+		c.noteClaim(tx, o.request, r.holder)
+		claimed = wire.AppendBytes(claimed, 2, forward.Call(c.hash, time.Duration(c.keep)))
+	}
+	return wire.AppendMessage(nil, 88, claimed), nil
 }
 
 // withdrawOp is an edri.v1.WithdrawRequest.

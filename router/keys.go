@@ -21,6 +21,8 @@ const (
 	kindDeletion     = 'e'
 	kindDead         = 'd'
 	kindRequest      = 'r'
+	kindCall         = 'l'
+	kindCallIndex    = 'h'
 	kindGarbage      = 'x'
 	kindUnanswered   = 'u'
 	kindAnnounced    = 'a'

@@ -92,6 +92,13 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	if err != nil {
 		return err
 	}
+	if u.id == 0 {
+		body, err := CloseAttempt(v, p, d.node.Now())
+		if body != nil && err == nil {
+			d.proposeAnswer(p, ops.CloseAttempt, body)
+		}
+		return err
+	}
 	rec, err := v.Journal().Get(p)
 	if event.CodeOf(err) == event.CodeCompacted {
 		// A purge ended it. A member that has it may answer; who else would is not known any more.
@@ -121,11 +128,30 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	if err != nil {
 		return err
 	}
+	d.proposeAnswer(p, ops.Answer, encodeAnswer(p, u.id, event.AppendEvent(nil, &e)))
+	return nil
+}
+
+// proposeAnswer proposes an operation that ends a request, and then looks at the request again.
+func (d *dispatcher) proposeAnswer(p event.Position, op uint32, body []byte) {
 	again := func() { d.answering.lookAt(p) }
-	d.node.Enqueue(ops.Answer, encodeAnswer(p, u.id, event.AppendEvent(nil, &e)), func(err *event.Error) {
+	d.node.Enqueue(op, body, func(err *event.Error) {
 		d.inbox.add(outcome{failed: err != nil, then: again})
 	})
-	return nil
+}
+
+// supersede takes the other attempts of an answered call from their members.
+func (d *dispatcher) supersede(n noteSuperseded) {
+	q := d.byGeneration[n.generation]
+	if q == nil {
+		return
+	}
+	for _, p := range n.attempts {
+		if it := q.open[p]; it != nil && it.state == stateLeased {
+			q.revoke(it)
+			d.skip(q, it)
+		}
+	}
 }
 
 // answerID is the id of the response to a request that was given up.

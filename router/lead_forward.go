@@ -20,7 +20,7 @@ import (
 // asideTime is how long a request stays aside, unless something happens to it.
 const asideTime = time.Second
 
-// aside is a request that waits in the queues of links.
+// aside is a request that waits in some queues.
 type aside struct {
 	queues []*queue
 	until  int64 // cluster time
@@ -43,9 +43,10 @@ func (r *Router) ClustersOf(subscription string) (clusters []event.Epoch, _ erro
 	return clusters, nil
 }
 
-// mayGo reports whether a request may go to a cluster.
-func mayGo(rec *log.Record, c *claims, cluster event.Epoch) bool {
-	return !cluster.IsZero() && c.allows(cluster) && !origin.Passed(rec.Origin, cluster) && origin.Links(rec.Origin) < origin.MaxLinks
+// mayGo reports whether a request may go to a member's cluster.
+func mayGo(rec *log.Record, c *claims, m *Member) bool {
+	return !m.cluster.IsZero() && c.allows(m.cluster) && m.streams.Has(rec.Stream) &&
+		!origin.Passed(rec.Origin, m.cluster) && origin.Links(rec.Origin) < origin.MaxLinks
 }
 
 // nextCarrier returns the next member of a link's queue that may have a request and has credits.
@@ -54,7 +55,7 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) 
 	for range q.members {
 		q.turn++
 		m := q.members[q.turn%len(q.members)]
-		if !mayGo(rec, c, m.cluster) {
+		if !mayGo(rec, c, m) {
 			continue
 		}
 		if there = true; m.credits > 0 {
@@ -66,7 +67,7 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) 
 
 // hasCarrier reports whether a member of a link's queue may have a request.
 func (q *queue) hasCarrier(rec *log.Record, c *claims) bool {
-	return slices.ContainsFunc(q.members, func(m *Member) bool { return mayGo(rec, c, m.cluster) })
+	return slices.ContainsFunc(q.members, func(m *Member) bool { return mayGo(rec, c, m) })
 }
 
 // handles reports whether the queue is taken for the handler of a type: its filter names the type exactly.
@@ -92,6 +93,10 @@ func (d *dispatcher) staysHome(rec *log.Record, h *event.Header, c *claims) bool
 func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header, r *Request) *Member {
 	if r.Deadline == 0 || d.staysHome(rec, h, &r.claims) { // without a deadline, nobody waits for a response
 		d.skip(q, it)
+		return nil
+	}
+	if d.waitsForHome(v, rec, h, r) {
+		d.setAside(q, it, asideTime)
 		return nil
 	}
 	m, there := q.nextCarrier(rec, &r.claims)
@@ -226,7 +231,7 @@ func (d *dispatcher) staysHomeAt(p event.Position) (bool, error) {
 		return false, err
 	}
 	h, err := event.ScanHeader(rec.Event)
-	return err == nil && d.staysHome(&rec, &h, &r.claims), err
+	return err == nil && (d.staysHome(&rec, &h, &r.claims) || d.waitsForHome(v, &rec, &h, &r)), err
 }
 
 // carrierOf returns the next member of a link that may be asked for an unrecorded request. there: a member

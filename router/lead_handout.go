@@ -47,8 +47,16 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			d.skip(q, it) // nobody takes a response any more
 			return nil
 		}
+		if c := request.call; c != nil && (!known || c.isClosed(d.node.Now())) {
+			d.skip(q, it)
+			return nil
+		}
 		if !request.claims.holder.IsZero() && q.handles(h.Type) {
 			d.skip(q, it) // another cluster began it before this handler came
+			return nil
+		}
+		if !q.Linked && d.waitsForLinks(v, rec, h, &request) {
+			d.setAside(q, it, asideTime)
 			return nil
 		}
 	}

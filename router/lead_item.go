@@ -11,7 +11,7 @@ const (
 	stateCounting               // that is on its way
 	stateFailing                // the failure of its lease, or its skip, is on its way
 	stateWaiting                // its backoff lasts
-	stateAside                  // no member of a link may have it now
+	stateAside                  // a request that no member may have now
 	stateLeased
 
 	states = iota

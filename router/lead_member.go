@@ -65,6 +65,7 @@ type Member struct {
 	ready       chan struct{}
 	answers     map[string]bool // types of requests that are not recorded
 	fetch       *fetch          // nil: it has a stream
+	streams     forward.Streams // whose requests it forwards
 	cluster     event.Epoch     // to which it takes requests, if its queue forwards them
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
@@ -101,6 +102,7 @@ func (d *dispatcher) join(j Join) (*Member, error) {
 	q.members = append(q.members, m)
 	if q.Linked {
 		m.cluster, j.Answers = forward.ClusterOf(j.Name), nil
+		m.streams = forward.StreamsOf(j.Name)
 	}
 	m.answers = make(map[string]bool, len(j.Answers))
 	for _, typ := range j.Answers {

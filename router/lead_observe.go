@@ -77,6 +77,8 @@ func (d *dispatcher) note(notes []any) error {
 		case noteRequest: // see waiting too
 			delete(d.answering.open, n.position)
 			d.takeUp(n.position)
+		case noteSuperseded:
+			d.supersede(n)
 		case noteDeclined:
 			d.takeUp(n.position)
 		case noteTarget: // for the members in the nodes

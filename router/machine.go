@@ -59,6 +59,19 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 		}
 		forget(tx, position)
 		return nil
+	case timerCall:
+		first := event.Position(r.BE8())
+		if err := r.Done(errRow, "timer of a call"); err != nil {
+			return err
+		}
+		return m.forgetCall(tx, first)
+	case timerPurge:
+		position := event.Position(r.BE8())
+		if err := r.Done(errRow, "timer of a purge"); err != nil {
+			return err
+		}
+		tx.PurgeEvent(position)
+		return nil
 	case timerUsed:
 		return endUse(tx, r.Rest())
 	}
@@ -70,5 +83,7 @@ const (
 	timerWait     = 'w' // BE8 generation, BE8 position: the wait of an event is over
 	timerDeadline = 'd' // BE8 position: the deadline of a request; BE8 until when its outcome is kept, if it is for longer
 	timerForget   = 'f' // BE8 position: a request's outcome is no longer kept
+	timerCall     = 'l' // BE8 position: a call may be forgotten
+	timerPurge    = 'p' // BE8 position: an event follows its request, which is purged
 	timerUsed     = 'k' // rest of the row's key: an idempotency key is no longer kept
 )

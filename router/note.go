@@ -79,6 +79,12 @@ type noteDismissed struct {
 // noteUnanswered says that a subscription gave a request up whose caller waits.
 type noteUnanswered struct{ position event.Position }
 
+// noteSuperseded says that a generation has answered a call, so its other attempts need no more work.
+type noteSuperseded struct {
+	generation uint64
+	attempts   []event.Position
+}
+
 // noteDeclined says that a cluster has declined a request, so that another may claim it.
 type noteDeclined struct{ position event.Position }
 

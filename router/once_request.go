@@ -75,9 +75,10 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 	}
 	if used {
 		tx.Excuse()
-		return sent(first, true, true), nil
+		position, err := m.sendRepeated(tx, o, first)
+		return sent(position, true, true), err
 	}
-	position, duplicate, err := m.sendRequest(tx, o)
+	position, duplicate, err := m.sendKeyed(tx, o)
 	if err != nil {
 		return nil, err
 	}

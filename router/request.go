@@ -51,9 +51,19 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 	return position, false, nil
 }
 
-// respond executes respond. A response that comes too late is not appended, and is no
-// failure: the rest of its commit takes effect.
+// respond executes respond. A call takes its first successful response at any time. Any other response
+// that comes too late is not appended, and is no failure: the rest of its commit takes effect.
 func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
+	switch c, err := getCall(tx, o.request); {
+	case err != nil:
+		return nil, err
+	case c == nil:
+	case c.response != 0:
+		return responded(0, event.CodeAlreadyAnswered), nil
+	case succeeds(o.event):
+		position, err := m.answerCall(tx, c, o)
+		return responded(position, ""), err
+	}
 	r, ok, err := getRequest(tx, o.request)
 	if err != nil {
 		return nil, err
@@ -79,6 +89,7 @@ func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, respon
 	if err != nil || slices.Contains(r.responses, position) { // the same response again
 		return position, err
 	}
+	m.purgeWith(tx, p, position)
 	r.responses = append(r.responses, position)
 	if len(r.responses) < r.gather {
 		putRequest(tx, p, r)

@@ -40,6 +40,9 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	case o.fails() && t.over(p.failures.count):
 		return nil, staleToken("attempt %d at position %d is counted already", t.attempt, o.position)
 	}
+	if err := checkOnlyAnswer(tx, &o, t.generation); err != nil {
+		return nil, err
+	}
 	if tx.Feature() >= feature.Causes {
 		tx.Settles(o.position)
 	}

@@ -9,7 +9,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Leftovers: leftovers, Restored: pausePushes, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Leftovers: leftovers, Dependents: dependents, Restored: pausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
 			SinceFor(levelOfCreate).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),
@@ -48,9 +48,11 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.Sweep, "sweep", decodeSweep, nil, m.sweep).Spares(),
 		core.Op(ops.Release, "release", decodeRelease, nil, m.release).Spares(),
 		core.Op(ops.Answer, "answer", decodeAnswer, nil, m.answer),
+		core.Op(ops.CloseAttempt, "close_attempt", decodeAnswer, nil, m.closeAttempt).Since(feature.Calls),
 		core.Op(ops.Forget, "forget", decodeForget, nil, m.forget).Spares().Since(feature.ForgetDeadLetters),
 
-		// Any node's own, see erase.go.
+		// Any node's own, see erase.go and purge.go.
+		core.Op(ops.PurgeAnswers, "purge_answers", decodePurgeAnswers, nil, purgeAnswers).Spares().Since(feature.PurgeResponses),
 		core.Op(ops.EraseReasons, "erase_reasons", decodeEraseReasons, nil, eraseReasons).Spares().Since(feature.EraseReasons),
 	}}
 }
@@ -96,7 +98,7 @@ func responds(v *core.View, o respondOp) ([]core.Right, error) {
 	if asked.Unseen = o.request > v.Journal().Last(); asked.Unseen {
 		return append(rights, asked), nil
 	}
-	if _, known, err := RequestOf(v, o.request); !known {
+	if r, known, err := RequestOf(v, o.request); !known && r.call == nil {
 		return rights, err // that position will never have a request
 	}
 	switch request, err := v.Journal().Get(o.request); {

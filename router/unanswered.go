@@ -14,7 +14,7 @@ import (
 //
 // It is written in the commit that gives the event up. Whether another subscription may
 // still answer only the leader knows; once none may it proposes the answer, and the row
-// goes. So no crash and no change of the leader loses it.
+// goes. So no crash and no change of the leader loses it. The id is 0 for an attempt that no handler may get (call.go).
 type unanswered struct{ id uint64 }
 
 func (u unanswered) append(dst []byte) []byte {

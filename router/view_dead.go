@@ -3,6 +3,7 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 )
 
 // DeadLetter is an event that was given up.
@@ -70,17 +71,28 @@ type Request struct {
 	Gather    int   // how many responses are awaited
 	Responses []event.Position
 	Sender    string // principal; empty: anonymous, or from before there were rights
+	// Call is the hash that all attempts of one call share; zero: the request belongs to no call.
+	Call ids.Hash
 
 	claims claims
+	call   *call // may be nil
 }
 
 // RequestOf returns the request at a position, false if there is none or its outcome is
-// no longer known. One that is open may be past its deadline.
-func RequestOf(v *core.View, position event.Position) (Request, bool, error) {
+// no longer known. Call may be set even then. One that is open may be past its deadline.
+func RequestOf(v *core.View, position event.Position) (q Request, known bool, err error) {
+	if q.call, err = viewCall(v, position); err != nil {
+		return q, false, err
+	}
+	if q.call != nil {
+		q.Call = q.call.hash
+	}
 	row, err := v.Get(machineName, numberKey(kindRequest, uint64(position)))
 	if row == nil || err != nil {
-		return Request{}, false, err
+		return q, false, err
 	}
 	r, err := parseRequest(row)
-	return Request{State: RequestState(r.state), Deadline: r.deadline, Gather: r.gather, Responses: r.responses, Sender: r.sender, claims: r.claims}, err == nil, err
+	q.State, q.Deadline, q.Gather = RequestState(r.state), r.deadline, r.gather
+	q.Responses, q.Sender, q.claims = r.responses, r.sender, r.claims
+	return q, err == nil, err
 }

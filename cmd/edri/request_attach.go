@@ -19,20 +19,24 @@ func (a *app) requestAttachCommand() *cobra.Command {
 		Short: "Wait for the response to an earlier request",
 		Long: `Wait for the response to an earlier request from any client, and print its data. The
 cluster keeps a request until one hour after its deadline. With --now, print the
-request's state without waiting.`,
+request's state without waiting.
+
+REQUEST is the id that 'edri request send' has printed: a position, or POSITION@EPOCH if
+the request was made after a restore. If a restore has lost the request, the command fails
+with epoch_changed.`,
 		Example: `  edri request attach 4711
   edri request attach 4711 --now --output json`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
-			id, err := parsePosition("request", args[0])
+			id, err := client.ParseRequestID(args[0])
 			if err != nil {
-				return err
+				return usagef("%s", event.AsError(err).Message)
 			}
 			if now {
 				return a.showRequest(ctx, id)
 			}
 			return a.openRequest(a.timeout, func(c *client.Client) error {
-				response, err := c.Attach(ctx, id)
+				response, err := c.AttachID(ctx, id)
 				if err != nil {
 					return err
 				}
@@ -44,9 +48,9 @@ request's state without waiting.`,
 	return cmd
 }
 
-func (a *app) showRequest(ctx context.Context, id event.Position) error {
+func (a *app) showRequest(ctx context.Context, id client.RequestID) error {
 	return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
-		o, err := c.RequestOutcome(ctx, id)
+		o, err := c.RequestOutcomeID(ctx, id)
 		if err != nil {
 			return err
 		}
@@ -59,10 +63,10 @@ func (a *app) showRequest(ctx context.Context, id event.Position) error {
 			responses = append(responses, o.Responses[i].AppendJSON(nil))
 		}
 		return a.writeJSON(struct {
-			Request   event.Position    `json:"request,string"`
+			Request   string            `json:"request"`
 			State     string            `json:"state"`
 			Deadline  time.Time         `json:"deadline"`
 			Responses []json.RawMessage `json:"responses"`
-		}{o.Request, o.State.String(), o.Deadline, responses})
+		}{id.String(), o.State.String(), o.Deadline, responses})
 	})
 }

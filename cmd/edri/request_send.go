@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 )
 
 func (a *app) requestSendCommand() *cobra.Command {
@@ -27,15 +26,15 @@ node, until one hour after the request's deadline.`,
 			return err
 		}
 		return a.openRequest(o.Timeout, func(c *client.Client) error {
-			id, err := c.Send(ctx, f.stream, e, o)
+			id, err := c.SendID(ctx, f.stream, e, o)
 			if err != nil {
 				return unknownRequest(err, e)
 			}
 			return a.writeDone(struct {
-				Request event.Position `json:"request,string"`
-				ID      string         `json:"id"`
-				Source  string         `json:"source"`
-			}{id, e.ID, e.Source}, "%v", id)
+				Request string `json:"request"`
+				ID      string `json:"id"`
+				Source  string `json:"source"`
+			}{id.String(), e.ID, e.Source}, "%v", id)
 		})
 	})
 	return cmd

@@ -170,6 +170,11 @@ const (
 	// count the copies that it skips for a conflict.
 	CountedCopies = 5
 
+	// Calls makes the attempts of a run's request, or of a request with an idempotency key, share one
+	// answer. It also keeps links and subscriptions from answering the same request.
+	Calls = 5
+	// PurgeResponses makes the purge of a request take its responses and the events of its dead letters.
+	PurgeResponses = 5
 	// UnreadSignals makes the end of a run name the signals that its code did not read, and hands
 	// signals that came with a start to the next run.
 	UnreadSignals = 5

@@ -17,6 +17,8 @@ type Calls interface {
 	// decline, it gives the claim up for good. The error is exists if the cluster may not have the
 	// request, and already_answered if the request has ended.
 	Claim(ctx context.Context, subscription string, request event.Position, cluster event.Epoch, decline bool) (time.Duration, error)
+	// ClaimCall is Claim without decline. It also returns the request's call for Key, or "" if it has none.
+	ClaimCall(ctx context.Context, subscription string, request event.Position, cluster event.Epoch) (time.Duration, string, error)
 	// Forward makes a request that lasts until the deadline of ctx, and returns its response.
 	Forward(ctx context.Context, r *Request) (event.Recorded, error)
 	// Withdraw makes sure that the request is never made, unless it was made already. Then Withdraw

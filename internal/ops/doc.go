@@ -138,6 +138,10 @@ const (
 	SecondFirst = 128
 	SecondLast  = 255
 
+	// Package router, for requests. Both are the cluster's own.
+	CloseAttempt = 152
+	PurgeAnswers = 153
+
 	// Package router. The leader's own.
 	SetIDForm = 128
 )

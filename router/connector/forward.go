@@ -2,10 +2,10 @@ package connector
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/router"
 )
 
 const (
@@ -44,6 +45,8 @@ type requestSide struct {
 // Otherwise it tries until the deadline.
 type forwarder struct {
 	from, to requestSide
+	// streamPrefix and prefix are the link's settings.
+	streamPrefix, prefix string
 	// reach returns an error if the link cannot take requests now.
 	reach func(context.Context) error
 	// leave ends the membership, so that the requests go to other members.
@@ -52,6 +55,9 @@ type forwarder struct {
 
 // handle implements managers.Consumer.Handle.
 func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Settlement {
+	if !strings.HasPrefix(d.Stream, f.streamPrefix) { // a leader of an earlier release hands it out
+		return f.decline(ctx, &d)
+	}
 	r, left, err := f.begin(ctx, &d)
 	if err != nil {
 		return f.abandon(ctx, err)
@@ -64,6 +70,8 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 		return giveBack
 	case event.CodeOf(err) == event.CodeNoResponder || response.Type == forward.NoResponderType:
 		return f.decline(ctx, &d)
+	case event.CodeOf(err) == event.CodeCompacted:
+		response.Event = goneResponse(&d, fmt.Sprintf("cluster %s: %s", f.to.id, event.AsError(err).Message))
 	case err != nil:
 		return managers.Settlement{Verb: managers.Park, Reason: fmt.Sprintf("cluster %s refuses the request: %v", f.to.id, err)}
 	case response.Type == givenUpType:
@@ -77,6 +85,22 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 	return managers.Settlement{Verb: managers.Ack, Effects: managers.Effects{Response: &response.Event}}
 }
 
+// goneResponse tells the caller that the other side has deleted the outcome of its request.
+func goneResponse(d *managers.Delivery, detail string) event.Event {
+	correlation, ok := d.Extensions[event.AttrCorrelation]
+	if !ok {
+		correlation = event.String(d.ID)
+	}
+	return event.Event{
+		Source: "/edri/router", Type: d.Type + ".response", DataContentType: "application/problem+json", Data: router.GoneProblem(detail),
+		Extensions: map[string]event.Value{
+			event.AttrKind:        event.String(event.KindResponse),
+			event.AttrCorrelation: correlation,
+			event.AttrCausation:   event.String(d.ID),
+		},
+	}
+}
+
 // begin claims a request. It returns the request for the other side, and the time that is left.
 func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.Request, time.Duration, error) {
 	passed, err := origin.Parse(d.Origin, d.Route)
@@ -86,17 +110,16 @@ func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.R
 	if err := f.reach(ctx); err != nil {
 		return nil, 0, err
 	}
-	r := &forward.Request{Stream: d.Stream, Event: d.Event, Link: f.to.link, Origin: string(origin.Extend(nil, passed, f.from.id, d.Position))}
+	r := &forward.Request{Stream: f.prefix + d.Stream, Event: d.Event, Link: f.to.link, Origin: string(origin.Extend(nil, passed, f.from.id, d.Position))}
 	spans.Current(ctx).Set(&r.Event)
 	if !d.IsRecorded() {
 		// Both times are the asking side's. It ends the delivery at the deadline.
 		return r, d.Deadline.Sub(d.Stamp), nil
 	}
-	// A restored cluster gives a position to another event.
-	r.Key = fmt.Sprintf("%s/%.16x", origin.Text(r.Origin), sha256.Sum256([]byte(d.Source+"\n"+d.ID)))
 	for tries := 1; ; tries++ {
 		began := time.Now()
-		left, err := f.from.Claim(ctx, d.Subscription, d.Position, f.to.id, false)
+		left, call, err := f.from.ClaimCall(ctx, d.Subscription, d.Position, f.to.id)
+		r.Key = forward.Key(r.Origin, &d.Event, call)
 		if err != nil || time.Since(began) < time.Duration(tries)*slowClaim {
 			return r, left, err
 		}
@@ -126,14 +149,14 @@ func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.
 	return giveBack
 }
 
-// send returns the response to a request. If it returns an error before ctx ends, the request has no
-// effect at the other side and never will.
+// send returns the response to a request. If it returns an error other than compacted before ctx ends,
+// the request has no effect at the other side and never will.
 func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorded, error) {
 	for renamed := false; ; {
 		response, err := f.to.Forward(ctx, r)
 		switch code := event.CodeOf(err); {
-		case err == nil:
-			return response, nil
+		case err == nil || code == event.CodeCompacted:
+			return response, err
 		case (code == event.CodeIDConflict || code == event.CodeExists) && !renamed:
 			r.Event, renamed = rename(r.Event, origin.Text(r.Origin)), true
 			continue

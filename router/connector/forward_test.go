@@ -49,6 +49,11 @@ func (s *scriptedCalls) Claim(_ context.Context, _ string, _ event.Position, _ e
 	return left, s.next(map[bool]string{false: "claim", true: "decline"}[decline], &s.claims)
 }
 
+func (s *scriptedCalls) ClaimCall(ctx context.Context, name string, p event.Position, cluster event.Epoch) (time.Duration, string, error) {
+	left, err := s.Claim(ctx, name, p, cluster, false)
+	return left, "", err
+}
+
 func (s *scriptedCalls) Forward(ctx context.Context, _ *forward.Request) (event.Recorded, error) {
 	deadline, _ := ctx.Deadline()
 	return event.Recorded{}, s.next(fmt.Sprint("send ", time.Until(deadline)), &s.forwards)
@@ -67,13 +72,14 @@ func TestAForwarderFailsARequestOnlyAfterItsWithdrawal(t *testing.T) {
 		want  string
 		verb  managers.Verb
 	}{
-		"answered":     {want: "claim, send 1.2s", verb: managers.Ack},
-		"link is down": {away: errors.New("down"), want: "leave", verb: giveBack.Verb},
-		"not its own":  {calls: scriptedCalls{claims: codes{event.CodeExists}}, want: "claim", verb: giveBack.Verb},
-		"slow claim":   {calls: scriptedCalls{claimTakes: []time.Duration{time.Second}}, want: "claim, claim, send 200ms", verb: managers.Ack},
-		"lost answer":  {calls: scriptedCalls{forwards: codes{event.CodeOutcomeUnknown, ""}}, want: "claim, send 1.2s, send 700ms", verb: managers.Ack},
-		"no responder": {calls: scriptedCalls{forwards: codes{event.CodeNoResponder}}, want: "claim, send 1.2s, withdraw, decline", verb: giveBack.Verb},
-		"refused":      {calls: scriptedCalls{forwards: codes{event.CodeTooLarge}}, want: "claim, send 1.2s, withdraw", verb: managers.Park},
+		"answered":      {want: "claim, send 1.2s", verb: managers.Ack},
+		"response gone": {calls: scriptedCalls{forwards: codes{event.CodeCompacted}}, want: "claim, send 1.2s", verb: managers.Ack},
+		"link is down":  {away: errors.New("down"), want: "leave", verb: giveBack.Verb},
+		"not its own":   {calls: scriptedCalls{claims: codes{event.CodeExists}}, want: "claim", verb: giveBack.Verb},
+		"slow claim":    {calls: scriptedCalls{claimTakes: []time.Duration{time.Second}}, want: "claim, claim, send 200ms", verb: managers.Ack},
+		"lost answer":   {calls: scriptedCalls{forwards: codes{event.CodeOutcomeUnknown, ""}}, want: "claim, send 1.2s, send 700ms", verb: managers.Ack},
+		"no responder":  {calls: scriptedCalls{forwards: codes{event.CodeNoResponder}}, want: "claim, send 1.2s, withdraw, decline", verb: giveBack.Verb},
+		"refused":       {calls: scriptedCalls{forwards: codes{event.CodeTooLarge}}, want: "claim, send 1.2s, withdraw", verb: managers.Park},
 		"not withdrawn": {calls: scriptedCalls{forwards: codes{event.CodeDenied}, withdrawals: codes{event.CodeDenied}},
 			want: "claim, send 1.2s, withdraw, send 700ms, withdraw, send 200ms, withdraw", verb: giveBack.Verb},
 	} {

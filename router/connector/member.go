@@ -101,9 +101,9 @@ func (m *member) serve(ctx context.Context) error {
 	}
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
-	f := &forwarder{from: m.from, to: m.to, reach: m.prober.reach, leave: leave}
+	f := &forwarder{from: m.from, to: m.to, streamPrefix: m.link.Config.StreamPrefix, prefix: m.link.Config.Prefix, reach: m.prober.reach, leave: leave}
 	err := m.from.client.Consume(ctx, m.subscription.Name, managers.Consumer{
-		Member: forward.Member(m.to.id, m.cfg.NodeName), Concurrency: m.concurrency,
+		Member: forward.WithStreams(forward.Member(m.to.id, m.cfg.NodeName), f.streamPrefix), Concurrency: m.concurrency,
 		Handle: f.handle, Timeout: longestRequest, Grace: memberGrace, Refused: m.refused,
 	})
 	if err != nil {

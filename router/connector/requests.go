@@ -113,7 +113,9 @@ func (r *requests) run(ctx context.Context) (answered []string) {
 	r.starting.Add(1)
 	defer r.subscribed.Delete(r.link.Name)
 	if patterns := asks(r.link); len(patterns) > 0 {
-		m := r.member(subscription(forward.Ask(r.link.Name), patterns, askDescription), r.here, r.there, askConcurrency)
+		s := subscription(forward.Ask(r.link.Name), patterns, askDescription)
+		s.StreamPrefix = r.link.Config.StreamPrefix
+		m := r.member(s, r.here, r.there, askConcurrency)
 		members.Go(func() { m.run(ctx) })
 	}
 	if r.open {

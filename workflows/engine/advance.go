@@ -3,7 +3,6 @@ package engine
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
@@ -233,7 +232,7 @@ func (w *work) sendRequest(r *run, c sendRequest) error {
 	} else if row != nil {
 		return event.Errorf(event.CodeInvalid, "send_request: run %s has a request of sequence number %d", r.name(), c.seq)
 	}
-	position, err := w.m.requests.SendIn(w.tx, clone(c.stream), clone(c.event), time.Duration(c.timeout))
+	position, err := w.sendAttempt(r, &c)
 	if err != nil {
 		return err
 	}
@@ -255,5 +254,8 @@ func (w *work) dropRequest(r *run, seq uint64) error {
 	w.tx.Delete(key)
 	w.tx.Delete(numberKey(kindPosition, position))
 	r.open--
+	if err := w.adoptRequest(r, seq, event.Position(position)); err != nil {
+		return err
+	}
 	return w.m.requests.CancelIn(w.tx, event.Position(position))
 }

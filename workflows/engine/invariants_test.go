@@ -278,6 +278,10 @@ func (c *census) pairs() {
 	c.Helper()
 	for key, row := range c.rows {
 		switch key[0] {
+		case kindCall:
+			if c.runs[binary.BigEndian.Uint64([]byte(key[1:9]))] != nil {
+				c.need([]byte(key))
+			}
 		case kindRequest:
 			position, _, err := parsePair(row, "")
 			if err != nil {

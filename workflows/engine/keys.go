@@ -20,6 +20,7 @@ const (
 	kindTimer      = 't'
 	kindFailing    = 'F'
 	kindRequest    = 'q'
+	kindCall       = 'C'
 	kindPosition   = 'p'
 	kindChild      = 'c'
 	kindUpdate     = 'u'

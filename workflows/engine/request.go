@@ -23,11 +23,11 @@ func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.R
 	}
 	tx.Delete(numberKey(kindPosition, uint64(request)))
 	tx.Delete(pairKey(kindRequest, number, seq))
-	return m.within(tx, func(w *work) error { return w.responded(number, seq, end) })
+	return m.within(tx, func(w *work) error { return w.responded(number, seq, request, end) })
 }
 
 // responded delivers the end of a request, whose rows are gone.
-func (w *work) responded(number, seq uint64, end router.RequestEnd) error {
+func (w *work) responded(number, seq uint64, request event.Position, end router.RequestEnd) error {
 	r, err := w.run(number)
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func (w *work) responded(number, seq uint64, end router.RequestEnd) error {
 	r.open--
 	if end.Response == 0 {
 		w.deliver(r, workflows.KindRequestExpired, seqData(seq))
-		return nil
+		return w.adoptRequest(r, seq, request)
 	}
 	response, err := eventJSON(end.Event)
 	if err != nil {

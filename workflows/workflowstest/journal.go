@@ -7,10 +7,12 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	intwire "github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -75,8 +77,11 @@ func (c *Cluster) handleLocked() {
 	}
 }
 
-// respond answers a request. If it has ended, the answer has no effect.
+// respond answers a request. If an earlier attempt has got its response, h is not called.
 func (c *Cluster) respond(request event.Recorded, h Handler) {
+	if c.closeAttempt(request.Position) {
+		return
+	}
 	data, err := h(request.Event)
 	response := event.Event{
 		ID: request.ID + "/response", Source: "/handlers", Type: request.Type + ".response", DataContentType: "application/json",
@@ -103,6 +108,21 @@ func (c *Cluster) respond(request event.Recorded, h Handler) {
 	if _, err := c.commit(context.Background(), wire.AppendOp(nil, ops.Respond, body, nil)); err != nil {
 		panic(err) // the same: it is too large, for example
 	}
+}
+
+// closeAttempt does the part of the router's leader. It reports false if the request needs a handler.
+func (c *Cluster) closeAttempt(request event.Position) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v := c.state.View()
+	body, err := router.CloseAttempt(v, request, c.node.Now())
+	v.Close()
+	if body == nil || err != nil {
+		return false
+	}
+	c.applyLocked(core.InternalCommit(ops.CloseAttempt, body, 0))
+	c.settleLocked()
+	return true
 }
 
 // Append appends an event, for runs to wait for, and returns its position. It returns 0 if the

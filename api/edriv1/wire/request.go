@@ -17,6 +17,7 @@ const (
 	outcomeResponses protowire.Number = 3
 	outcomeDeadline  protowire.Number = 4
 	outcomeReplayed  protowire.Number = 5
+	outcomeEpoch     protowire.Number = 6
 )
 
 // SendRequest is an edri.v1.SendRequest whose event stays encoded.
@@ -86,6 +87,7 @@ type RequestOutcome struct {
 	Responses [][]byte // encoded RecordedEvents
 	Deadline  int64    // nanoseconds since 1970
 	Replayed  bool
+	Epoch     []byte
 }
 
 // Encode returns the encoded RequestOutcome.
@@ -102,6 +104,9 @@ func (o *RequestOutcome) Encode() []byte {
 	b = appendVarint(b, outcomeDeadline, uint64(o.Deadline))
 	if o.Replayed {
 		b = appendVarint(b, outcomeReplayed, 1)
+	}
+	if len(o.Epoch) > 0 {
+		b = AppendMessage(b, outcomeEpoch, o.Epoch)
 	}
 	return b
 }
@@ -121,6 +126,8 @@ func (o *RequestOutcome) Decode(b []byte) error {
 			o.Deadline = int64(v)
 		} else if v, ok := f.Varint(outcomeReplayed); ok {
 			o.Replayed = v != 0
+		} else if m, ok := f.Bytes(outcomeEpoch); ok {
+			o.Epoch = m
 		}
 	}
 	return f.Err()

@@ -47,6 +47,8 @@ type OpResult struct {
 	Started              bool
 	// TimeLeft is of a RequestClaimed, in nanoseconds. A RequestWithdrawn sets Position.
 	TimeLeft uint64
+	// Call is of a RequestClaimed.
+	Call string
 	// Transaction is the encoded KeyTransactionDone, nil where there is none.
 	Transaction []byte
 	// Error is the encoded Error, nil where the operation succeeded.
@@ -97,7 +99,7 @@ func (o *OpResult) decode(b []byte) error {
 		} else if m, ok := f.Bytes(opRunChanged); ok {
 			err = o.decodeStarted(m)
 		} else if m, ok := f.Bytes(opRequestClaimed); ok {
-			err = o.decodeVarints(m, &o.TimeLeft, nil, nil)
+			err = o.decodeClaimed(m)
 		} else if m, ok := f.Bytes(opRequestWithdrawn); ok {
 			err = o.decodeVarints(m, &o.Position, nil, nil)
 		} else if m, ok := f.Bytes(opTransactionDone); ok {
@@ -122,6 +124,18 @@ func (o *OpResult) decodeVarints(b []byte, one, two *uint64, three *bool) error 
 			*two = v
 		} else if v, ok := f.Varint(3); ok && three != nil {
 			*three = v != 0
+		}
+	}
+	return f.Err()
+}
+
+func (o *OpResult) decodeClaimed(b []byte) error {
+	f := Walk(b)
+	for f.Next() {
+		if v, ok := f.Varint(1); ok {
+			o.TimeLeft = v
+		} else if m, ok := f.Bytes(2); ok {
+			o.Call = string(m)
 		}
 	}
 	return f.Err()

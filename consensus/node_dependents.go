@@ -1,0 +1,25 @@
+package consensus
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+)
+
+// purgeDependents purges the events that go with a stream's events up to a position. It must come before
+// the purge of the stream, whose events lead to them.
+func (n *Node) purgeDependents(ctx context.Context, stream string, through event.Position) error {
+	v := n.View()
+	list, err := v.Dependents(stream, through)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	for _, o := range list {
+		if err := n.writes.execute(ctx, func(waiter uint64) []byte { return core.InternalCommit(o.Op, o.Body, waiter) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}

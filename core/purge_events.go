@@ -1,0 +1,44 @@
+package core
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+)
+
+// purgedEventKey is the key of a single purged event in the table of purges. No stream's name begins with
+// the byte 0xff, which is not UTF-8.
+func purgedEventKey(p event.Position) []byte { return append([]byte{0xff}, be8(uint64(p))...) }
+
+func isPurgedEventKey(key []byte) bool { return len(key) == 9 && key[0] == 0xff }
+
+// PurgeEvent hides one event from all reads, and lets an erasure remove it. It cannot be taken back: call
+// it only from a timer, or from an operation that stands alone and cannot fail.
+func (t *Tx) PurgeEvent(p event.Position) {
+	if c := t.core; p >= t.First() && !c.purges.HasEvent(p) {
+		c.purges.SetEvent(p)
+		t.putIn(c.tables.purges, purgedEventKey(p), be8(uint64(p)))
+		c.bounded = true
+	}
+}
+
+// IsPurgedEvent reports whether PurgeEvent has hidden an event that retention has not passed.
+func (t *Tx) IsPurgedEvent(p event.Position) bool { return t.core.purges.HasEvent(p) }
+
+// Dependents returns the operations to execute, in order, before a stream is purged up to a position.
+func (v *View) Dependents(stream string, through event.Position) (all []Leftover, err error) {
+	if v.core.mux == nil {
+		return nil, nil
+	}
+	for _, machine := range v.core.mux.machines {
+		if machine.Dependents == nil {
+			continue
+		}
+		some, err := machine.Dependents(v, stream, through)
+		if err != nil {
+			return nil, fmt.Errorf("look for events of %s that go with the purge: %w", machine.Name, err)
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}

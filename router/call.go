@@ -1,0 +1,193 @@
+package router
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
+)
+
+// A call is one piece of work that may be requested several times: by a run, or under an idempotency key.
+// Each request is an attempt of the call.
+//
+//  1. At most the last attempt is open.
+//  2. The first response that is no problem answers the call, whichever attempt it is for, and however late.
+//  3. After that, no other attempt is acknowledged with such a response. Later attempts get the first one.
+//  4. If a cluster may have begun an attempt, all later attempts go to that cluster.
+
+// callKept is how long other clusters know the call of a run after each attempt.
+const callKept = 30 * 24 * time.Hour
+
+// CallAttempt is a request that another machine makes for a call.
+type CallAttempt struct {
+	// Call is the position of the first attempt; 0: this is the first.
+	Call event.Position
+	// Hash is that of the call. Only the first attempt needs it.
+	Hash          ids.Hash
+	Stream, Event []byte
+	Timeout       time.Duration
+}
+
+// CallIn is SendIn for an attempt of a call. The router keeps the call until ReleaseIn.
+func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
+	tx = tx.In(machineName)
+	c := &call{hash: a.Hash, owner: ownerRun, keep: int64(callKept)}
+	if a.Call != 0 {
+		var err error
+		if c, err = ownCall(tx, a.Call); err != nil {
+			return 0, err
+		}
+	}
+	o := sendOp{stream: a.Stream, event: a.Event, timeout: int64(a.Timeout), gather: 1}
+	p, err := m.sendAnew(tx, o)
+	if err != nil {
+		return 0, err
+	}
+	return p, m.addAttempt(tx, c, p, &o)
+}
+
+// AdoptIn makes a request that SendIn has sent the first attempt of a call, which the router keeps
+// until ReleaseIn.
+func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
+	tx = tx.In(machineName)
+	r, _, err := getRequest(tx, p)
+	c := &call{first: p, last: p, hash: hash, owner: ownerRun, keep: int64(callKept), until: r.deadline + int64(outcomeKept)}
+	c.noteClaim(tx, p, r.holder)
+	return err
+}
+
+// ReleaseIn says that no more attempts of a call will come.
+func (m *Machine) ReleaseIn(tx *core.Tx, first event.Position) error {
+	tx = tx.In(machineName)
+	c, err := ownCall(tx, first)
+	if err != nil {
+		return err
+	}
+	c.owner = ownerTimer
+	putCall(tx, c)
+	return m.forgetCall(tx, first)
+}
+
+func ownCall(tx *core.Tx, first event.Position) (*call, error) {
+	c, err := getCall(tx, first)
+	if c == nil && err == nil {
+		err = fmt.Errorf("%w: no call at position %d", errRow, first)
+	}
+	return c, err
+}
+
+// sendAnew appends a request. If another event has its id, as after a retry or at a second site, the
+// request gets a new id: the call decides whether it is a repeat.
+func (m *Machine) sendAnew(tx *core.Tx, o sendOp) (event.Position, error) {
+	p, duplicate, err := m.sendRequest(tx, o)
+	if !isTaken(duplicate, err) {
+		return p, err
+	}
+	if o.event, err = withFreshID(tx, o.event); err != nil {
+		return 0, err
+	}
+	p, duplicate, err = m.sendRequest(tx, o)
+	if duplicate {
+		return 0, event.Errorf(event.CodeExists, "the request is there already, at position %d", p)
+	}
+	return p, err
+}
+
+// isTaken reports whether sendRequest has found an event with the request's id.
+func isTaken(duplicate bool, err error) bool {
+	return duplicate && err == nil || event.CodeOf(err) == event.CodeExists || event.CodeOf(err) == event.CodeIDConflict
+}
+
+// withFreshID returns a request with a new id, and with the correlation that it had.
+func withFreshID(tx *core.Tx, encoded []byte) ([]byte, error) {
+	e, err := event.DecodeEvent(encoded)
+	if err != nil {
+		return nil, fmt.Errorf("%w: event: %v", core.ErrUndecodable, err)
+	}
+	if _, ok := e.Extensions[event.AttrCorrelation]; !ok && e.Extensions != nil {
+		e.Extensions[event.AttrCorrelation] = event.String(e.ID)
+	}
+	id, err := tx.FreshKey()
+	e.ID = id.String()
+	return event.AppendEvent(nil, &e), err
+}
+
+// addAttempt makes the new request at a position an attempt of a call.
+func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) error {
+	now := max(tx.Now(), 0)
+	c.until = max(c.until, now+o.timeout+int64(outcomeKept))
+	if c.owner == ownerTimer || c.first != 0 { // two handlers may be at work when the run is deleted
+		c.until = max(c.until, now+c.keep)
+	}
+	if c.first == 0 {
+		c.first, c.last = p, p
+		putCall(tx, c)
+		if c.owner == ownerTimer {
+			m.timers.Set(tx, m, c.until, numberKey(timerCall, uint64(p)))
+		}
+		return nil
+	}
+	if err := m.CancelIn(tx, c.last); err != nil {
+		return err
+	}
+	putAttempt(tx, c, p)
+	putCall(tx, c)
+	return m.inherit(tx, c, p)
+}
+
+// inherit gives a new attempt the response or the claim of the earlier attempts.
+func (m *Machine) inherit(tx *core.Tx, c *call, p event.Position) error {
+	r, _, err := getRequest(tx, p)
+	switch {
+	case err != nil:
+		return err
+	case c.response != 0 && c.owner == ownerTimer:
+		r.state, r.responses = requestAnswered, []event.Position{c.response}
+	case c.isClosed(tx.Now()):
+		// A run needs the response's bytes, which only the leader can read.
+		tx.Put(unansweredKey(p), unanswered{}.append(nil))
+		tx.Note(noteUnanswered{p})
+	default:
+		r.holder = c.holder
+	}
+	putRequest(tx, p, &r)
+	return nil
+}
+
+// isClosed reports whether no handler may get another attempt. Either the call is answered, or the
+// cluster that may have done the work of a run no longer knows the call.
+func (c *call) isClosed(now int64) bool {
+	return c.response != 0 || c.owner == ownerRun && !c.holder.IsZero() && now > c.claimedAt+c.keep
+}
+
+// forgetCall deletes the rows of a call, or sets the timer that will.
+func (m *Machine) forgetCall(tx *core.Tx, first event.Position) error {
+	c, err := ownCall(tx, first)
+	if err != nil {
+		return err
+	}
+	if tx.Now() < c.until {
+		m.timers.Set(tx, m, c.until, numberKey(timerCall, uint64(first)))
+		return nil
+	}
+	attempts, err := c.attempts(tx)
+	for _, p := range attempts {
+		tx.Delete(callKey(p))
+	}
+	if c.index != "" {
+		tx.Delete([]byte(c.index))
+	}
+	return err
+}
+
+// noteClaim keeps the holder of an attempt for the later attempts, and writes the row.
+func (c *call) noteClaim(tx *core.Tx, attempt event.Position, holder event.Epoch) {
+	c.holder, c.claimedBy, c.claimedAt = holder, cmp.Or(c.claimedBy, attempt), max(tx.Now(), 0)
+	if holder.IsZero() {
+		c.claimedBy = 0
+	}
+	putCall(tx, c)
+}

@@ -1,0 +1,147 @@
+package router
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ops"
+)
+
+// succeeds reports whether an encoded response is no problem.
+func succeeds(response []byte) bool {
+	h, err := event.ScanHeader(response)
+	return err == nil && !bytes.HasPrefix(h.DataContentType, []byte("application/problem+json"))
+}
+
+// checkOnlyAnswer refuses an acknowledgement whose commit would do the work of a request a second time.
+// The settlement fails, not the response, so that members drop the delivery without reporting a failure.
+func checkOnlyAnswer(tx *core.Tx, o *settleOp, generation uint64) error {
+	body := tx.Beside(ops.Respond)
+	if body == nil || tx.Feature() < feature.Calls {
+		return nil
+	}
+	response, err := decodeRespond(body)
+	if err != nil {
+		return fmt.Errorf("%w: respond: %v", core.ErrUndecodable, err)
+	}
+	if response.request != o.position {
+		return nil
+	}
+	c, err := getCall(tx, o.position)
+	if err != nil {
+		return err
+	}
+	if err := checkUnclaimed(tx, o, c); err != nil {
+		return err
+	}
+	switch {
+	case c == nil || c.first == c.last || c.answered == o.position:
+		return nil
+	case c.answered != 0:
+		return alreadyAcked(o.position, c.response)
+	case !succeeds(response.event):
+		return nil
+	}
+	attempts, err := c.attempts(tx)
+	tx.Note(noteSuperseded{generation, slices.DeleteFunc(attempts, func(p event.Position) bool { return p == o.position })})
+	return err
+}
+
+// checkUnclaimed refuses a handler's answer to a request that another cluster has claimed. c may be nil.
+func checkUnclaimed(tx *core.Tx, o *settleOp, c *call) error {
+	r, _, err := getRequest(tx, o.position)
+	if c != nil {
+		r.holder = c.holder
+	}
+	if err != nil || r.holder.IsZero() || r.gather > 1 {
+		return err
+	}
+	s, err := ownSubscription(tx, o.name)
+	if err != nil || s.linked {
+		return err
+	}
+	return staleToken("cluster %s has claimed request %d", r.holder, o.position)
+}
+
+// answerCall appends the successful response of a call, and gives it to the attempt that is open.
+func (m *Machine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position, error) {
+	position, _, err := tx.Append(string(o.stream), event.ExpectAny, o.event)
+	if err != nil {
+		return 0, err
+	}
+	c.answered, c.response = o.request, position
+	putCall(tx, c)
+	m.purgeWith(tx, o.request, position)
+	for _, p := range slices.Compact([]event.Position{c.first, o.request, c.last}) {
+		if err := m.share(tx, p, RequestEnd{Response: position, Event: o.event}); err != nil {
+			return 0, err
+		}
+	}
+	return position, nil
+}
+
+// share makes the response of a call that of an attempt, unless the attempt has one.
+func (m *Machine) share(tx *core.Tx, attempt event.Position, end RequestEnd) error {
+	r, ok, err := getRequest(tx, attempt)
+	if !ok || err != nil || r.state == requestAnswered {
+		return err
+	}
+	wasOpen := r.state == requestOpen
+	r.state, r.responses = requestAnswered, []event.Position{end.Response}
+	putRequest(tx, attempt, &r)
+	if !wasOpen {
+		return nil
+	}
+	return m.ended(tx, attempt, end)
+}
+
+// closeAttempt executes close_attempt: the leader's response to an attempt that no handler may get.
+// A repeat changes nothing.
+func (m *Machine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
+	c, err := getCall(tx, o.request)
+	switch {
+	case c == nil || err != nil:
+		return nil, err
+	case c.response == 0:
+		return nil, m.answerUnclaimed(tx, o)
+	}
+	return nil, m.share(tx, o.request, RequestEnd{Response: c.response, Event: o.event})
+}
+
+// CloseAttempt returns the body of the operation close_attempt for a request, or nil if handlers may get
+// the request. now is the cluster's time.
+func CloseAttempt(v *core.View, p event.Position, now int64) ([]byte, error) {
+	c, err := viewCall(v, p)
+	if c == nil || err != nil || !c.isClosed(now) {
+		return nil, err
+	}
+	detail := fmt.Sprintf("cluster %s may have done the work more than 30 days ago; check there, then reset the run to send it again", c.holder)
+	if c.response != 0 {
+		rec, err := v.Journal().Get(c.response)
+		if event.CodeOf(err) != event.CodeCompacted {
+			return encodeAnswer(p, 0, rec.Event), err
+		}
+		detail = ResponseGone(c.answered).Message
+	}
+	e := responseTo(&event.Header{ID: []byte(c.hash.String())}, answerID(0, 0, p), goneType, GoneProblem(detail))
+	return encodeAnswer(p, 0, event.AppendEvent(nil, &e)), nil
+}
+
+// goneType is the type of the response that stands for an outcome that is no longer known.
+const goneType = "edri.request.gone"
+
+// ResponseGone is the error of an answered request whose response was deleted.
+func ResponseGone(request event.Position) *event.Error {
+	return event.Errorf(event.CodeCompacted,
+		"request %d was answered, but a purge or retention has deleted the response; a new request would repeat the work", request)
+}
+
+// GoneProblem returns the data of the problem event.ProblemGone.
+func GoneProblem(detail string) []byte {
+	data := []byte(`{"type":"` + event.ProblemGone + `","title":"the request's outcome is gone","status":410,"detail":`)
+	return append(event.AppendQuoted(data, detail), '}')
+}

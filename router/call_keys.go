@@ -1,0 +1,117 @@
+package router
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/wire"
+)
+
+// The calls of requests with idempotency keys. A caller's key begins a call. A link's key stands for one
+// attempt, and names its call.
+
+// sendKeyed appends a request whose idempotency key is new.
+func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
+	if tx.Feature() < feature.Calls || o.gather > 1 {
+		return m.sendRequest(tx, o)
+	}
+	if o.once.forwarded {
+		return m.sendForwarded(tx, o)
+	}
+	p, duplicate, err = m.sendRequest(tx, o)
+	if duplicate || err != nil {
+		return p, duplicate, err
+	}
+	cluster, err := tx.Cluster()
+	if err != nil {
+		return 0, false, err
+	}
+	hash := ids.KeyedCall(cluster, o.once.usedKey(tx.Principal()), event.ScanNames(o.event).Type, o.once.digest)
+	return p, false, m.addAttempt(tx, &call{hash: hash, keep: o.once.keep}, p, &o)
+}
+
+// sendForwarded appends a request from another cluster.
+func (m *Machine) sendForwarded(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
+	hash, keep, ok := forward.CallOf(string(o.once.key))
+	if !ok {
+		return m.sendRequest(tx, o)
+	}
+	index, err := callIndexKey(hash, &o)
+	if err != nil {
+		return 0, false, err
+	}
+	c, err := indexedCall(tx, index)
+	if err != nil {
+		return 0, false, err
+	}
+	p, duplicate, err = m.sendRequest(tx, o)
+	if duplicate && err == nil && c == nil {
+		if other, err := getCall(tx, p); other == nil {
+			return p, true, err // it came before its cluster knew calls
+		}
+	}
+	if isTaken(duplicate, err) {
+		p, err = m.sendAnew(tx, o)
+	}
+	if err != nil {
+		return 0, false, err
+	}
+	if c == nil {
+		c = &call{hash: hash, keep: int64(min(keep, callKept)), index: string(index)}
+		tx.Put(index, binary.AppendUvarint([]byte{rowVersion}, uint64(p)))
+	}
+	return p, false, m.addAttempt(tx, c, p, &o)
+}
+
+// callIndexKey returns the key of the row that has the position of a forwarded call. It depends on the
+// stream, so a link gets only responses to requests that it may make.
+func callIndexKey(hash ids.Hash, o *sendOp) ([]byte, error) {
+	stream := o.stream
+	if len(stream) == 0 {
+		h, err := event.ScanHeader(o.event)
+		if err != nil {
+			return nil, fmt.Errorf("%w: event: %v", core.ErrUndecodable, err)
+		}
+		stream = h.DefaultStream()
+	}
+	sum := ids.Sum("forwarded call", event.Epoch{}, hash[:], stream)
+	return append([]byte{kindCallIndex}, sum[:]...), nil
+}
+
+func indexedCall(tx *core.Tx, index []byte) (*call, error) {
+	row, err := tx.Get(index)
+	if row == nil || err != nil {
+		return nil, err
+	}
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	first := event.Position(r.Uvarint())
+	if err := r.Done(errRow, "index of a call"); err != nil {
+		return nil, err
+	}
+	return ownCall(tx, first)
+}
+
+// sendRepeated returns the request that stands for a repeated idempotency key. If that request has expired
+// while another cluster had it, only that cluster knows its outcome. So a new attempt asks there.
+func (m *Machine) sendRepeated(tx *core.Tx, o sendOp, first event.Position) (event.Position, error) {
+	c, err := getCall(tx, first)
+	if c == nil || err != nil || o.once.forwarded || c.owner == ownerRun {
+		return first, err
+	}
+	r, known, err := getRequest(tx, c.last)
+	if err != nil || !known || r.state != requestExpired || c.holder.IsZero() {
+		return c.last, err
+	}
+	o.gather = 1
+	p, err := m.sendAnew(tx, o)
+	if err != nil {
+		return 0, err
+	}
+	return p, m.addAttempt(tx, c, p, &o)
+}

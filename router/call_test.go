@@ -1,0 +1,262 @@
+package router
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ids"
+)
+
+func newCallStage(t *testing.T, links ...string) *stage {
+	s := newLinkedStage(t, links...)
+	s.raw(core.FeatureCommit(feature.Calls, 0))
+	return s
+}
+
+// attempt brings one more attempt of a call from another cluster. All attempts have the same event.
+func (s *stage) attempt(hash ids.Hash) event.Position {
+	s.Helper()
+	v := s.core.View()
+	unique := event.Event{ID: v.Journal().Last().String()}
+	v.Close()
+	op := forwarded("q", siteC)
+	op.GetSendRequest().Once.Key = forward.Key(string(routeOf(siteC)), &unique, forward.Call(hash, callKept))
+	op.GetSendRequest().Timeout = int64(1500 * time.Millisecond)
+	p := s.must(op).GetRequestSent().GetPosition()
+	s.run()
+	return event.Position(p)
+}
+
+func (s *stage) request(p event.Position) Request {
+	s.Helper()
+	v := s.core.View()
+	defer v.Close()
+	r, _, err := RequestOf(v, p)
+	if err != nil {
+		s.Fatalf("read request: %v", err)
+	}
+	return r
+}
+
+// charges proposes an acknowledgement with an effect and a response. It counts the commits that succeed.
+func (c *seat) charges(p event.Position, count *int) {
+	c.Helper()
+	c.settle(c.settlement(p, edriv1.Settle_ACK), func(code string) {
+		if code == "" {
+			*count++
+		}
+	}, add(fmt.Sprint("charged ", p)), response(uint64(p), fmt.Sprint("r", p)))
+}
+
+func problem(request event.Position) *edriv1.Op {
+	op := response(uint64(request), fmt.Sprint("problem ", request))
+	op.GetRespond().Event.Attributes["datacontenttype"] = &edriv1.CloudEvent_CloudEventAttributeValue{
+		Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: "application/problem+json"},
+	}
+	return op
+}
+
+func patientClerks() *edriv1.SubscriptionConfig {
+	return &edriv1.SubscriptionConfig{Filter: `{"all":[{"prefix":{"type":"te"}},{"exact":{"edrikind":"request"}}]}`, AckWait: int64(time.Hour)}
+}
+
+func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		s := newCallStage(t)
+		s.subscribe("clerks", patientClerks())
+		c := s.join("clerks", "c", 100)
+		var working []event.Position
+		for len(working) < 3 {
+			p := s.attempt(ids.Hash{1})
+			if got := s.request(p).Call; got != (ids.Hash{1}) {
+				t.Errorf("seed %d: attempt %d has the hash %s", seed, p, got)
+			}
+			if random.IntN(3) == 0 {
+				s.settle(c.settlement(p, edriv1.Settle_ACK), func(string) {}, problem(p))
+				s.run()
+				continue
+			}
+			working = append(working, p)
+			s.pass(time.Duration(random.IntN(3)) * time.Second)
+		}
+		if seed%2 == 0 { // so late that the requests are forgotten
+			s.pass(time.Minute)
+			s.pass(48 * time.Hour)
+		}
+		charged := 0
+		for _, i := range random.Perm(3)[:2] {
+			c.charges(working[i], &charged)
+		}
+		s.commit()
+		s.run()
+		delivered := len(c.events)
+		s.expectResponse(s.attempt(ids.Hash{1}), "test")
+		if open := len(s.d.queues["clerks"].open); charged != 1 || len(c.events) != delivered || open != 0 {
+			t.Errorf("seed %d: %d charges, deliveries %v, %d of them unfinished", seed, charged, c.events, open)
+		}
+		s.expectResponse(s.attempt(ids.Hash{2}), "open")
+		for range 3 {
+			s.pass(callKept)
+		}
+		if n := s.rows(kindCall) + s.rows(kindCallIndex); n != 0 {
+			t.Errorf("seed %d: %d rows of calls stay", seed, n)
+		}
+	}
+}
+
+func TestARepeatedKeyGetsALateResponse(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t)
+	s.must(ask("q1", "key", "", 0))
+	s.pass(2 * time.Minute)
+	s.must(problem(1))
+	s.answered(1, "expired[]")
+	s.must(response(1, "late"))
+	s.answered(event.Position(s.must(ask("q2", "key", "", 0)).GetRequestSent().Position), "answered[2]")
+}
+
+func TestTheHashOfAKeyedRequestDependsOnKeyAndData(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t)
+	hash := func(id, key, digest string) ids.Hash {
+		s.pass(2 * time.Hour) // the keys are forgotten
+		return s.request(event.Position(s.must(ask(id, key, digest, 0)).GetRequestSent().Position)).Call
+	}
+	first := hash("1", "key", "70")
+	if first != hash("2", "key", "70") || first == hash("3", "key", "80") || first == hash("4", "other", "70") {
+		t.Error("only the same key with the same data has the same hash")
+	}
+}
+
+func TestAllAttemptsGoToTheClusterThatBeganTheCall(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t, shared)
+	a := s.carrierTo(shared, siteA, 10)
+	first := s.attempt(ids.Hash{1})
+	a.gets("1")
+	a.claims(first, "")
+	b := s.carrierTo(shared, siteB, 10)
+	for range 2 {
+		p := s.attempt(ids.Hash{1})
+		a.gets(p.String())
+		a.declines(p)
+		b.claims(p, "exists")
+		b.gets("")
+		s.expectResponse(p, "open")
+	}
+}
+
+func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t, shared)
+	a := s.carrierTo(shared, siteA, 10)
+	s.must(ask("q", "key", "", 0))
+	s.run()
+	a.claims(1, "")
+	s.pass(2 * time.Minute)
+	for range 2 {
+		if p := s.must(ask("q", "key", "", 0)).GetRequestSent().Position; p != 2 {
+			t.Fatalf("the repeat waits for request %d, want 2", p)
+		}
+	}
+	if r := s.request(2); r.Call != s.request(1).Call || r.claims.holder != siteA {
+		t.Errorf("the new attempt is %+v", r)
+	}
+	s.must(response(2, "r"))
+	s.answered(1, "answered[3]")
+}
+
+func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t, shared)
+	s.subscribe("clerks", patientClerks())
+	link, clerk := s.carrierTo(shared, siteA, 10), s.join("clerks", "c", 2)
+	handled, observed, unseen := s.ask("1", time.Minute), s.ask("2", time.Minute), s.ask("3", time.Minute)
+	clerk.gets("1 2")
+	link.gets("")
+	link.claims(handled, "exists")
+
+	s.wait(homeFirst + 2*leaseTick)
+	link.gets("3")
+	link.claims(unseen, "")
+	clerk.credits(1)
+	s.run()
+	clerk.gets("")
+
+	charged := 0
+	clerk.charges(handled, &charged)
+	clerk.acks(observed)
+	link.gets("2")
+	link.declines(unseen)
+	s.wait(asideTime + 2*leaseTick)
+	clerk.gets("3")
+
+	// A former leader may have admitted a claim that this one would refuse.
+	s.must(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: &edriv1.ClaimRequest{Subscription: shared, Request: uint64(unseen), Cluster: siteB[:]}}})
+	clerk.charges(unseen, &charged)
+	s.run()
+	if charged != 1 {
+		t.Errorf("the clerk has charged %d times, want 1", charged)
+	}
+}
+
+func TestAMemberGetsOnlyRequestsOfItsStreams(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t, shared)
+	public := s.join(shared, forward.WithStreams(forward.Member(siteA, "n1"), "public/"), 10)
+	s.expectResponse(s.ask("1", time.Minute), forward.NoResponderType)
+	all := s.join(shared, forward.WithStreams(forward.Member(siteB, "n1"), "quest"), 10)
+	all.gets(s.ask("2", time.Minute).String())
+	public.gets("")
+}
+
+func TestAPurgeTakesOldAndFutureResponses(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t)
+	s.subscribe("clerks", patientClerks())
+	c := s.join("clerks", "c", 10)
+	c.says(s.ask("forgotten", time.Minute), edriv1.Settle_PARK) // its dead letter is 2, its response 3
+	s.run()
+	s.pass(time.Minute)
+	s.pass(2 * time.Hour)
+	racing, late, failing := s.ask("racing", time.Minute), s.ask("late", time.Minute), s.ask("failing", time.Minute)
+	s.must(response(uint64(s.ask("kept", time.Minute)), "8"))
+
+	v := s.core.View()
+	list, err := v.Dependents("questions", failing)
+	v.Close()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.must(response(uint64(racing), "9"))
+	for _, o := range list {
+		s.lead(o.Op, o.Body)
+	}
+	s.raw(core.PurgeCommit("questions", 5, failing, 0))
+	s.must(response(uint64(late), "10"))
+	c.says(failing, edriv1.Settle_PARK)
+	s.pass(0)
+	s.reopen()
+
+	v = s.core.View()
+	defer v.Close()
+	var left []event.Position
+	for p := event.Position(1); p <= v.Journal().Last(); p++ {
+		r, err := v.Journal().Get(p)
+		if typ := string(event.ScanNames(r.Event).Type); err == nil && (typ == "test" || typ == deadType || typ == answerType) {
+			left = append(left, p)
+		}
+	}
+	if fmt.Sprint(left) != "[7 8]" {
+		t.Errorf("the positions %v are left, want [7 8]", left)
+	}
+}

@@ -1,0 +1,59 @@
+package router
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/log"
+)
+
+// A subscription that selects a request by a prefix, or without a type, may be its handler or only an observer.
+// So it and the links get the request one after the other, and the subscription comes first.
+
+// homeFirst is how long links wait for a subscription whose members are too busy to take a request.
+const homeFirst = time.Second
+
+// takesTurns reports whether links and subscriptions must not have a request at the same time.
+func takesTurns(v *core.View, r *Request) bool { return v.Feature >= feature.Calls && r.Gather == 1 }
+
+// waitsForHome reports whether a subscription here has begun an unclaimed request, or is about to.
+func (d *dispatcher) waitsForHome(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
+	if !takesTurns(v, r) || !r.claims.holder.IsZero() {
+		return false
+	}
+	young := d.node.Now() < rec.Stamp+int64(homeFirst)
+	for q := range d.matcher.matching(h, rec.Stream) {
+		if q.Linked {
+			continue
+		}
+		it := q.open[rec.Position]
+		if it.isBegun() || r.call != nil && q.open[r.call.first].isBegun() {
+			return true
+		}
+		owes := it != nil && it.state != stateAside || it == nil && rec.Position > q.position(d.live)
+		if owes && young && !q.Paused && len(q.members) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// isBegun reports whether a member has the event, or has failed at it. The item may be nil.
+func (it *item) isBegun() bool {
+	return it != nil && it.state != stateAside && (it.state == stateLeased || it.state == stateFailing || it.attempts > 0)
+}
+
+// waitsForLinks reports whether another cluster has claimed a request, or a link is about to claim it.
+func (d *dispatcher) waitsForLinks(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
+	if !takesTurns(v, r) {
+		return false
+	}
+	for q := range d.matcher.matching(h, rec.Stream) {
+		if it := q.open[rec.Position]; q.Linked && it != nil && it.state == stateLeased {
+			return true
+		}
+	}
+	return !r.claims.holder.IsZero()
+}

@@ -1,0 +1,170 @@
+package router
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/log"
+)
+
+// The responses of a request, and the events that announce its dead letters, stand in shared streams. The
+// purge of the request takes them along, one by one. Apply does not read the journal, so the node where
+// the purge enters looks for them.
+
+// maxPurged is how many positions one operation purges.
+const maxPurged = 1000
+
+// dependents implements core.StateMachine.Dependents.
+func dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, err error) {
+	if v.Feature < feature.PurgeResponses {
+		return nil, nil
+	}
+	s := answerSearch{view: v, requests: map[event.Position]bool{}, byCorrelation: map[string]map[string]event.Position{}}
+	if err := s.each(log.Query{Stream: stream, To: through}, s.addRequest); err != nil || len(s.requests) == 0 {
+		return nil, err
+	}
+	for correlation := range s.byCorrelation {
+		if err := s.each(log.Query{Correlation: correlation, From: s.first}, s.addResponse); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.each(log.Query{Types: []string{deadType}, From: s.first}, s.addDeadLetter); err != nil {
+		return nil, err
+	}
+	// The requests come last: if the node stops in between, the next purge finds the rest by them.
+	slices.Sort(s.found)
+	positions := slices.Compact(s.found)
+	for _, p := range slices.Sorted(maps.Keys(s.requests)) {
+		if s.requests[p] {
+			positions = append(positions, p)
+		}
+	}
+	for some := range slices.Chunk(positions, maxPurged) {
+		var body []byte
+		for _, p := range some {
+			body = wire.AppendUint(body, 1, uint64(p))
+		}
+		list = append(list, core.Leftover{Op: ops.PurgeAnswers, Body: body})
+	}
+	return list, nil
+}
+
+// answerSearch finds the events that tell the outcomes of some requests.
+type answerSearch struct {
+	view          *core.View
+	first         event.Position
+	requests      map[event.Position]bool              // true: a response may still come
+	byCorrelation map[string]map[string]event.Position // the requests, by correlation and id
+	found         []event.Position
+}
+
+func (s *answerSearch) each(q log.Query, f func(*log.Record, *event.Header) error) error {
+	q.From = max(q.From, s.view.Journal().Begin(q))
+	if q.To != 0 && q.From > q.To {
+		return nil
+	}
+	r := s.view.Journal().Read(q)
+	defer r.Close()
+	for r.Next() {
+		rec := r.Record()
+		h, err := event.ScanHeader(rec.Event)
+		if err == nil {
+			err = f(&rec, &h)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return r.Err()
+}
+
+func (s *answerSearch) addRequest(rec *log.Record, h *event.Header) error {
+	if string(h.Kind) != event.KindRequest {
+		return nil
+	}
+	if s.first == 0 {
+		s.first = rec.Position
+	}
+	correlation := string(h.Correlation)
+	if correlation == "" {
+		correlation = string(h.ID)
+	}
+	if s.byCorrelation[correlation] == nil {
+		s.byCorrelation[correlation] = map[string]event.Position{}
+	}
+	s.byCorrelation[correlation][string(h.ID)] = rec.Position
+	r, known, err := RequestOf(s.view, rec.Position)
+	s.requests[rec.Position] = known && r.State != RequestAnswered || r.call != nil && r.call.response == 0
+	s.found = append(s.found, r.Responses...)
+	return err
+}
+
+func (s *answerSearch) addResponse(rec *log.Record, h *event.Header) error {
+	if string(h.Kind) != event.KindResponse {
+		return nil
+	}
+	request := rec.Cause
+	if request == 0 { // it was committed without a settlement
+		e, err := event.DecodeEvent(rec.Event)
+		if err != nil {
+			return err
+		}
+		request = s.byCorrelation[string(h.Correlation)][e.Extensions[event.AttrCausation].String()]
+	}
+	if _, ok := s.requests[request]; ok && request < rec.Position {
+		s.found = append(s.found, rec.Position)
+	}
+	return nil
+}
+
+func (s *answerSearch) addDeadLetter(rec *log.Record, h *event.Header) error {
+	var letter struct {
+		Position uint64 `json:",string"`
+	}
+	_ = json.Unmarshal(h.Data, &letter) // else it is an old event of a client, and names no request
+	if _, ok := s.requests[event.Position(letter.Position)]; ok {
+		s.found = append(s.found, rec.Position)
+	}
+	return nil
+}
+
+func decodePurgeAnswers(b []byte) (positions []event.Position, _ error) {
+	f := wire.Walk(b)
+	for f.Next() {
+		if f.Number != 1 {
+			f.Unknown()
+		} else if f.WantVarint() {
+			positions = append(positions, event.Position(f.Value))
+		}
+	}
+	return positions, f.Err()
+}
+
+// purgeAnswers executes purge_answers. Some positions are of requests that had no answer yet. It purges
+// the responses that these have got meanwhile, and purgeWith purges later ones.
+func purgeAnswers(tx *core.Tx, positions []event.Position) ([]byte, error) {
+	for _, p := range positions {
+		r, _, err := getRequest(tx, p)
+		if err != nil {
+			return nil, fmt.Errorf("purge the responses of request %d: %w", p, err)
+		}
+		for _, p := range append(r.responses, p) {
+			tx.PurgeEvent(p)
+		}
+	}
+	return nil, nil
+}
+
+// purgeWith purges a new event if its request is purged. A timer does it, because the commit may still fail.
+func (m *Machine) purgeWith(tx *core.Tx, request, p event.Position) {
+	if tx.IsPurgedEvent(request) {
+		m.timers.Set(tx, m, max(tx.Now(), 0), numberKey(timerPurge, uint64(p)))
+	}
+}
