@@ -113,6 +113,9 @@ func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if scan.warning != "" {
+		w.Header().Set(warningHeader, scan.warning)
+	}
 	if batch {
 		return s.writeBatch(r.Context(), w, scan)
 	}

@@ -46,6 +46,10 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 			if markEnd {
 				dst = strconv.AppendBool(append(dst, `,"end":`...), scan.over())
 			}
+			if markEnd && scan.warning != "" { // for SDKs, which do not see the header
+				dst = event.AppendQuoted(append(dst, `,"warning":`...), scan.warning)
+				scan.warning = ""
+			}
 			return append(dst, lineEnd...)
 		},
 	})

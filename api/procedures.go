@@ -83,6 +83,7 @@ func (s *service) mountProcedures(mux *http.ServeMux) {
 		edriv1connect.FilesName:         s.cfg.Router == nil,
 		edriv1connect.KeysName:          !s.cfg.Keys,
 		edriv1connect.SchedulesName:     s.cfg.Schedules == nil,
+		edriv1connect.DelayedName:       s.cfg.Schedules == nil,
 		edriv1connect.WorkflowsName:     s.cfg.Workflows == nil,
 		edriv1connect.QueuesName:        s.cfg.Workflows == nil,
 		edriv1connect.LinksName:         s.cfg.Links == nil,

@@ -155,6 +155,7 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 			response = scan.appendProgress(response)
 			if sent == 0 {
 				response = wire.AppendResponseEnd(response, uint64(scan.end()))
+				response = wire.AppendResponseWarning(response, scan.warning)
 			}
 			if err := send(response); err != nil {
 				return err

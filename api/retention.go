@@ -41,9 +41,6 @@ func (s *service) retentionHolders(c caller) (list []*edriv1.RetentionHolder, er
 	v := s.cfg.Node.View()
 	defer v.Close()
 	holders, err := v.Holders(s.cfg.Node.Now())
-	if event.CodeOf(err) == event.CodeCompacted {
-		return nil, event.Errorf(event.CodeUnavailable, "retention deleted a file while it was read; try again")
-	}
 	for _, h := range holders {
 		if !c.may(core.Control, core.Cluster, core.PartRetention) && !c.may(h.Read.Verb, h.Read.Object, h.Read.Name) {
 			h.Name = ""
@@ -52,7 +49,7 @@ func (s *service) retentionHolders(c caller) (list []*edriv1.RetentionHolder, er
 			StreamPrefix: h.StreamPrefix, TypePrefix: h.TypePrefix, Position: uint64(h.Position), Kind: h.Kind, Name: h.Name,
 		})
 	}
-	return list, err
+	return list, tryAgainIfCompacted(err)
 }
 
 func (s *service) setRetention(ctx context.Context, f *wire.Frame[edriv1.SetRetentionRequest]) (*edriv1.RetentionResponse, error) {
@@ -60,16 +57,9 @@ func (s *service) setRetention(ctx context.Context, f *wire.Frame[edriv1.SetRete
 	if err != nil {
 		return nil, invalid(err)
 	}
-	change := consensus.RetentionChange{Bytes: request.Bytes, Events: request.Events}
-	if request.Age != nil {
-		if *request.Age < 0 {
-			return nil, event.Errorf(event.CodeInvalid, "age %d: is negative", *request.Age)
-		}
-		age := time.Duration(*request.Age)
-		change.Age = &age
-	}
-	if change == (consensus.RetentionChange{}) {
-		return nil, event.Errorf(event.CodeInvalid, "nothing to set: give age, bytes or events")
+	change, err := retentionChange(request)
+	if err != nil {
+		return nil, err
 	}
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
@@ -77,6 +67,21 @@ func (s *service) setRetention(ctx context.Context, f *wire.Frame[edriv1.SetRete
 		return nil, err
 	}
 	return s.retention() // this node has applied it
+}
+
+func retentionChange(request *edriv1.SetRetentionRequest) (consensus.RetentionChange, error) {
+	change := consensus.RetentionChange{Bytes: request.Bytes, Events: request.Events}
+	if request.Age != nil {
+		if *request.Age < 0 {
+			return change, event.Errorf(event.CodeInvalid, "age %d: is negative", *request.Age)
+		}
+		age := time.Duration(*request.Age)
+		change.Age = &age
+	}
+	if change == (consensus.RetentionChange{}) {
+		return change, event.Errorf(event.CodeInvalid, "nothing to set: give age, bytes or events")
+	}
+	return change, change.Check()
 }
 
 func (s *service) setRetentionRule(ctx context.Context, f *wire.Frame[edriv1.SetRetentionRuleRequest]) (*edriv1.RetentionResponse, error) {

@@ -41,6 +41,8 @@ type scan struct {
 	reader caller
 	// wakes selects the events that end a tail's sleep.
 	wakes wake.Filter
+	// warning says which events are missing at the beginning, see missing.go.
+	warning string
 
 	// lo and hi bound the positions left to look at, both included; hi < lo: none.
 	lo, hi event.Position
@@ -83,6 +85,11 @@ func newScan(node Reader, r *edriv1.ReadRequest, tail bool) (*scan, error) {
 	if r.Cursor != "" {
 		if err := s.resume(r.Cursor); err != nil {
 			return nil, err
+		}
+	}
+	if q.From == 0 && r.Cursor == "" && !q.Reverse {
+		if s.warning, err = readWarning(v, q); err != nil {
+			return nil, tryAgainIfCompacted(err)
 		}
 	}
 	return s, v.Journal().CheckFrom(q, s.lo)

@@ -25,11 +25,14 @@ func (s *service) createSubscription(ctx context.Context, f *wire.Frame[edriv1.C
 	if err != nil {
 		return nil, invalid(err)
 	}
+	asked := &edriv1.Start{Start: request.Start.GetStart()}
 	body, err := s.withStart(ctx, f.Bytes, request, request.Start)
 	if err != nil {
 		return nil, err
 	}
-	return s.changeSubscription(ctx, ops.CreateSubscription, body, request.Name)
+	answer, err := s.changeSubscription(ctx, ops.CreateSubscription, body, request.Name)
+	s.warnOfStart(ctx, answer, asked)
+	return answer, err
 }
 
 func (s *service) updateSubscription(ctx context.Context, f *wire.Frame[edriv1.UpdateSubscription]) (*edriv1.Subscription, error) {
@@ -53,11 +56,14 @@ func (s *service) seekSubscription(ctx context.Context, f *wire.Frame[edriv1.See
 	if err != nil {
 		return nil, invalid(err)
 	}
+	asked := &edriv1.Start{Start: request.Start.GetStart()}
 	body, err := s.withStart(ctx, f.Bytes, request, request.Start)
 	if err != nil {
 		return nil, err
 	}
-	return s.changeSubscription(ctx, ops.SeekSubscription, body, request.Name)
+	answer, err := s.changeSubscription(ctx, ops.SeekSubscription, body, request.Name)
+	s.warnOfStart(ctx, answer, asked)
+	return answer, err
 }
 
 func (s *service) deleteSubscription(ctx context.Context, f *wire.Frame[edriv1.DeleteSubscription]) (*edriv1.DeleteSubscriptionResponse, error) {

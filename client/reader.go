@@ -67,6 +67,8 @@ type Reader struct {
 	progress func(event.Position)
 	looked   event.Position
 
+	warn func(string)
+
 	current event.Recorded
 	err     error
 	full    bool // the limit is reached with this batch
@@ -77,6 +79,9 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 	r := &Reader{
 		client: c, tail: tail, query: q, before: q.Cursor,
 		pause: c.newBackoff(maxReadWait),
+	}
+	r.warn = func(warning string) {
+		c.cfg.Logger.Warn("a read lacks deleted events", "stream", q.Stream, "warning", warning)
 	}
 	r.ctx, r.cancel = c.until(ctx)
 	return r
@@ -107,6 +112,11 @@ func (r *Reader) fill() bool {
 // In a tail, f is also called within about 20 ms after an event that does not match. Call
 // OnProgress before Next. Older servers report no progress, so f is not called.
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
+
+// OnWarning has Next call f before the first event if retention or a purge has deleted the beginning of the
+// query's Stream, or may have deleted events after its Since. Without it, Config.Logger gets the warning. To
+// get an error instead, set From. Call OnWarning before Next.
+func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
 
 // Event returns the current event.
 func (r *Reader) Event() event.Recorded { return r.current }
@@ -223,6 +233,11 @@ func (r *Reader) accept(b []byte) bool {
 	if err != nil || cursor == "" {
 		r.batch = r.batch[:0]
 		return r.again(event.Errorf(event.CodeUnavailable, "decode answer: %v", err), false)
+	}
+	if r.query.Cursor == "" {
+		if warning := wire.ResponseWarning(b); warning != "" {
+			r.warn(warning)
+		}
 	}
 	r.pause.succeeded()
 	r.tried = tries{}

@@ -41,6 +41,15 @@ type RetentionChange struct {
 	Events *uint64
 }
 
+func (change RetentionChange) request() *edriv1.SetRetentionRequest {
+	request := &edriv1.SetRetentionRequest{Bytes: change.Bytes, Events: change.Events}
+	if change.Age != nil {
+		age := int64(*change.Age)
+		request.Age = &age
+	}
+	return request
+}
+
 // Retention returns how much of the history stays.
 func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Retention, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
@@ -57,11 +66,7 @@ func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Rete
 // SetRetention changes how much of the history stays, on all nodes. Events beyond the new limits
 // are removed permanently within seconds. Reading them fails with compacted.
 func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Retention, err error) {
-	request := &edriv1.SetRetentionRequest{Bytes: change.Bytes, Events: change.Events}
-	if change.Age != nil {
-		age := int64(*change.Age)
-		request.Age = &age
-	}
+	request := change.request()
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := clusterSetRetention.call(ctx, n, request)
 		if err == nil {
@@ -74,7 +79,8 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 
 // PurgeStream removes the events of a stream before a revision. From then on, no read on any node
 // returns them. The numbering of the stream's revisions continues. The error is check_failed if the
-// events include the history of a run that still exists; see DeleteRun.
+// events include the history of a run that still exists; see DeleteRun. Other readers that still need the
+// events lose them, and are told. PreviewPurge names them.
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
 	return c.repeat(ctx, func(ctx context.Context, n *server) error {

@@ -15,6 +15,10 @@ func (l *leader) retain() {
 	}
 	view := l.core.View()
 	first, err := view.FirstRetained(l.health.Now())
+	var plan core.Plan
+	if err == nil && first > view.Mark.First {
+		plan, err = view.PlanRetain(first)
+	}
 	view.Close()
 	switch {
 	case event.CodeOf(err) == event.CodeCompacted:
@@ -25,9 +29,7 @@ func (l *leader) retain() {
 	case first <= view.Mark.First:
 		return
 	}
-	l.writes.submitInternal(func(waiter uint64) []byte {
-		return core.RetainCommit(first, waiter)
-	}, logRefusal(l.logger, "retain"))
+	l.writes.submitInternal(plan.Commit, logRefusal(l.logger, "retain"))
 }
 
 const (
@@ -59,6 +61,10 @@ func (l *leader) passRules() {
 		looks[rule], before[rule] = last, r.Through
 		return look
 	})
+	var plan core.Plan
+	if err == nil {
+		plan, err = view.PlanRules(due)
+	}
 	switch {
 	case event.CodeOf(err) == event.CodeCompacted:
 		return // as above
@@ -73,8 +79,10 @@ func (l *leader) passRules() {
 		}
 	}
 	if l.looks = looks; len(due) > 0 {
-		l.writes.submitInternal(func(waiter uint64) []byte {
-			return core.PassRulesCommit(due, waiter)
-		}, logRefusal(l.logger, "pass rules of retention"))
+		for _, loss := range plan.Losses {
+			l.logger.Warn("a rule of retention deletes events that a reader has held for as long as it may",
+				"kind", loss.Kind, "name", loss.Name, "events", loss.Events, "from", uint64(loss.From), "to", uint64(loss.To))
+		}
+		l.writes.submitInternal(plan.Commit, logRefusal(l.logger, "pass rules of retention"))
 	}
 }

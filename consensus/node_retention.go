@@ -20,31 +20,45 @@ type RetentionChange struct {
 	Events *uint64
 }
 
+// Check returns the *event.Error with which SetRetention refuses the change.
+func (change RetentionChange) Check() error {
+	_, err := change.settings()
+	return err
+}
+
+type retentionSetting struct {
+	name  string
+	value uint64
+}
+
+func (change RetentionChange) settings() (changed []retentionSetting, _ error) {
+	if age := change.Age; age != nil {
+		if *age != 0 && *age < minRetentionAge {
+			return nil, event.Errorf(event.CodeInvalid, "retention age %v: must be at least %v, or 0 for no limit", *age, minRetentionAge)
+		}
+		changed = append(changed, retentionSetting{core.SettingRetentionAge, uint64(*age)})
+	}
+	if change.Bytes != nil {
+		changed = append(changed, retentionSetting{core.SettingRetentionBytes, *change.Bytes})
+	}
+	if change.Events != nil {
+		changed = append(changed, retentionSetting{core.SettingRetentionEvents, *change.Events})
+	}
+	for _, s := range changed {
+		if most := core.MostOf(s.name); s.value > most {
+			return nil, event.Errorf(event.CodeInvalid, "%s is %d, must be at most %d", s.name, s.value, most)
+		}
+	}
+	return changed, nil
+}
+
 // SetRetention changes replicated settings, one after the other. Events outside the new
 // limits are deleted within seconds, for good. An error may leave some settings changed;
 // to repeat the call is safe.
 func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
-	type setting struct {
-		name  string
-		value uint64
-	}
-	var changed []setting
-	if age := change.Age; age != nil {
-		if *age != 0 && *age < minRetentionAge {
-			return event.Errorf(event.CodeInvalid, "retention age %v: must be at least %v, or 0 for no limit", *age, minRetentionAge)
-		}
-		changed = append(changed, setting{core.SettingRetentionAge, uint64(*age)})
-	}
-	if change.Bytes != nil {
-		changed = append(changed, setting{core.SettingRetentionBytes, *change.Bytes})
-	}
-	if change.Events != nil {
-		changed = append(changed, setting{core.SettingRetentionEvents, *change.Events})
-	}
-	for _, s := range changed {
-		if most := core.MostOf(s.name); s.value > most {
-			return event.Errorf(event.CodeInvalid, "%s is %d, must be at most %d", s.name, s.value, most)
-		}
+	changed, err := change.settings()
+	if err != nil {
+		return err
 	}
 	for _, s := range changed {
 		err := n.writes.execute(ctx, func(waiter uint64) []byte { return core.SettingCommit(s.name, s.value, waiter) })
@@ -58,6 +72,14 @@ func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
 // SetRule sets a rule of retention, or unsets it with the age 0. Events that a rule has ended
 // stay gone. To repeat it is safe.
 func (n *Node) SetRule(ctx context.Context, r core.Rule) error {
+	if err := CheckRule(r); err != nil {
+		return err
+	}
+	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SetRuleCommit(r, waiter) })
+}
+
+// CheckRule returns the *event.Error with which SetRule refuses a rule in any cluster.
+func CheckRule(r core.Rule) error {
 	if r.StreamPrefix == "" && r.TypePrefix == "" {
 		return event.Errorf(event.CodeInvalid, "a rule of retention needs a prefix of streams, of types, or both")
 	}
@@ -73,54 +95,41 @@ func (n *Node) SetRule(ctx context.Context, r core.Rule) error {
 	if r.Age != 0 && r.EndsAudit() {
 		return event.Errorf(event.CodeInvalid, "the rule would remove events of %s or %s, which is not allowed; use longer prefixes", event.AuditStream, event.TypesStream)
 	}
-	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SetRuleCommit(r, waiter) })
+	return nil
 }
 
 // PurgeStream purges the events of a stream before a revision: on every node no
 // read returns them any more, and their space is freed when retention passes
-// them, or by Erase. The stream's revisions go on. To repeat a purge is safe. It is refused if a
-// state machine still needs one of the events, see PurgeChecker.
+// them, or by Erase. The stream's revisions go on. To repeat a purge is safe. Readers that still need
+// the events are told. Only the history of a known run is refused, see core.Mux.CheckPurge.
 func (n *Node) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
-	if err := event.CheckStream("stream", stream); err != nil {
-		return err
-	}
-	if stream == event.AuditStream || stream == event.TypesStream {
-		return event.Errorf(event.CodeInvalid, "stream %q cannot be purged: it records the changes of the cluster", stream)
-	}
-	if before == 0 {
-		return event.Errorf(event.CodeInvalid, "purge before revision 0: revisions begin at 1")
-	}
 	if err := n.reads.Await(ctx, true, 0); err != nil { // the caller may know more than this node
 		return err
 	}
-	through, err := n.purgedBefore(stream, before)
+	plan, through, err := n.planPurge(stream, before)
+	if event.CodeOf(err) == event.CodeCompacted {
+		return event.Errorf(event.CodeUnavailable, "retention deleted a file while it was read; try again")
+	}
 	if err != nil || through == 0 {
 		return err
 	}
 	if err := n.purgeDependents(ctx, stream, through); err != nil {
 		return err
 	}
-	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.PurgeCommit(stream, before, through, waiter) })
+	return n.writes.execute(ctx, plan.Commit)
 }
 
-// purgedBefore returns the position of the last event of a stream before a
-// revision, 0 if all of these are gone already.
-func (n *Node) purgedBefore(stream string, before event.Revision) (event.Position, error) {
+// planPurge returns the purge of a stream before a revision, and the position of its last event.
+// That is 0 if these events are gone already.
+func (n *Node) planPurge(stream string, before event.Revision) (core.Plan, event.Position, error) {
 	v := n.View()
 	defer v.Close()
-	head, err := v.Stream(stream)
-	switch {
-	case err != nil:
-		return 0, err
-	case before > head.Revision+1:
-		return 0, event.Errorf(event.CodeInvalid, "purge stream %q before revision %d: its last revision is %d", stream, before, head.Revision)
-	case before == 1:
-		return 0, nil
+	d, err := v.PurgeOf(stream, before)
+	if err != nil || d.To == 0 {
+		return core.Plan{}, 0, err
 	}
-	if err := n.cfg.Machines.CheckPurge(v, stream, before); err != nil {
-		return 0, err
-	}
-	return v.Journal().Find(stream, before-1, head.Position)
+	plan, err := v.PlanPurge(stream, before, d.To)
+	return plan, d.To, err
 }
 
 // Erase removes purged and expired events from the disks of all nodes. It also removes the state's

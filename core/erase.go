@@ -58,6 +58,9 @@ func (c *State) erase(encoded []byte) error {
 	if c.meta.Feature >= feature.EraseResults {
 		c.eraseResults()
 	}
+	if c.meta.Feature >= feature.EraseQueueKeys {
+		c.put(c.tables.settings, []byte(settingErasedIncarnation), be8(c.meta.Incarnation))
+	}
 	return nil
 }
 
@@ -76,4 +79,10 @@ func (v *View) Erasure() (e Erasure, err error) {
 	e.Position = event.Position(position)
 	e.Index, _, err = v.Setting(settingErasedLog)
 	return e, err
+}
+
+// ErasedIncarnation returns the last incarnation before the last erasure, 0 if it is not known.
+func (v *View) ErasedIncarnation() (uint64, error) {
+	n, _, err := v.Setting(settingErasedIncarnation)
+	return n, err
 }

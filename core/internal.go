@@ -29,12 +29,16 @@ import (
 //	112 set_rule         1 prefix of streams, 2 age, 3 prefix of types, see rules.go
 //	113 pass_rules       1 packed: prefix of streams and of types with their lengths,
 //	                     age, position of the last event that goes, …
+//
+// Retain, purge and pass_rules have their losses in field 4, see losses_tell.go.
 type internalOp struct {
 	text  []byte // field 1
 	bytes []byte // field 2 where length-delimited
 	value uint64 // field 2 where varint
 	more  []byte // field 3
 	other uint64 // field 3
+
+	losses []byte // field 4
 }
 
 // LeadCommit returns the command with which a leader begins its term. The epoch
@@ -92,6 +96,8 @@ func decodeInternal(b []byte) (internalOp, error) {
 			o.more = f.Bytes
 		case f.Number == 3 && f.Varint:
 			o.other = f.Value
+		case f.Number == 4 && !f.Varint:
+			o.losses = f.Bytes
 		default:
 			f.Unknown()
 		}
@@ -109,9 +115,9 @@ var internalOps = [...]struct {
 	ops.Advertise - ops.Lead:      {"advertise", (*State).advertise},
 	ops.ExpireSessions - ops.Lead: {"expire_sessions", func(c *State, in internalOp) error { return c.expireSessions(in.text) }},
 	ops.Setting - ops.Lead:        {"setting", func(c *State, in internalOp) error { return c.set(string(in.text), in.value) }},
-	ops.Retain - ops.Lead:         {"retain", func(c *State, in internalOp) error { return c.retain(event.Position(in.value)) }},
+	ops.Retain - ops.Lead:         {"retain", func(c *State, in internalOp) error { return c.retain(event.Position(in.value), in.losses) }},
 	ops.Purge - ops.Lead: {"purge", func(c *State, in internalOp) error {
-		return c.purge(in.text, event.Revision(in.value), event.Position(in.other))
+		return c.purge(in.text, event.Revision(in.value), event.Position(in.other), in.losses)
 	}},
 	ops.Feature - ops.Lead:     {"feature", func(c *State, in internalOp) error { return c.raiseFeature(in.value) }},
 	ops.BeginChange - ops.Lead: {"begin_change", func(c *State, in internalOp) error { return c.beginChange(in.text) }},
@@ -120,7 +126,7 @@ var internalOps = [...]struct {
 	ops.DropStreams - ops.Lead: {"drop_streams", func(c *State, in internalOp) error { return c.dropStreams(in.text) }},
 	ops.Erase - ops.Lead:       {"erase", func(c *State, in internalOp) error { return c.erase(in.text) }},
 	ops.SetRule - ops.Lead:     {"set_rule", (*State).setRule},
-	ops.PassRules - ops.Lead:   {"pass_rules", func(c *State, in internalOp) error { return c.passRules(in.text) }},
+	ops.PassRules - ops.Lead:   {"pass_rules", func(c *State, in internalOp) error { return c.passRules(in.text, in.losses) }},
 }
 
 // isInternal reports whether this node knows an operation as the cluster's own.

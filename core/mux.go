@@ -44,6 +44,13 @@ type StateMachine struct {
 	Needs func(v *View, pin Pin, q log.Query) (event.Position, error)
 	// Owner says whose a pin is.
 	Owner func(v *View, pin Pin) (Owner, error)
+	// Losses returns the machine's readers that need events of a deletion, and Unreached its places that keep
+	// deleted data. See losses.go.
+	Losses    func(s *Search) ([]Loss, error)
+	Unreached func(v *View, purge *Deletion) ([]Unreached, error)
+	// Lose tells a reader of its loss, which has no Owner here. Apply calls it in the commit that deletes, and
+	// its errors stop the node.
+	Lose func(tx *Tx, d Deletion, l Loss) error
 	// Leftovers finds rows with data that was deleted before an erasure, and Quotes reports whether an
 	// edri.v1.OpResult has stored data of the machine. See leftovers.go. Apply calls Quotes.
 	Leftovers func(v *View, erasure event.Position) ([]Leftover, error)

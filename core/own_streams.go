@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/store"
 )
 
@@ -16,6 +17,9 @@ import (
 // an age ends everything up to unneeded, and replaces the purges of these events. If half of maxPurges
 // is reached nevertheless, the streams' events stay until that rule comes to them. The rule stands still
 // while a stream has the prefix and no number: that stream is a user's.
+//
+// From feature.SpareOldStreams on, the rule ends only types that are reserved for edri. So it leaves the
+// events that users appended before the prefix was reserved.
 //
 // It cannot be taken back: call it only from a timer.
 func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...string) error {
@@ -66,6 +70,9 @@ func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 func (t *Tx) endUpTo(prefix string, through event.Position) error {
 	c := t.core
 	rule := Rule{StreamPrefix: prefix}
+	if t.Feature() >= feature.SpareOldStreams {
+		rule.TypePrefix = event.OwnTypePrefix
+	}
 	row, err := t.tx.Get(c.tables.settings, rule.key())
 	if err == nil && row != nil {
 		rule, err = decodeRule(rule.key(), row)
@@ -89,6 +96,15 @@ func (t *Tx) endUpTo(prefix string, through event.Position) error {
 	err = it.Err()
 	it.Close()
 	for _, name := range replaced {
+		if rule.TypePrefix != "" {
+			stream, err := c.heads.get(c.tx, c.tables.streams, name)
+			if err != nil {
+				return err
+			}
+			if stream.revision > 0 {
+				continue // the machine has not ended it, so it may have a user's events
+			}
+		}
 		c.purges.Unset(string(name))
 		t.deleteIn(c.tables.purges, name)
 	}

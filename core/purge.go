@@ -35,10 +35,13 @@ func (m *Mux) CheckPurge(v *View, stream string, before event.Revision) error {
 // PurgeCommit returns the commit that purges a stream's events before a revision,
 // of which the last stands at the position through.
 func PurgeCommit(stream string, before event.Revision, through event.Position, waiter uint64) []byte {
+	return InternalCommit(ops.Purge, purgeBody(stream, before, through), waiter)
+}
+
+func purgeBody(stream string, before event.Revision, through event.Position) []byte {
 	body := wire.AppendBytes(nil, 1, stream)
 	body = wire.AppendUint(body, 2, uint64(before))
-	body = wire.AppendUint(body, 3, uint64(through))
-	return InternalCommit(ops.Purge, body, waiter)
+	return wire.AppendUint(body, 3, uint64(through))
 }
 
 // purge hides the events of a stream up to a position from all reads. The
@@ -46,7 +49,7 @@ func PurgeCommit(stream string, before event.Revision, through event.Position, w
 // looked up by the node where the purge entered. The stream's revision, the
 // window and the sessions stay as they are. The stream remembers the position for good:
 // its purged events may be appended again (duplicate.go).
-func (c *State) purge(stream []byte, before event.Revision, through event.Position) error {
+func (c *State) purge(stream []byte, before event.Revision, through event.Position, losses []byte) error {
 	head, err := c.heads.get(c.tx, c.tables.streams, stream)
 	if err != nil {
 		return err
@@ -72,7 +75,72 @@ func (c *State) purge(stream []byte, before event.Revision, through event.Positi
 	c.purges.Set(name, through)
 	c.put(c.tables.purges, stream, be8(uint64(through)))
 	c.bounded = true
-	return c.auditPurge(name, before)
+	if err := c.auditPurge(name, before); err != nil {
+		return err
+	}
+	return c.tell(Deletion{By: ByPurge, Stream: name, From: known + 1, To: through}, losses)
+}
+
+// PurgeWhole purges all events of a machine's own stream, if it has any. It may exceed maxPurges, and tells
+// no reader. It cannot be taken back: call it only from StateMachine.Lose.
+func (t *Tx) PurgeWhole(stream string) error {
+	c := t.core
+	head, err := c.heads.get(c.tx, c.tables.streams, []byte(stream))
+	if err != nil || head.revision == 0 || head.position < t.First() {
+		return err
+	}
+	c.heads.purge(head, head.position)
+	c.purges.Set(stream, head.position)
+	t.putIn(c.tables.purges, []byte(stream), be8(uint64(head.position)))
+	c.bounded = true
+	return nil
+}
+
+// WasPurged reports whether somebody has purged events of a stream.
+func (v *View) WasPurged(stream string) (bool, error) {
+	row, err := v.state.Get(v.core.tables.streams, []byte(stream))
+	if row == nil || err != nil {
+		return false, err
+	}
+	_, _, purged, err := decodeHead(row)
+	return purged > 0, err
+}
+
+// PurgeOf returns the deletion that purges a stream before a revision, or the *event.Error that refuses
+// it. Its To is 0 if these events are gone already.
+func (v *View) PurgeOf(stream string, before event.Revision) (d Deletion, err error) {
+	d = Deletion{By: ByPurge, Stream: stream}
+	head, err := v.purgeable(stream, before)
+	if err == nil && before > 1 {
+		d.To, err = v.journal.Find(stream, before-1, head.Position)
+	}
+	return d, err
+}
+
+// CheckPurge returns the *event.Error that refuses the purge of a stream before a revision.
+func (v *View) CheckPurge(stream string, before event.Revision) error {
+	_, err := v.purgeable(stream, before)
+	return err
+}
+
+func (v *View) purgeable(stream string, before event.Revision) (head StreamHead, err error) {
+	if err := event.CheckStream("stream", stream); err != nil {
+		return head, err
+	}
+	if stream == event.AuditStream || stream == event.TypesStream {
+		return head, event.Errorf(event.CodeInvalid, "stream %q cannot be purged: it records the changes of the cluster", stream)
+	}
+	if before == 0 {
+		return head, event.Errorf(event.CodeInvalid, "purge before revision 0: revisions begin at 1")
+	}
+	head, err = v.Stream(stream)
+	switch {
+	case err != nil || before == 1:
+		return head, err
+	case before > head.Revision+1:
+		return head, event.Errorf(event.CodeInvalid, "purge stream %q before revision %d: its last revision is %d", stream, before, head.Revision)
+	}
+	return head, v.core.mux.CheckPurge(v, stream, before)
 }
 
 func (c *State) loadPurges() error {

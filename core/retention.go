@@ -14,12 +14,14 @@ import (
 // RetainCommit returns the commit that ends the history before a position. Apply
 // stops at the lowest pin.
 func RetainCommit(first event.Position, waiter uint64) []byte {
-	return InternalCommit(ops.Retain, wire.AppendUint(nil, 2, uint64(first)), waiter)
+	return InternalCommit(ops.Retain, retainBody(first), waiter)
 }
+
+func retainBody(first event.Position) []byte { return wire.AppendUint(nil, 2, uint64(first)) }
 
 // retain moves the journal's first position, which never goes back. Files are
 // deleted later: see RemoveRetained.
-func (c *State) retain(first event.Position) error {
+func (c *State) retain(first event.Position, losses []byte) error {
 	mark := &c.meta.Mark
 	if first > mark.Last+1 {
 		return event.Errorf(event.CodeInvalid, "nothing before position %d: the journal ends at %d", first, mark.Last)
@@ -31,6 +33,7 @@ func (c *State) retain(first event.Position) error {
 	if first = min(first, pin); first <= mark.First || mark.Last == 0 {
 		return nil
 	}
+	deleted := Deletion{By: ByRetention, From: mark.First, To: first - 1}
 	mark.First, c.bounded = first, true
 	for _, stream := range c.purges.Forget(first) {
 		c.delete(c.tables.purges, []byte(stream))
@@ -38,7 +41,10 @@ func (c *State) retain(first event.Position) error {
 	for _, p := range c.purges.ForgetEvents(first) {
 		c.delete(c.tables.purges, purgedEventKey(p))
 	}
-	return c.forgetRules(first)
+	if err := c.forgetRules(first); err != nil {
+		return err
+	}
+	return c.tell(deleted, losses)
 }
 
 // Retention is how much of the history stays. A field of 0 sets no bound.
@@ -69,8 +75,16 @@ var retentionSettings = [3]string{SettingRetentionAge, SettingRetentionBytes, Se
 // first now. *event.Error compacted says that a file went while it was looked at.
 func (v *View) Wanted(now int64) (event.Position, error) {
 	r, err := v.Retention()
-	if err != nil || r == (Retention{}) || v.Mark.Last == 0 {
+	if err != nil {
 		return v.Mark.First, err
+	}
+	return v.WantedBy(r, now)
+}
+
+// WantedBy is Wanted for other settings than the cluster's.
+func (v *View) WantedBy(r Retention, now int64) (event.Position, error) {
+	if r == (Retention{}) || v.Mark.Last == 0 {
+		return v.Mark.First, nil
 	}
 	first, err := v.Bound(now, r.Age, r.Bytes)
 	if r.Events > 0 && uint64(v.Mark.Last) > r.Events {

@@ -45,6 +45,11 @@ func (r *Rule) ended() log.Rule {
 	return log.Rule{StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix, Through: r.Through}
 }
 
+// deletion is the step of the rule from a position up to Through.
+func (r *Rule) deletion(from event.Position) Deletion {
+	return Deletion{By: ByRule, StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix, From: from, To: r.Through}
+}
+
 func decodeRule(key, row []byte) (Rule, error) {
 	for i, b := range key[len(ruleKeys):] {
 		if b == 0 && len(row) == 16 {
@@ -124,6 +129,10 @@ func (c *State) setRule(in internalOp) error {
 // PassRulesCommit returns the commit that moves rules up to their Through. One whose age has
 // changed meanwhile stays where it is.
 func PassRulesCommit(rules []Rule, waiter uint64) []byte {
+	return InternalCommit(ops.PassRules, passRulesBody(rules), waiter)
+}
+
+func passRulesBody(rules []Rule) []byte {
 	var list []byte
 	for i := range rules {
 		list = wire.AppendText(list, rules[i].StreamPrefix)
@@ -131,13 +140,14 @@ func PassRulesCommit(rules []Rule, waiter uint64) []byte {
 		list = binary.AppendUvarint(list, uint64(rules[i].Age))
 		list = binary.AppendUvarint(list, uint64(rules[i].Through))
 	}
-	return InternalCommit(ops.PassRules, wire.AppendBytes(nil, 1, list), waiter)
+	return wire.AppendBytes(nil, 1, list)
 }
 
 // passRules ends events by rules, which never go back. It takes the leader's word for how old
 // they are, and for which of them the owners of pins need (holders.go). The pins of a machine that
 // cannot say so hold here too.
-func (c *State) passRules(list []byte) error {
+func (c *State) passRules(list, losses []byte) error {
+	var steps []Deletion
 	r := wire.ReadRow(list)
 	for r.More() {
 		rule := Rule{StreamPrefix: string(r.Text()), TypePrefix: string(r.Text())}
@@ -166,6 +176,12 @@ func (c *State) passRules(list []byte) error {
 		c.put(c.tables.settings, key, rule.row())
 		c.purges.SetRule(rule.ended())
 		c.bounded = true
+		steps = append(steps, rule.deletion(is.Through+1))
+	}
+	for _, step := range steps {
+		if err := c.tell(step, losses); err != nil {
+			return err
+		}
 	}
 	return r.Done(ErrUndecodable, "pass_rules")
 }

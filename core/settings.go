@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
@@ -33,18 +34,21 @@ const (
 	// settingErased and settingErasedLog are the fields of the last Erasure. Only erase sets them.
 	settingErased    = "erased"
 	settingErasedLog = "erased_log"
+	// settingErasedIncarnation is the last incarnation before that erasure. No commit of a setting knows it.
+	settingErasedIncarnation = "erased_incarnation"
 )
 
 // settings are all that there are, with their bounds.
 var settings = map[string]struct{ least, most uint64 }{
-	SettingWindow:          {1, MaxWindow},
-	SettingSegmentBytes:    {1, 1 << 40},
-	SettingRetentionAge:    {0, math.MaxInt64},
-	SettingRetentionBytes:  {0, math.MaxInt64},
-	SettingRetentionEvents: {0, math.MaxInt64},
-	SettingPaused:          {0, 1},
-	settingErased:          {0, math.MaxInt64},
-	settingErasedLog:       {0, math.MaxInt64},
+	SettingWindow:            {1, MaxWindow},
+	SettingSegmentBytes:      {1, 1 << 40},
+	SettingRetentionAge:      {0, math.MaxInt64},
+	SettingRetentionBytes:    {0, math.MaxInt64},
+	SettingRetentionEvents:   {0, math.MaxInt64},
+	SettingPaused:            {0, 1},
+	settingErased:            {0, math.MaxInt64},
+	settingErasedIncarnation: {0, math.MaxUint64},
+	settingErasedLog:         {0, math.MaxInt64},
 }
 
 // MostOf returns the highest value of a setting, 0 for an unknown one.
@@ -61,7 +65,7 @@ func SettingCommit(name string, value uint64, waiter uint64) []byte {
 func (c *State) set(name string, value uint64) error {
 	bounds, known := settings[name]
 	switch {
-	case !known || name == settingErased || name == settingErasedLog || name == SettingPaused && c.meta.Feature < feature.PausedRestore:
+	case !known || strings.HasPrefix(name, settingErased) || name == SettingPaused && c.meta.Feature < feature.PausedRestore:
 		return event.Errorf(event.CodeInvalid, "unknown setting %q", name)
 	case value < bounds.least || value > bounds.most:
 		return event.Errorf(event.CodeInvalid, "%s is %d, must be %d to %d", name, value, bounds.least, bounds.most)

@@ -10,7 +10,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Unreached: unreached, Ops: []core.Row{
 		core.Op(ops.CreateSchedule, "create_schedule", kept(decodeCreate), m.checkCreate, m.create).
 			SinceFor(func(o createOp) uint32 { return m.levelOfSpec(o.spec) }).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return m.defines(v, o.name, o.spec), nil }),

@@ -31,7 +31,12 @@ func (k *desk) passRules() (through event.Position) {
 	for _, r := range due {
 		through = r.Through
 	}
-	k.raw(core.PassRulesCommit(due, 0))
+	plan, err := v.PlanRules(due)
+	if err != nil {
+		k.Fatalf("plan rules: %v", err)
+	}
+	k.raw(plan.Commit(0))
+	k.raw(plan.Commit(0)) // a leader may propose a step again
 	return through
 }
 
@@ -58,9 +63,10 @@ func TestARuleWaitsForASubscriptionAndSparesItsOtherEvents(t *testing.T) {
 		t.Fatalf("the rule went to %d", through)
 	}
 	k.wait(holdFor / 2)
-	if through := k.passRules(); through != 4 || k.core.Meta().Mark.Last != 4 { // an event would announce lost ones
+	if through := k.passRules(); through != 4 || k.core.Meta().Mark.Last != 5 {
 		t.Fatalf("the rule went to %d of %d", through, k.core.Meta().Mark.Last)
 	}
+	h.wantNotices(`"from":"2" "to":"4" "events":2 "by":"rule" "typePrefix":"log"`)
 	h.must(pauseOf("s", false, ""))
 	m := k.join("s", 10)
 	k.settle()

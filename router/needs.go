@@ -3,7 +3,6 @@ package router
 import (
 	"encoding/binary"
 	"slices"
-	"strings"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -71,8 +70,8 @@ func firstUnsettled(v *core.View, generation uint64, q log.Query) (event.Positio
 
 // firstAhead returns the first event beyond the cursor that both the subscription and q select, else 0.
 func firstAhead(v *core.View, s *Subscription, q log.Query) (event.Position, error) {
-	both := queryOf(&s.Config)
-	if !narrowPrefix(&both.StreamPrefix, q.StreamPrefix) || !narrowPrefix(&both.TypePrefix, q.TypePrefix) {
+	both, overlap := queryOf(&s.Config).Within(q)
+	if !overlap {
 		return 0, nil
 	}
 	both.From, both.To = max(q.From, s.Cursor+1, v.Journal().Begin(both)), q.To
@@ -94,26 +93,22 @@ func firstAhead(v *core.View, s *Subscription, q log.Query) (event.Position, err
 	return 0, r.Err()
 }
 
-// narrowPrefix makes prefix that of the names which begin with both. It reports false if no name does.
-func narrowPrefix(prefix *string, other string) bool {
-	if strings.HasPrefix(other, *prefix) {
-		*prefix = other
-	}
-	return strings.HasPrefix(*prefix, other)
-}
-
 // owner implements core.StateMachine.Owner.
 func owner(v *core.View, p core.Pin) (core.Owner, error) {
 	kind := "subscription"
 	switch p.Name[0] {
 	case kindRequest:
-		// Its name is a position, which whoever asks for holders may know.
-		return core.Owner{Kind: "request", Name: p.Position.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}, nil
+		return requestOwner(p.Position), nil
 	case kindDead:
 		kind = "dead_letter"
 	}
 	s, _, err := subscriptionOfPin(v, p)
 	return core.Owner{Kind: kind, Name: s.Config.Name, Read: core.Right{Verb: core.Read, Object: core.Subscriptions, Name: s.Config.Name}}, err
+}
+
+// requestOwner names a request by its position, which whoever asks for holders may know.
+func requestOwner(p event.Position) core.Owner {
+	return core.Owner{Kind: "request", Name: p.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}
 }
 
 // subscriptionOfPin returns the subscription of a generation's or dead letter's pin, false if it is deleted.

@@ -86,6 +86,8 @@ var samples = map[protoreflect.Name]string{
 	"ReplaceMemberRequest":    `{"member":"n9"}`,
 	"SetRetentionRequest":     `{"events":1000000}`,
 	"SetRetentionRuleRequest": `{"streamPrefix":"x/","age":3600000000000}`,
+	"PreviewDeletionRequest":  `{"erase":{}}`,
+	"LinkBacklogRequest":      `{"name":"none"}`,
 	"PurgeStreamRequest":      `{"stream":"none","before":1}`,
 	"GetSubscriptionRequest":  `{"name":"s"}`,
 	"ListDeadRequest":         `{"subscription":"s"}`,

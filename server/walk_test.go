@@ -38,6 +38,7 @@ var allowed = []struct{ role, follows, may string }{
 		Subscriptions: List
 		Keys: ListBuckets
 		Schedules: List Preview
+		Delayed: List
 		Workflows: ListDefinitions ListVersions List
 		Types: List
 		Links: List
@@ -51,6 +52,7 @@ var allowed = []struct{ role, follows, may string }{
 		Schedules: Get
 		Types: Get
 		Links: Get
+		Deletions: LinkBacklog
 		Queues: Get
 		Workflows: Get Query Wait WaitMany
 		Tunnels: Get
@@ -86,6 +88,7 @@ var allowed = []struct{ role, follows, may string }{
 		Op: cancel_run terminate_run pause_run retry_run reset_run delete_run`},
 	{role: access.Operator, follows: "any", may: `
 		Cluster: RemoveMember ReplaceMember Resume GetRetention SetRetention SetRetentionRule PurgeStream Erase
+		Deletions: Preview
 		Paths: GET/metrics /debug/pprof/ /debug/pprof/cmdline /debug/pprof/profile /debug/pprof/symbol /debug/pprof/trace`},
 	{role: access.Backup, follows: "any", may: `
 		Admin: Backup`},
@@ -104,6 +107,7 @@ const onCall = `
 	Schedules: Get Pause Trigger Backfill StopBackfill
 	Types: Get
 	Links: Get Pause Resume Skip
+	Deletions: LinkBacklog
 	Queues: Get Pause
 	Op: pause_queue
 	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete

@@ -4761,7 +4761,10 @@ type ReadResponse struct {
 	// (min_position), or it would end too early there.
 	End uint64 `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
 	// The last position that was looked at, if the request has progress.
-	Position      uint64 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
+	Position uint64 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
+	// In the first response of a forward read without from and cursor: the beginning of its stream is
+	// deleted, or events after since may be.
+	Warning       string `protobuf:"bytes,5,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4822,6 +4825,13 @@ func (x *ReadResponse) GetPosition() uint64 {
 		return x.Position
 	}
 	return 0
+}
+
+func (x *ReadResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
 }
 
 type RecordedEvent struct {
@@ -7287,7 +7297,7 @@ type Subscription struct {
 	Blocked     bool   `protobuf:"varint,15,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	BlockingKey string `protobuf:"bytes,16,opt,name=blocking_key,json=blockingKey,proto3" json:"blocking_key,omitempty"`
 	// Why the filter may select nothing, and what to write instead: it is valid, but names
-	// an attribute that hardly any event has.
+	// an attribute that hardly any event has. Create and Seek also say if events after the start are deleted.
 	Warnings []string `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Where it was asked for.
 	Backlog *SubscriptionBacklog `protobuf:"bytes,18,opt,name=backlog,proto3" json:"backlog,omitempty"`
@@ -9451,12 +9461,13 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x05actor\x18\x12 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05epoch\x18\x13 \x01(\fR\x05epoch\x12'\n" +
 	"\x0fstream_prefixes\x18\x14 \x03(\tR\x0estreamPrefixes\x12\x1a\n" +
-	"\bprogress\x18\x15 \x01(\bR\bprogress\"\x84\x01\n" +
+	"\bprogress\x18\x15 \x01(\bR\bprogress\"\x9e\x01\n" +
 	"\fReadResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edri.v1.RecordedEventR\x06events\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\x04R\x03end\x12\x1a\n" +
-	"\bposition\x18\x04 \x01(\x04R\bposition\"\xfa\x01\n" +
+	"\bposition\x18\x04 \x01(\x04R\bposition\x12\x18\n" +
+	"\awarning\x18\x05 \x01(\tR\awarning\"\xfa\x01\n" +
 	"\rRecordedEvent\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +

@@ -47,6 +47,7 @@ func (a *app) query(ctx context.Context, q client.Query) error {
 	out := newListWriter(a.stdout, a.output)
 	r := c.OpenRead(ctx, q)
 	defer r.Close()
+	r.OnWarning(func(warning string) { a.warn([]string{warning}) })
 	for r.Next() {
 		answered()
 		e := r.Event()

@@ -70,6 +70,7 @@ func (a *app) follow(ctx context.Context, c *client.Client, q client.Query, last
 	}
 	r := c.OpenTail(ctx, q)
 	defer r.Close()
+	r.OnWarning(func(warning string) { a.warn([]string{warning}) })
 	for r.Next() {
 		e := r.Event()
 		if err := out.event(&e); err != nil {

@@ -71,23 +71,3 @@ restored cluster while the original still runs.`,
 		}),
 	}
 }
-
-func (a *app) linksRemoveCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "rm NAME",
-		Short: "Delete a link",
-		Long: `Delete a link. Events that it has copied stay, and events that wait are not copied. If this
-side dials and reaches the other side, the link is deleted there too. Otherwise delete it
-there yourself, so that the other side stops keeping events for it.`,
-		Example: `  edri links rm hub`,
-		Args:    cobra.ExactArgs(1),
-		RunE: a.does(func(ctx context.Context, args []string) error {
-			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
-				if err := c.DeleteLink(ctx, args[0]); err != nil {
-					return err
-				}
-				return a.writeDeleted("link", args[0])
-			})
-		}),
-	}
-}

@@ -6,10 +6,12 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
 )
 
 func (a *app) retentionEraseCommand() *cobra.Command {
-	var leave bool
+	var leave, dryRun bool
 	cmd := &cobra.Command{
 		Use:   "erase",
 		Short: "Erase deleted events from the disks of all nodes",
@@ -21,7 +23,8 @@ The command waits for all nodes. If you interrupt it, the nodes continue.
 
 The nodes also wipe what their state still has of deleted keys and runs, and the reasons
 of failed deliveries whose events are gone. Keys, runs and dead letters have events too:
-first purge their streams kv/BUCKET, run/ID and dead/SUBSCRIPTION.
+first purge their streams kv/BUCKET, run/ID and dead/SUBSCRIPTION. Queues keep only hashes of
+keys without work. The command names the places that it does not reach.
 
 The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
 the events, and so do incremental backups that build on them. Make a full backup next.
@@ -29,10 +32,19 @@ Stream names and the times and hashes of the events are not erased.`,
 		Example: `  edri streams purge --stream-prefix customer-7/ && edri retention erase
   edri retention erase --no-wait`,
 		Args: cobra.NoArgs,
-		RunE: a.does(func(ctx context.Context, _ []string) error { return a.erase(ctx, !leave) }),
+		RunE: a.does(func(ctx context.Context, _ []string) error {
+			return a.deleting(ctx, dryRun, unreachedByErasure, func() error { return a.erase(ctx, !leave) })
+		}),
 	}
 	cmd.Flags().BoolVar(&leave, "no-wait", false, "start the erasure without waiting for it to finish")
+	dryRunVar(cmd, &dryRun)
 	return cmd
+}
+
+func unreachedByErasure(ctx context.Context, c *client.Client) (consequences, error) {
+	found, err := consequencesOf(c.PreviewErase(ctx))
+	found.summary = "deleted data would be erased from this cluster's disks, and not from its backups"
+	return found, err
 }
 
 func (a *app) erase(ctx context.Context, wait bool) error {

@@ -16,6 +16,7 @@ type retentionFlags struct {
 func (a *app) retentionSetCommand() *cobra.Command {
 	var flags retentionFlags
 	var names ruleFlags
+	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "set",
 		Short: "Set retention limits, or a rule for some streams or types",
@@ -29,7 +30,9 @@ not their indexes.
 
 With --stream-prefix, --type-prefix or both, --age sets a rule for the matching events.
 The cluster's limits still apply to them. There can be 100 rules. A rule can take a
-minute to delete an event. It keeps events that deliveries or stored runs still need.`,
+minute to delete an event. It keeps events that deliveries or stored runs still need.
+
+The command names the readers that hold events back or lose them. --dry-run shows them first.`,
 		Example: `  edri retention set --age 30d --bytes 100GiB
   edri retention set --events 1000000
   edri retention set --age off
@@ -42,7 +45,14 @@ minute to delete an event. It keeps events that deliveries or stored runs still 
 			return err
 		}
 		if !given {
-			return a.setRetention(ctx, flags)
+			change, err := flags.parse()
+			if err != nil {
+				return err
+			}
+			look := func(ctx context.Context, c *client.Client) (consequences, error) {
+				return consequencesOf(c.PreviewRetention(ctx, change))
+			}
+			return a.deleting(ctx, dryRun, look, func() error { return a.setRetention(ctx, change) })
 		}
 		if flags.age == "" || flags.bytes != "" || flags.events != "" {
 			return usagef("a rule for some streams or types needs --age, and cannot have --bytes or --events")
@@ -50,8 +60,12 @@ minute to delete an event. It keeps events that deliveries or stored runs still 
 		if rule.Age, err = parseAge(flags.age); err != nil {
 			return err
 		}
-		return a.setRule(ctx, rule)
+		look := func(ctx context.Context, c *client.Client) (consequences, error) {
+			return consequencesOf(c.PreviewRetentionRule(ctx, rule))
+		}
+		return a.deleting(ctx, dryRun, look, func() error { return a.setRule(ctx, rule) })
 	})
+	dryRunVar(cmd, &dryRun)
 	names.register(cmd.Flags())
 	cmd.Flags().StringVar(&flags.age, "age", "", "maximum age of events, such as 30d or 36h, or off")
 	cmd.Flags().StringVar(&flags.bytes, "bytes", "", "maximum size of the history, such as 100GiB, or off")
@@ -87,11 +101,7 @@ func (f retentionFlags) parse() (change client.RetentionChange, err error) {
 	return change, nil
 }
 
-func (a *app) setRetention(ctx context.Context, flags retentionFlags) error {
-	change, err := flags.parse()
-	if err != nil {
-		return err
-	}
+func (a *app) setRetention(ctx context.Context, change client.RetentionChange) error {
 	c, err := a.connect(a.timeout)
 	if err != nil {
 		return err

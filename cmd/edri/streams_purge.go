@@ -13,6 +13,7 @@ import (
 
 func (a *app) streamsPurgeCommand() *cobra.Command {
 	var before, prefix string
+	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "purge STREAM --before REVISION | --stream-prefix PREFIX",
 		Short: "Permanently delete a stream's oldest events, or the events of many streams",
@@ -23,6 +24,9 @@ its last revision plus one.
 
 With --stream-prefix, delete all events of all streams with that prefix, for example
 those of one tenant. After an error, run the command again to continue.
+
+A purge waits for no reader. It names those that lose events, and the places that it does
+not reach, such as linked clusters. --dry-run shows them first.
 
 Purged events can be appended again. An import skips lines that it has already
 processed, so use a new --producer to import a file again.
@@ -39,6 +43,7 @@ backups keep them.`,
 	flags := cmd.Flags()
 	flags.StringVar(&before, "before", "", "the first revision of STREAM to keep")
 	flags.StringVar(&prefix, "stream-prefix", "", "purge all streams with this prefix")
+	dryRunVar(cmd, &dryRun)
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch one := len(args) == 1 && flags.Changed("before"); {
 		case one == flags.Changed("stream-prefix"), !one && len(args)+len(before) > 0:
@@ -46,13 +51,19 @@ backups keep them.`,
 		case !one && prefix == "":
 			return usagef("--stream-prefix is empty: that would purge all streams")
 		case !one:
-			return a.purgeStreams(ctx, prefix)
+			look := func(ctx context.Context, c *client.Client) (consequences, error) {
+				return consequencesOf(c.PreviewPurges(ctx, prefix))
+			}
+			return a.deleting(ctx, dryRun, look, func() error { return a.purgeStreams(ctx, prefix) })
 		}
 		revision, err := strconv.ParseUint(before, 10, 64)
 		if err != nil || revision == 0 {
 			return usagef("--before %q: is not a revision: 1, 2, 3 and so on", before)
 		}
-		return a.purgeStream(ctx, args[0], event.Revision(revision))
+		look := func(ctx context.Context, c *client.Client) (consequences, error) {
+			return consequencesOf(c.PreviewPurge(ctx, args[0], event.Revision(revision)))
+		}
+		return a.deleting(ctx, dryRun, look, func() error { return a.purgeStream(ctx, args[0], event.Revision(revision)) })
 	})
 	return cmd
 }

@@ -2,27 +2,62 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
 )
 
 func (a *app) subscriptionsRemoveCommand() *cobra.Command {
-	return &cobra.Command{
+	var dryRun bool
+	cmd := &cobra.Command{
 		Use:   "rm NAME",
 		Short: "Delete a subscription",
-		Long: `Delete a subscription, with its pending deliveries and its list of dead letters. The
-dead-letter stream stays.`,
-		Example: `  edri subscriptions rm orders`,
-		Args:    cobra.ExactArgs(1),
-		RunE: a.does(func(ctx context.Context, args []string) error {
+		Long: `Delete a subscription or a push, with its pending deliveries and its list of dead letters.
+The command says how large this backlog is. The dead-letter stream stays.`,
+		Example: `  edri subscriptions rm orders --dry-run
+  edri subscriptions rm orders`,
+		Args: cobra.ExactArgs(1),
+	}
+	dryRunVar(cmd, &dryRun)
+	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
+		return a.deleting(ctx, dryRun, subscriptionBacklog(args[0]), func() error {
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 				if err := c.DeleteSubscription(ctx, args[0]); err != nil {
 					return err
 				}
 				return a.writeDeleted("subscription", args[0])
 			})
-		}),
+		})
+	})
+	return cmd
+}
+
+func subscriptionBacklog(name string) lookAhead {
+	return func(ctx context.Context, c *client.Client) (found consequences, _ error) {
+		s, err := c.SubscriptionBacklog(ctx, name, 0, client.Linearizable)
+		if err != nil {
+			return found, err
+		}
+		events, more := uint64(s.Pending), s.Behind > 0
+		if s.Backlog != nil {
+			events += uint64(s.Backlog.Matching)
+			more = s.Backlog.More
+		}
+		found.summary = "subscription " + name + " would be deleted"
+		found.value = map[string]any{"name": name, "backlog": events, "more": more, "dead": s.Dead, "members": s.Members}
+		if events > 0 || more || s.Dead > 0 {
+			found.lines = append(found.lines, fmt.Sprintf("the backlog of subscription %s goes with it: %s that it has not handled, and %s",
+				name, explain.EventCount(events, more), event.FormatCount(s.Dead, "dead letter")))
+		}
+		if s.Members > 0 && s.Target.IsZero() {
+			found.lines = append(found.lines, fmt.Sprintf(
+				"subscription %s has %s; a program that creates it again may handle the whole history again, with new effect ids",
+				name, event.FormatCount(s.Members, "member")))
+		}
+		return found, nil
 	}
 }

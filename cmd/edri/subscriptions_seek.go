@@ -31,6 +31,7 @@ matching events from that position on are delivered, even if they were handled b
 				if err != nil {
 					return err
 				}
+				a.warn(s.Warnings)
 				return a.writeChanged(s, fmt.Sprintf("subscription %s goes on %s", printable(s.Name), explain.PlaceText(s.Cursor)))
 			})
 		}),

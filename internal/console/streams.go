@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -96,9 +97,13 @@ func (v *visit) usage() (explain.Usage, error) {
 
 func askPurge(v *visit, a url.Values) (dialog, error) {
 	s, err := v.client.Stream(v.ctx, a.Get("stream"), client.ReadOptions{})
+	text := "This deletes the stream's events for good, also those that a subscription has not handled yet."
+	if said := purgeConsequences(v, s.Name, s.Revision+1); said != "" {
+		text += " If all events go: " + said
+	}
 	return dialog{
 		Title: "Purge " + s.Name, Harmful: true, Retype: s.Name,
-		Text: "This deletes the stream's events for good, also those that a subscription has not handled yet.",
+		Text: text,
 		Fields: []field{{
 			Name: "before", Label: "First revision to keep", Value: (s.Revision + 1).String(), Required: true,
 			Hint: fmt.Sprintf("%d deletes all present events", s.Revision+1),
@@ -111,6 +116,20 @@ func doPurge(v *visit, a url.Values) (outcome, error) {
 	if err != nil || before < 2 {
 		return outcome{}, event.Errorf(event.CodeInvalid, "the first revision to keep must be 2 or more, not %q", a.Get("before"))
 	}
+	text := fmt.Sprintf("Purged the events of %s before revision %s.", a.Get("stream"), number(before))
+	if said := purgeConsequences(v, a.Get("stream"), event.Revision(before)); said != "" {
+		text += " Note: " + said
+	}
 	err = v.client.PurgeStream(v.ctx, a.Get("stream"), event.Revision(before))
-	return outcome{Text: fmt.Sprintf("Purged the events of %s before revision %s.", a.Get("stream"), number(before))}, err
+	return outcome{Text: text}, err
+}
+
+// purgeConsequences names the readers that a purge concerns. The purge itself reports any error.
+func purgeConsequences(v *visit, stream string, before event.Revision) string {
+	preview, _ := v.client.PreviewPurge(v.ctx, stream, before)
+	lines := explain.Deletion(preview)
+	if len(lines) == 0 {
+		return ""
+	}
+	return strings.Join(lines, "; ") + "."
 }

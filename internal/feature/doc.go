@@ -181,4 +181,11 @@ const (
 
 	// EpochInRunCursors makes the cursor of a list of runs name its epoch.
 	EpochInRunCursors = 5
+	// TellLosses lets purges, rules and retention carry their losses, which apply tells the readers. It makes
+	// a tunnel go with its opening event.
+	TellLosses = 5
+	// EraseQueueKeys makes an erasure replace the idle keys of queues by hashes.
+	EraseQueueKeys = 5
+	// SpareOldStreams makes a forgotten tunnel leave users' events in streams whose names are now reserved.
+	SpareOldStreams = 5
 )

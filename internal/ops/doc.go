@@ -103,6 +103,8 @@ const (
 	SetQueue    = 47
 	PauseQueue  = 48
 	DeleteQueue = 49
+	// Any node proposes it.
+	EraseQueueKeys = 160
 
 	// Package registry. The cluster's own.
 	ApplyTypes = 80

@@ -84,12 +84,17 @@ func (j *journal) scan(after, looked event.Position, size int) (*batch, error) {
 	}
 	records := v.Journal()
 	b := &batch{from: after, to: max(looked, records.Last()), end: records.Last(), stamp: records.Stamp()}
+	if len(j.wants) > 0 && l.Purged > after { // the watcher may have passed the purged events
+		b.gap = l.Purged
+	}
 	if len(j.wants) == 0 || looked >= b.end {
 		return b, nil
 	}
-	if b.gap, err = lostAfter(v, l, looked); err != nil {
+	lost, err := lostAfter(v, l, looked)
+	if err != nil {
 		return nil, err
 	}
+	b.gap = max(b.gap, lost)
 	q := j.query()
 	if q.From = max(looked+1, records.Begin(q)); q.From > b.end {
 		return b, nil

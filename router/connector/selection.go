@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router/links"
 )
@@ -22,13 +21,6 @@ func wantsOf(patterns []string) (wants []want) {
 	return wants
 }
 
-func matchesType[T string | []byte](pattern string, typ T) bool {
-	if begin, open := strings.CutSuffix(pattern, "*"); open {
-		return len(typ) >= len(begin) && string(typ[:len(begin)]) == begin
-	}
-	return string(typ) == pattern
-}
-
 // selection chooses the events that go to one cluster.
 type selection struct {
 	wants        []want
@@ -38,19 +30,17 @@ type selection struct {
 
 // chooses reports whether a record with a header goes to the destination.
 func (s *selection) chooses(r *log.Record, h *event.Header) bool {
-	return s.admits(r.Stream, h) && s.wantsType(h.Type, r.Stamp) &&
-		(r.Origin == "" || origin.Links(r.Origin) < origin.MaxLinks && !origin.Passed(r.Origin, s.destination))
+	return s.admits(r.Stream, h) && s.wantsType(h.Type, r.Stamp) && links.MayReach(r.Origin, s.destination)
 }
 
 // admits reports whether an event is a notification of users, in one of the chosen streams.
 func (s *selection) admits(stream string, h *event.Header) bool {
-	return (h.Kind == nil || string(h.Kind) == event.KindNotification) && !matchesType(event.OwnTypePrefix+"*", h.Type) &&
-		strings.HasPrefix(stream, s.streamPrefix) && !links.IsReserved(stream)
+	return links.IsCopied(stream, h) && strings.HasPrefix(stream, s.streamPrefix)
 }
 
 func (s *selection) wantsType(typ []byte, stamp int64) bool {
 	for _, w := range s.wants {
-		if stamp >= w.since && matchesType(w.pattern, typ) {
+		if stamp >= w.since && links.MatchesType(w.pattern, typ) {
 			return true
 		}
 	}
@@ -59,20 +49,9 @@ func (s *selection) wantsType(typ []byte, stamp int64) bool {
 
 // query returns a query that finds all chosen events, and few others.
 func (s *selection) query() log.Query {
-	q := log.Query{StreamPrefix: s.streamPrefix}
-	common, whole := "", true
+	patterns := make([]string, len(s.wants))
 	for i, w := range s.wants {
-		begin, open := strings.CutSuffix(w.pattern, "*")
-		if whole = whole && !open; i == 0 {
-			common = begin
-		}
-		for !strings.HasPrefix(begin, common) {
-			common = common[:len(common)-1]
-		}
-		q.Types = append(q.Types, begin)
+		patterns[i] = w.pattern
 	}
-	if !whole {
-		q.Types, q.TypePrefix = nil, common
-	}
-	return q
+	return links.QueryOf(s.streamPrefix, patterns)
 }

@@ -72,5 +72,9 @@ func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 
 // owner implements core.StateMachine.Owner.
 func owner(_ *core.View, p core.Pin) (core.Owner, error) {
-	return core.Owner{Kind: "link", Name: string(p.Name), Read: Right(core.Read, string(p.Name))}, nil
+	return ownerOf(string(p.Name)), nil
+}
+
+func ownerOf(name string) core.Owner {
+	return core.Owner{Kind: "link", Name: name, Read: Right(core.Read, name)}
 }

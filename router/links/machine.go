@@ -22,7 +22,7 @@ func New() *Machine { return &Machine{changed: make(chan struct{})} }
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{
-		Name: machineName, Holds: holds, Needs: needs, Owner: owner,
+		Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: lose, Unreached: unreached,
 		Observe: func(uint64, []any) { m.signal() },
 		Opened:  func(*core.View) error { m.signal(); return nil },
 		Ops: []core.Row{

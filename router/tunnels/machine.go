@@ -35,7 +35,7 @@ type machine struct {
 var _ timers.Owner = (*machine)(nil)
 
 func (m *machine) stateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Needs: needs, Owner: owner, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Needs: needs, Owner: owner, Losses: losses, Lose: m.purgeAll, Ops: []core.Row{
 		core.Op(ops.OpenTunnel, "open_tunnel", decodeOpen, m.checkOpen, m.open).Since(feature.Tunnels).NeedsIn(opens),
 		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Since(feature.Tunnels).Needs(attaches),
 		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).Since(feature.Tunnels).NeedsIn(writes),
@@ -118,6 +118,9 @@ func forget(tx *core.Tx, t *Tunnel) error {
 	err := it.Err()
 	if it.Close(); err != nil {
 		return err
+	}
+	if tx.Feature() >= feature.SpareOldStreams {
+		return tx.EndStreams(event.TunnelStreamPrefix, unneeded, t.writtenStreams()...)
 	}
 	return tx.EndStreams(event.TunnelStreamPrefix, unneeded, t.stream(caller), t.stream(handler))
 }

@@ -115,58 +115,96 @@ func (d *dispatcher) look(from []byte) (found []looked, last []byte, err error) 
 	return found, nil, it.Err()
 }
 
-// lookIn looks for the first event behind a position that the wait is for.
-func (o *looked) lookIn(v *core.View, after event.Position) error {
+// search returns a query for the events behind a position that the wait may be for, and the test of each.
+func (o *looked) search(v *core.View, after event.Position) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
 	waiter, err := v.Get(machineName, pairKey(kindAwait, o.number, o.seq))
 	if err != nil {
-		return err
+		return query, nil, err
 	}
 	typ, _, _, ok := splitWaiter(waiter)
 	if !ok {
-		return errRow
+		return query, nil, errRow
 	}
 	row, err := v.Get(machineName, clone(waiter))
 	if err != nil {
-		return err
+		return query, nil, err
 	}
 	a, err := parseAwaited(clone(row))
 	if err != nil {
-		return err
+		return query, nil, err
 	}
 	match, _, _, err := parseMatch(a.match)
 	if err != nil {
-		return errRow
+		return query, nil, errRow
 	}
-	query := log.Query{
+	query = log.Query{
 		Types: []string{typ}, Stream: match["stream"], StreamPrefix: string(a.prefix), Subject: match["subject"], Source: match["source"],
 		Correlation: match[event.AttrCorrelation], From: after + 1, To: event.Position(o.through),
 	}
-	records := v.Journal().Read(query)
+	return query, func(rec *log.Record) (bool, error) {
+		h, err := event.ScanHeader(rec.Event)
+		if err != nil {
+			return false, err
+		}
+		return a.selects(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
+	}, nil
+}
+
+// lookIn looks for the first event behind a position that the wait is for.
+func (o *looked) lookIn(v *core.View, after event.Position) error {
+	query, selects, err := o.search(v, after)
+	if err != nil {
+		return err
+	}
+	if err = v.Journal().CheckFrom(query, query.From); err == nil {
+		err = o.findFirst(v, query, selects)
+	}
+	if event.CodeOf(err) == event.CodeCompacted {
+		o.failed = compactedEvents(err, max(v.Journal().Begin(query), event.AsError(err).First))
+		return nil
+	}
+	return err
+}
+
+// findFirst takes the first event that is selected. The error is compacted if that event came after the run
+// began, and was purged.
+func (o *looked) findFirst(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
+	r, err := viewRun(v, o.number)
+	if err != nil {
+		return err
+	}
+	records := v.Journal().WithPurged().Read(query)
 	defer records.Close()
 	for n, bytes := 0, 0; records.Next(); n++ {
 		rec := records.Record()
-		if bytes += len(rec.Event); n == maxLookEvents || bytes > maxLookBytes && n > 0 {
+		bytes += len(rec.Event)
+		if n == maxLookEvents || bytes > maxLookBytes && n > 0 {
 			o.through = uint64(rec.Position - 1)
 			return nil
 		}
-		h, err := event.ScanHeader(rec.Event)
+		selected, err := selects(&rec)
 		if err != nil {
 			return err
 		}
-		e := core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}
-		if ok, err := a.selects(&e, &h); err != nil {
-			return err
-		} else if ok {
-			o.position, o.stream = uint64(e.Position), []byte(e.Stream)
-			o.data, o.failed, err = receivedEvent(&e, &h)
-			return err
+		gone := v.Journal().CheckShown(&rec)
+		switch {
+		case selected && gone == nil:
+			return o.take(&rec)
+		case selected && rec.Position > r.pin:
+			return gone
 		}
 	}
-	if err := records.Err(); event.CodeOf(err) == event.CodeCompacted {
-		o.failed = compactedEvents(err, v.Journal().Begin(query))
-		return nil
-	}
 	return records.Err()
+}
+
+func (o *looked) take(rec *log.Record) error {
+	h, err := event.ScanHeader(rec.Event)
+	if err != nil {
+		return err
+	}
+	o.position, o.stream = uint64(rec.Position), []byte(rec.Stream)
+	o.data, o.failed, err = receivedEvent(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
+	return err
 }
 
 // compactedEvents is the error of a wait for events that are gone, in the JSON of an entry.

@@ -45,6 +45,9 @@ func (w *work) key(q *permitQueue, name []byte) (*queueKey, error) {
 	if err != nil {
 		return nil, err
 	}
+	if row == nil {
+		return w.newKey(q, name)
+	}
 	return parseKey(name, row)
 }
 
@@ -190,7 +193,7 @@ func (w *work) endTurn(q *permitQueue, k *queueKey, i int) {
 	l.round, l.serial, l.used = l.round+min(l.used, 1), 0, 0
 }
 
-// wake has a timer look at a queue or a key by a time. Such timers are never canceled: one too many does no harm.
+// wake has a timer look at a queue or a key by a time. Only an erasure cancels one: one too many does no harm.
 func (w *work) wake(p *pace, due int64, kind byte, q *permitQueue, key []byte) {
 	if p.timer == 0 || uint64(due) < p.timer {
 		p.timer = uint64(due)
@@ -198,11 +201,16 @@ func (w *work) wake(p *pace, due int64, kind byte, q *permitQueue, key []byte) {
 	}
 }
 
+func parseQueueTimer(payload []byte) (queue, key []byte, _ error) {
+	b := wire.ReadRow(payload)
+	queue, key = b.Text(), b.Text()
+	return queue, key, b.Done(errRow, "timer of a queue")
+}
+
 // woken is called by such a timer.
 func (w *work) woken(kind byte, payload []byte) error {
-	b := wire.ReadRow(payload)
-	name, key := b.Text(), b.Text()
-	if err := b.Done(errRow, "timer of a queue"); err != nil {
+	name, key, err := parseQueueTimer(payload)
+	if err != nil {
 		return err
 	}
 	q, err := w.queue(name)

@@ -105,8 +105,11 @@ func (q *permitQueue) someKeys(v *core.View) (names []string, _ error) {
 	for _, kind := range [...]byte{kindBusy, kindQueueKey} {
 		lo, hi := pairsOf(kind, q.id)
 		it := v.Scan(machineName, lo, hi, kind == kindBusy)
-		for n := 0; n < maxKeysRead && it.Next(); n++ {
-			names = append(names, string(it.Key()[len(lo)+int(flag(kind == kindBusy)):]))
+		for n := 0; n < maxKeysRead && it.Next(); {
+			if name := it.Key()[len(lo)+int(flag(kind == kindBusy)):]; !isHashedKey(name) {
+				names = append(names, string(name))
+				n++
+			}
 		}
 		err := it.Err()
 		if it.Close(); err != nil {

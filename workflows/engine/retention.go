@@ -40,9 +40,17 @@ func pinOwner(v *core.View, p core.Pin) (core.Owner, error) {
 	return core.Owner{Kind: "run", Name: string(r.id), Read: core.Right{Verb: core.Read, Object: core.Workflows, Name: string(r.typ)}}, nil
 }
 
-// leftovers implements core.StateMachine.Leftovers: void signals (carry.go), until timers have removed
-// them. They are the entries of a run that neither exists nor is to come.
+// leftovers implements core.StateMachine.Leftovers.
 func leftovers(v *core.View, _ event.Position) ([]core.Leftover, error) {
+	if keys, err := keyLeftovers(v); len(keys) > 0 || err != nil {
+		return keys, err
+	}
+	return voidSignals(v)
+}
+
+// voidSignals finds void signals (carry.go), until timers have removed
+// them. They are the entries of a run that neither exists nor is to come.
+func voidSignals(v *core.View) ([]core.Leftover, error) {
 	heirs, err := heirsOf(v)
 	if err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{
 		Name: machineName, Ops: m.table(),
 		Reacts: m.reacts, Appended: m.appended, CheckPurge: m.checkPurge,
-		Needs: pinNeeds, Owner: pinOwner, Leftovers: leftovers,
+		Needs: pinNeeds, Owner: pinOwner, Leftovers: leftovers, Losses: losses, Unreached: unreached,
 	}
 }
 
@@ -50,6 +50,9 @@ func (m *Machine) table() []core.Row {
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Control, o.name) }),
 		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, (*work).deleteQueue)).Since(feature.Queues).Spares().
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Define, o.name) }),
+
+		// Any node's own, see queue_erase.go.
+		core.Op(ops.EraseQueueKeys, "erase_queue_keys", decodeEraseKeys, nil, execute(m, (*work).eraseKeys)).Since(feature.EraseQueueKeys).Spares(),
 
 		// The leader's own.
 		core.Op(ops.LoseRuns, "lose_runs", decodeLose, nil, execute(m, (*work).lose)),

@@ -3,10 +3,11 @@ package wire
 import "google.golang.org/protobuf/encoding/protowire"
 
 const (
-	responseEvents protowire.Number = 1
-	responseCursor protowire.Number = 2
-	responseEnd    protowire.Number = 3
-	responseLooked protowire.Number = 4
+	responseEvents  protowire.Number = 1
+	responseCursor  protowire.Number = 2
+	responseEnd     protowire.Number = 3
+	responseLooked  protowire.Number = 4
+	responseWarning protowire.Number = 5
 
 	recordedPosition protowire.Number = 1
 	recordedRevision protowire.Number = 2
@@ -133,4 +134,22 @@ func SplitResponse(dst [][]byte, b []byte) (events [][]byte, cursor string, end,
 		}
 	}
 	return dst, cursor, end, looked, f.Err()
+}
+
+// AppendResponseWarning appends a warning to the ReadResponse in dst, unless it is empty.
+func AppendResponseWarning(dst []byte, warning string) []byte {
+	if warning == "" {
+		return dst
+	}
+	return protowire.AppendString(protowire.AppendTag(dst, responseWarning, protowire.BytesType), warning)
+}
+
+// ResponseWarning returns the warning of a ReadResponse that SplitResponse accepts.
+func ResponseWarning(b []byte) string {
+	for f := Walk(b); f.Next(); {
+		if m, ok := f.Bytes(responseWarning); ok {
+			return string(m)
+		}
+	}
+	return ""
 }

@@ -1,0 +1,191 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+)
+
+// maxLossesListed is how many readers a preview names.
+const maxLossesListed = 1000
+
+func init() {
+	previews := part(core.Control, core.PartRetention)
+	previews.changes = false
+	unary(edriv1connect.DeletionsPreviewProcedure, (*service).previewDeletion, previews)
+	unary(edriv1connect.DeletionsLinkBacklogProcedure, (*service).linkBacklog, on(core.Read, core.Links, (*edriv1.LinkBacklogRequest).GetName))
+}
+
+func (s *service) previewDeletion(ctx context.Context, f *wire.Frame[edriv1.PreviewDeletionRequest]) (*edriv1.DeletionPreview, error) {
+	request, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
+		return nil, err
+	}
+	p := preview{v: s.cfg.Node.View(), now: s.cfg.Node.Now()}
+	defer p.v.Close()
+	switch r := request.Deletion.(type) {
+	case *edriv1.PreviewDeletionRequest_Purge:
+		err = p.purge(r.Purge)
+	case *edriv1.PreviewDeletionRequest_PurgePrefix:
+		err = p.purgePrefix(r.PurgePrefix)
+	case *edriv1.PreviewDeletionRequest_Retention:
+		err = p.retention(r.Retention)
+	case *edriv1.PreviewDeletionRequest_Rule:
+		err = p.rule(r.Rule)
+	case *edriv1.PreviewDeletionRequest_Erase:
+		err = p.addUnreached(nil)
+	default:
+		err = event.Errorf(event.CodeInvalid, "nothing to preview: give purge, purge_prefix, retention, rule or erase")
+	}
+	return &p.answer, tryAgainIfCompacted(err)
+}
+
+// tryAgainIfCompacted is for a search that does not ask for deleted events.
+func tryAgainIfCompacted(err error) error {
+	if event.CodeOf(err) == event.CodeCompacted {
+		return event.Errorf(event.CodeUnavailable, "retention deleted a file while it was read; try again")
+	}
+	return err
+}
+
+// preview works out the answer of PreviewDeletion.
+type preview struct {
+	v      *core.View
+	now    int64
+	answer edriv1.DeletionPreview
+}
+
+func (p *preview) purge(r *edriv1.PurgeStreamRequest) error {
+	d, err := p.v.PurgeOf(r.GetStream(), event.Revision(r.GetBefore()))
+	if err != nil {
+		return err
+	}
+	return p.add(d)
+}
+
+func (p *preview) purgePrefix(prefix string) error {
+	if err := event.CheckStream("prefix of streams", prefix); err != nil {
+		return err
+	}
+	for after := ""; ; {
+		heads, more, err := p.v.Streams(prefix, after, maxListed)
+		if err != nil {
+			return err
+		}
+		for _, head := range heads {
+			if err := p.v.CheckPurge(head.Name, head.Revision+1); err != nil {
+				return err
+			}
+			after = head.Name
+		}
+		if !more {
+			return p.add(core.Deletion{By: core.ByPurge, StreamPrefix: prefix, To: p.v.Mark.Last})
+		}
+	}
+}
+
+func (p *preview) retention(r *edriv1.SetRetentionRequest) error {
+	change, err := retentionChange(r)
+	if err != nil {
+		return err
+	}
+	limits, err := p.v.Retention()
+	if err != nil {
+		return err
+	}
+	if change.Age != nil {
+		limits.Age = *change.Age
+	}
+	if change.Bytes != nil {
+		limits.Bytes = *change.Bytes
+	}
+	if change.Events != nil {
+		limits.Events = *change.Events
+	}
+	first, err := p.v.WantedBy(limits, p.now)
+	if err != nil {
+		return err
+	}
+	return p.add(core.Deletion{By: core.ByRetention, To: max(first, 1) - 1})
+}
+
+func (p *preview) rule(r *edriv1.SetRetentionRuleRequest) error {
+	rule := core.Rule{StreamPrefix: r.GetStreamPrefix(), TypePrefix: r.GetTypePrefix(), Age: time.Duration(r.GetAge())}
+	if err := consensus.CheckRule(rule); err != nil {
+		return err
+	}
+	first, err := p.v.Bound(p.now, rule.Age, 0)
+	if err != nil {
+		return err
+	}
+	return p.add(core.Deletion{By: core.ByRule, StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix, To: max(first, 1) - 1})
+}
+
+func (p *preview) add(d core.Deletion) (err error) {
+	if p.answer.Events, p.answer.More, err = p.v.Count(d); err != nil {
+		return err
+	}
+	losses, err := p.v.Losses(d)
+	if err != nil {
+		return err
+	}
+	for _, l := range losses {
+		if l.Events == 0 {
+			continue
+		}
+		if len(p.answer.Losses) == maxLossesListed {
+			p.answer.Unlisted++
+			continue
+		}
+		m := lossMessage(l)
+		if d.By != core.ByPurge {
+			if m.Held, err = p.v.Holds(l, p.now); err != nil {
+				return err
+			}
+		}
+		p.answer.Losses = append(p.answer.Losses, m)
+	}
+	if d.By == core.ByPurge {
+		return p.addUnreached(&d)
+	}
+	return nil
+}
+
+func (p *preview) addUnreached(purge *core.Deletion) error {
+	places, err := p.v.Unreached(purge)
+	for _, u := range places {
+		p.answer.Unreached = append(p.answer.Unreached, &edriv1.Unreached{Kind: u.Kind, Name: u.Name, Count: u.Count})
+	}
+	return err
+}
+
+func lossMessage(l core.Loss) *edriv1.Loss {
+	return &edriv1.Loss{Kind: l.Kind, Name: l.Name, Events: l.Events, More: l.More, From: uint64(l.From), To: uint64(l.To)}
+}
+
+// backlogCounter is a Config.Links that can count the events which wait for the other side.
+type backlogCounter interface {
+	Backlog(ctx context.Context, name string, after event.Position) (core.Loss, error)
+}
+
+func (s *service) linkBacklog(ctx context.Context, f *wire.Frame[edriv1.LinkBacklogRequest]) (*edriv1.Loss, error) {
+	links, ok := s.cfg.Links.(backlogCounter)
+	if !ok {
+		return nil, event.Errorf(event.CodeNotFound, "this node has no links")
+	}
+	request, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	backlog, err := links.Backlog(ctx, request.Name, event.Position(request.After))
+	return lossMessage(backlog), tryAgainIfCompacted(err)
+}

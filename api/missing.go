@@ -1,0 +1,110 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router"
+)
+
+// A read from a deleted position fails with compacted. A caller who names no position, but a stream or a
+// time, gets the events that are left and a warning.
+
+// warningHeader has that warning in an answer over plain HTTP.
+const warningHeader = "Edri-Warning"
+
+// readWarning says which events a forward read without a cursor or a first position lacks; empty: none.
+func readWarning(v *core.View, q log.Query) (string, error) {
+	journal := v.Journal()
+	deleted := journal.Begin(q) - 1
+	if q.Stream == "" {
+		return warnSince(journal, q.Since, deleted)
+	}
+	if deleted = journal.Deleted(q, func(string) bool { return false }); deleted == 0 {
+		return "", nil
+	}
+	first, err := firstRevision(v, q.Stream)
+	switch {
+	case first <= 1 || err != nil:
+		return "", err
+	case q.Since != 0:
+		return warnSince(journal, q.Since, deleted)
+	}
+	return fmt.Sprintf("events are missing: retention or a purge has deleted the stream's events before revision %d", first), nil
+}
+
+// firstRevision returns the first revision of a stream that is left, or the next one; 0 if there is no such stream.
+func firstRevision(v *core.View, stream string) (event.Revision, error) {
+	head, err := v.Stream(stream)
+	if event.CodeOf(err) == event.CodeNotFound {
+		return 0, nil
+	}
+	q := log.Query{Stream: stream, To: head.Position}
+	q.From = v.Journal().Begin(q)
+	if err != nil || q.From > q.To {
+		return head.Revision + 1, err
+	}
+	r := v.Journal().Read(q)
+	defer r.Close()
+	if r.Next() {
+		return r.Record().Revision, nil
+	}
+	return head.Revision + 1, r.Err()
+}
+
+// warnSince warns if events up to a position are deleted, and some of them may be from a time or later.
+func warnSince(journal *log.View, since int64, deleted event.Position) (string, error) {
+	if since == 0 || deleted == 0 {
+		return "", nil
+	}
+	if reaches, err := journal.Reaches(since, deleted); !reaches || err != nil {
+		return "", err
+	}
+	return mayBeMissing(shownStamp(since), deleted), nil
+}
+
+func mayBeMissing(since string, deleted event.Position) string {
+	return fmt.Sprintf("events since %s may be missing: retention or a purge has deleted events up to position %d", since, deleted)
+}
+
+// warnOfStart adds a warning to a subscription that has just begun at a time or a position, if later events
+// are deleted. The change is committed, so a failed search only warns too.
+func (s *service) warnOfStart(ctx context.Context, answer *edriv1.Subscription, start *edriv1.Start) {
+	if answer == nil || start.GetTime() == 0 && start.GetPosition() == 0 {
+		return
+	}
+	v := s.cfg.Node.View()
+	defer v.Close()
+	warning, err := startWarning(v, callerOf(ctx), answer.Name, start)
+	if err != nil {
+		warning = "the node could not check whether events are missing"
+	}
+	if warning != "" {
+		answer.Warnings = append(answer.Warnings, warning)
+	}
+}
+
+func startWarning(v *core.View, c caller, name string, start *edriv1.Start) (string, error) {
+	sub, found, err := router.SubscriptionOf(v, name)
+	if !found || !c.may(core.Read, core.Subscriptions, name) {
+		return "", err
+	}
+	q := sub.Selection()
+	deleted := v.Journal().Deleted(q, func(streams string) bool {
+		return event.CheckUnreserved(streams, "") != nil && !selectsOwn(q)
+	})
+	if p := event.Position(start.GetPosition()); p != 0 && p <= deleted {
+		return mayBeMissing("position "+p.String(), deleted), nil
+	}
+	return warnSince(v.Journal(), start.GetTime(), deleted)
+}
+
+// selectsOwn reports whether a subscription's query names a type of edri's own events.
+func selectsOwn(q log.Query) bool {
+	return strings.HasPrefix(q.TypePrefix, event.OwnTypePrefix) || len(q.Types) > 0 && strings.HasPrefix(q.Types[0], event.OwnTypePrefix)
+}

@@ -1,0 +1,139 @@
+package client
+
+import (
+	"context"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+)
+
+const (
+	deletionsPreview     unary[edriv1.PreviewDeletionRequest, edriv1.DeletionPreview] = edriv1connect.DeletionsPreviewProcedure
+	deletionsLinkBacklog unary[edriv1.LinkBacklogRequest, edriv1.Loss]                = edriv1connect.DeletionsLinkBacklogProcedure
+)
+
+// DeletionPreview says what a deletion would do now.
+type DeletionPreview struct {
+	// Events counts the events that it selects. If More is true, there are too many to count.
+	Events uint64 `json:"events"`
+	More   bool   `json:"more,omitempty"`
+	// Losses are the first 1,000 readers that still need some of these events. Unlisted counts the others.
+	Losses   []Loss `json:"losses,omitempty"`
+	Unlisted uint64 `json:"unlisted,omitempty"`
+	// Unreached are the places that may keep data which a purge or an erasure deletes.
+	Unreached []Unreached `json:"unreached,omitempty"`
+}
+
+// Loss is what one reader still needs of the events of a deletion.
+type Loss struct {
+	// Kind is "subscription", "push", "dead_letter", "request", "link", "run" or "tunnel".
+	Kind string `json:"kind"`
+	// Name is that of the subscription or link, the id of the run, or the position of the request or tunnel.
+	Name string `json:"name"`
+	// Events counts the events. If More is true, there may be others.
+	Events uint64 `json:"events"`
+	More   bool   `json:"more,omitempty"`
+	// From and To bound their positions, both included.
+	From event.Position `json:"from,string"`
+	To   event.Position `json:"to,string"`
+	// Held is true if retention still waits for the reader. A purge never waits.
+	Held bool `json:"held,omitempty"`
+}
+
+// Unreached is a place that a purge or an erasure does not reach.
+type Unreached struct {
+	// Kind is "link" for the other side of a link, "delayed" for delayed events of purged streams, or "queue"
+	// for keys with limits of their own.
+	Kind string `json:"kind"`
+	// Name is that of the link or queue.
+	Name string `json:"name,omitempty"`
+	// Count is the number of delayed events or keys.
+	Count uint64 `json:"count,omitempty"`
+}
+
+// PreviewPurge is the dry run of PurgeStream. Each dry run needs the rights of its call, and changes nothing.
+func (c *Client) PreviewPurge(ctx context.Context, stream string, before event.Revision) (DeletionPreview, error) {
+	purge := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
+	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_Purge{Purge: purge}})
+}
+
+// PreviewPurges is the dry run of PurgeStreams.
+func (c *Client) PreviewPurges(ctx context.Context, prefix string) (DeletionPreview, error) {
+	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_PurgePrefix{PurgePrefix: prefix}})
+}
+
+// PreviewRetention is the dry run of SetRetention.
+func (c *Client) PreviewRetention(ctx context.Context, change RetentionChange) (DeletionPreview, error) {
+	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_Retention{Retention: change.request()}})
+}
+
+// PreviewRetentionRule is the dry run of SetRetentionRule.
+func (c *Client) PreviewRetentionRule(ctx context.Context, r RetentionRule) (DeletionPreview, error) {
+	rule := &edriv1.SetRetentionRuleRequest{StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix, Age: int64(r.Age)}
+	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_Rule{Rule: rule}})
+}
+
+// PreviewErase is the dry run of Erase. It sets only Unreached.
+func (c *Client) PreviewErase(ctx context.Context) (DeletionPreview, error) {
+	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_Erase{Erase: &edriv1.EraseRequest{}}})
+}
+
+func (c *Client) previewDeletion(ctx context.Context, request *edriv1.PreviewDeletionRequest) (DeletionPreview, error) {
+	m, err := askIfKnown(ctx, c, deletionsPreview, request)
+	if err != nil {
+		return DeletionPreview{}, err
+	}
+	p := DeletionPreview{Events: m.Events, More: m.More, Unlisted: m.Unlisted}
+	for _, l := range m.Losses {
+		p.Losses = append(p.Losses, newLoss(l))
+	}
+	for _, u := range m.Unreached {
+		p.Unreached = append(p.Unreached, Unreached{Kind: u.Kind, Name: u.Name, Count: u.Count})
+	}
+	p.Losses = c.withoutCopied(ctx, p.Losses)
+	return p, nil
+}
+
+// withoutCopied drops the links that have copied their events. The state has a link's cursor some seconds
+// later than its status.
+func (c *Client) withoutCopied(ctx context.Context, losses []Loss) []Loss {
+	if !slices.ContainsFunc(losses, func(l Loss) bool { return l.Kind == "link" }) {
+		return losses
+	}
+	links, _, _ := c.Links(ctx) // without the status, all links stay listed
+	cursors := map[string]event.Position{}
+	for _, l := range links {
+		cursors[l.Name] = l.Sent.Cursor
+	}
+	return slices.DeleteFunc(losses, func(l Loss) bool { return l.Kind == "link" && cursors[l.Name] >= l.To })
+}
+
+// LinkBacklog counts the events that wait for the other side of a link, which Link or Links has returned.
+// After DeleteLink they are never copied.
+func (c *Client) LinkBacklog(ctx context.Context, l Link) (Loss, error) {
+	m, err := askIfKnown(ctx, c, deletionsLinkBacklog, &edriv1.LinkBacklogRequest{Name: l.Name, After: uint64(l.Sent.Cursor)})
+	if err != nil {
+		return Loss{}, err
+	}
+	return newLoss(m), nil
+}
+
+// askIfKnown is ask, but fails at once if the node is too old for the procedure.
+func askIfKnown[Req, Res any](ctx context.Context, c *Client, procedure unary[Req, Res], request *Req) (response *Res, err error) {
+	err = c.ask(ctx, func(ctx context.Context, n *server) (err error) {
+		response, err = procedure.call(ctx, n, request)
+		if connect.CodeOf(err) == connect.CodeUnimplemented {
+			return event.Errorf(event.CodeInternal, "the node does not know this call; upgrade it if it runs an older version")
+		}
+		return err
+	})
+	return response, err
+}
+
+func newLoss(m *edriv1.Loss) Loss {
+	return Loss{Kind: m.Kind, Name: m.Name, Events: m.Events, More: m.More, From: event.Position(m.From), To: event.Position(m.To), Held: m.Held}
+}

@@ -1,0 +1,230 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+// View.Losses is the one place that knows who still needs an event. Each state machine with readers
+// answers for them in StateMachine.Losses. Purges, rules, the retention of the whole history and dry runs
+// all ask here. losses_tell.go takes the answer to the readers.
+
+const (
+	// maxLossesLooked is how many events are looked at to count the losses of one deletion. Beyond it, the
+	// search of each reader ends at its first loss.
+	maxLossesLooked = 200_000
+	// maxListed is up to how many events of a purged stream are listed once for all readers.
+	maxListed = 1000
+)
+
+// Cause is a way of deleting events. Events that tell of a loss have these words.
+type Cause string
+
+// The ways of deleting.
+const (
+	ByPurge     Cause = "purge"
+	ByRule      Cause = "rule"
+	ByRetention Cause = "retention"
+)
+
+// Deletion names events that are about to go.
+type Deletion struct {
+	By Cause
+	// Empty names do not restrict.
+	Stream, StreamPrefix, TypePrefix string
+	// From and To are both included.
+	From, To event.Position
+}
+
+// Query selects the events.
+func (d Deletion) Query() log.Query {
+	return log.Query{Stream: d.Stream, StreamPrefix: d.StreamPrefix, TypePrefix: d.TypePrefix, From: d.From, To: d.To}
+}
+
+// Loss is what one reader still needs of a deletion's events.
+type Loss struct {
+	Owner
+	// Events counts them; More: there may be others. A loss without events is only for apply.
+	Events uint64
+	More   bool
+	// From and To bound their positions, both included.
+	From, To event.Position
+	// HoldAge and HoldBytes are up to when the reader keeps events from rules and retention. An age of 0
+	// sets no limit.
+	HoldAge   time.Duration
+	HoldBytes uint64
+	// Key names the reader to StateMachine.Lose. It is nil if the reader gets an error by itself.
+	Key []byte
+
+	machine string
+}
+
+// Search is the search for the losses of one deletion.
+type Search struct {
+	Deletion
+	View *View
+
+	listed []event.Position // all events of the deletion; nil: not known
+	looked int
+}
+
+// Losses returns the readers that still need events of a deletion. *event.Error compacted says that a
+// file went while it was looked at.
+func (v *View) Losses(d Deletion) (all []Loss, err error) {
+	s := &Search{Deletion: d, View: v}
+	if err := s.narrow(); err != nil || s.From > s.To || v.core.mux == nil {
+		return nil, err
+	}
+	for _, machine := range v.core.mux.machines {
+		if machine.Losses == nil {
+			continue
+		}
+		some, err := machine.Losses(s)
+		if err != nil {
+			return nil, fmt.Errorf("find the readers of %s: %w", machine.Name, err)
+		}
+		for _, l := range some {
+			l.machine = machine.Name
+			all = append(all, l)
+		}
+	}
+	return all, nil
+}
+
+// narrow leaves out the positions that have no event to delete. A tenant's purge comes here once for each
+// of many short streams.
+func (s *Search) narrow() error {
+	s.From = max(s.From, s.View.journal.Begin(s.Query()))
+	if s.Stream == "" || s.From > s.To {
+		return nil
+	}
+	var list []event.Position
+	r := s.View.journal.Read(s.Query())
+	defer r.Close()
+	for len(list) <= maxListed && r.Next() {
+		list = append(list, r.Record().Position)
+	}
+	switch {
+	case len(list) == 0:
+		s.From = s.To + 1
+	case len(list) > maxListed:
+		s.From = list[0]
+	default:
+		s.From, s.listed = list[0], list
+	}
+	return r.Err()
+}
+
+// Deletes reports whether the event at a position is there, and is about to go.
+func (s *Search) Deletes(p event.Position) (bool, error) {
+	if s.listed != nil || p < s.From || p > s.To {
+		_, found := slices.BinarySearch(s.listed, p)
+		return found, nil
+	}
+	s.looked++
+	record, err := s.View.journal.Get(p)
+	if event.CodeOf(err) == event.CodeCompacted {
+		return false, nil
+	}
+	return err == nil && s.Query().Matches(record), err
+}
+
+// CountAt adds the event at a position to a loss, if it is about to go. Positions must ascend.
+func (s *Search) CountAt(l *Loss, p event.Position) error {
+	if s.enough(l) {
+		return nil
+	}
+	deleted, err := s.Deletes(p)
+	if deleted {
+		l.add(p)
+	}
+	return err
+}
+
+// Count adds to a loss the events that are about to go, that q selects, and that the reader needs.
+func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, error)) error {
+	q, overlap := q.Within(s.Query())
+	q.From = max(q.From, s.View.journal.Begin(q))
+	if !overlap || q.From > q.To {
+		return nil
+	}
+	r := s.View.journal.Read(q)
+	defer r.Close()
+	for r.Next() && !s.enough(l) {
+		s.looked++
+		record := r.Record()
+		needed, err := needs(&record)
+		if err != nil {
+			return err
+		}
+		if needed {
+			l.add(record.Position)
+		}
+	}
+	return r.Err()
+}
+
+// enough ends the count of a loss if the search has become long. It never hides a loss, and never invents one.
+func (s *Search) enough(l *Loss) bool {
+	if l.Events > 0 && s.looked >= maxLossesLooked {
+		l.More, l.To = true, s.To
+	}
+	return l.More
+}
+
+func (l *Loss) add(p event.Position) {
+	if l.Events == 0 {
+		l.From = p
+	}
+	l.Events++
+	l.To = p
+}
+
+// Holds reports whether a reader keeps all events of a loss from rules and retention, at a time in
+// nanoseconds since 1970.
+func (v *View) Holds(l Loss, now int64) (bool, error) {
+	if l.HoldAge == 0 {
+		return true, nil
+	}
+	from, err := v.Bound(now, l.HoldAge, l.HoldBytes)
+	return from <= l.From, err
+}
+
+// Count counts the events of a deletion. more is true if there are too many to count.
+func (v *View) Count(d Deletion) (events uint64, more bool, err error) {
+	var all Loss
+	if d.To > 0 {
+		err = (&Search{Deletion: d, View: v}).Count(&all, log.Query{}, func(*log.Record) (bool, error) { return true, nil })
+	}
+	return all.Events, all.More, err
+}
+
+// Unreached is a place with users' data that neither a purge nor an erasure reaches.
+type Unreached struct {
+	Owner
+	// Count is the number of things there; 0: not known.
+	Count uint64
+}
+
+// Unreached returns the places that may keep data of a purge's streams. With nil, it returns those that
+// may keep any deleted data.
+func (v *View) Unreached(purge *Deletion) (all []Unreached, err error) {
+	if v.core.mux == nil {
+		return nil, nil
+	}
+	for _, machine := range v.core.mux.machines {
+		if machine.Unreached == nil {
+			continue
+		}
+		some, err := machine.Unreached(v, purge)
+		if err != nil {
+			return nil, fmt.Errorf("look for copies of %s: %w", machine.Name, err)
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}

@@ -1,0 +1,70 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+// maxLossLines is how many readers Deletion names.
+const maxLossLines = 50
+
+// Deletion returns a sentence for each reader that a deletion concerns, and for each place that it does not reach.
+func Deletion(p client.DeletionPreview) (lines []string) {
+	for _, l := range p.Losses[:min(len(p.Losses), maxLossLines)] {
+		lines = append(lines, lossText(l))
+	}
+	if others := len(p.Losses) - len(lines) + int(p.Unlisted); others > 0 {
+		lines = append(lines, "the deletion concerns "+event.FormatCount(others, "more reader"))
+	}
+	for _, u := range p.Unreached {
+		lines = append(lines, unreachedText(u))
+	}
+	return lines
+}
+
+// EventCount writes a number of events. more says that there may be others.
+func EventCount(n uint64, more bool) string {
+	if more {
+		return "at least " + event.FormatCount(int(n), "event")
+	}
+	return event.FormatCount(int(n), "event")
+}
+
+func lossText(l client.Loss) string {
+	reader, which := l.Kind+" "+l.Name, "that it still needs"
+	switch l.Kind {
+	case "subscription", "push":
+		which = "that it has not handled"
+	case "dead_letter":
+		reader, which = "subscription "+l.Name, "of dead letters"
+	case "link":
+		which = "that the other side has not confirmed"
+	}
+	where := fmt.Sprintf("positions %d to %d", l.From, l.To)
+	if l.From == l.To {
+		where = "position " + l.From.String()
+	}
+	events := fmt.Sprintf("%s %s (%s)", EventCount(l.Events, l.More), which, where)
+	switch {
+	case !l.Held:
+		return reader + " loses " + events
+	case l.Kind == "run" || l.Kind == "tunnel" || l.Kind == "request":
+		return reader + " holds back " + events
+	}
+	return reader + " holds back " + events + ", up to its --max-hold-age and --max-hold-bytes"
+}
+
+func unreachedText(u client.Unreached) string {
+	switch u.Kind {
+	case "link":
+		return fmt.Sprintf("not reached: the other side of link %s may have copies; purge and erase there too", u.Name)
+	case "delayed":
+		return fmt.Sprintf("not reached: %s for purged streams; see 'edri events delayed ls' and 'edri events delayed cancel'",
+			event.FormatCount(int(u.Count), "delayed event"))
+	case "queue":
+		return fmt.Sprintf("not reached: queue %s has limits for %s; to erase a key, first set its limits to 0", u.Name, event.FormatCount(int(u.Count), "key"))
+	}
+	return "not reached: " + u.Kind + " " + u.Name
+}

@@ -1,0 +1,89 @@
+package log
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+)
+
+// Within returns q, restricted to the stream, the two prefixes and the positions of other. It reports
+// false if no name fits both.
+func (q Query) Within(other Query) (Query, bool) {
+	if q.Stream == "" {
+		q.Stream = other.Stream
+	}
+	q.From = max(q.From, other.From)
+	if q.To == 0 || other.To != 0 && other.To < q.To {
+		q.To = other.To
+	}
+	fits := narrowPrefix(&q.StreamPrefix, other.StreamPrefix) && narrowPrefix(&q.TypePrefix, other.TypePrefix) &&
+		(other.Stream == "" || q.Stream == other.Stream) && (q.Stream == "" || strings.HasPrefix(q.Stream, q.StreamPrefix)) &&
+		(len(q.Types) == 0 || slices.ContainsFunc(q.Types, func(typ string) bool { return strings.HasPrefix(typ, q.TypePrefix) }))
+	return q, fits
+}
+
+// narrowPrefix makes prefix that of the names which begin with both. It reports false if no name does.
+func narrowPrefix(prefix *string, other string) bool {
+	if strings.HasPrefix(other, *prefix) {
+		*prefix = other
+	}
+	return strings.HasPrefix(*prefix, other)
+}
+
+// Deleted returns the last position at which retention, a rule or a purge may have deleted an event that q
+// selects. It is 0 if none can have. Rules and purges of the streams that ignore reports do not count;
+// ignore gets a name or a prefix.
+func (v *View) Deleted(q Query, ignore func(streams string) bool) event.Position {
+	last, purges := v.First()-1, v.snapshot.purges
+	if purges == nil {
+		return last
+	}
+	for _, r := range purges.rules {
+		if _, overlap := q.Within(Query{StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix}); overlap && !ignore(r.StreamPrefix) {
+			last = max(last, r.Through)
+		}
+	}
+	if q.Stream != "" {
+		return max(last, purges.Through(q.Stream))
+	}
+	purges.through.Ascend(q.StreamPrefix, func(stream string, through event.Position) bool {
+		selected := strings.HasPrefix(stream, q.StreamPrefix)
+		if selected && through > last && !ignore(stream) {
+			last = through
+		}
+		return selected
+	})
+	return last
+}
+
+// Reaches reports whether the record at p may have a stamp of at least since. The record may be deleted:
+// its stamp is known for as long as its segment is there.
+func (v *View) Reaches(since int64, p event.Position) (bool, error) {
+	all := *v.snapshot
+	all.mark.First = 1
+	first, err := all.search(since)
+	oldest := all.durable + 1
+	if len(all.segments) > 0 {
+		oldest = all.segments[0].header.first
+	}
+	if event.CodeOf(err) == event.CodeCompacted {
+		return true, nil
+	}
+	return since <= v.Stamp() && (first <= p || first == oldest), err
+}
+
+// WithPurged returns a view that also has the records which purges and rules hide, until an erasure takes
+// them. It is for finding out what a reader has lost: nobody may be given these records. It is valid as long
+// as v is, and its readers must be closed.
+func (v *View) WithPurged() *View {
+	all := *v.snapshot
+	all.purges = nil
+	return &View{snapshot: &all}
+}
+
+// CheckShown returns *event.Error compacted if v hides a record of WithPurged.
+func (v *View) CheckShown(r *Record) error {
+	_, err := v.unlessPurged(*r, nil)
+	return err
+}

@@ -1,0 +1,48 @@
+package links
+
+import (
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/log"
+)
+
+// MatchesType reports whether a pattern of a link's config chooses a type.
+func MatchesType[T string | []byte](pattern string, typ T) bool {
+	if begin, open := strings.CutSuffix(pattern, "*"); open {
+		return len(typ) >= len(begin) && string(typ[:len(begin)]) == begin
+	}
+	return string(typ) == pattern
+}
+
+// IsCopied reports whether an event is a notification of users. Links copy no other events.
+func IsCopied(stream string, h *event.Header) bool {
+	return (h.Kind == nil || string(h.Kind) == event.KindNotification) && !MatchesType(event.OwnTypePrefix+"*", h.Type) && !IsReserved(stream)
+}
+
+// MayReach reports whether an event with an origin may go on to a cluster.
+func MayReach(from string, cluster event.Epoch) bool {
+	return from == "" || origin.Links(from) < origin.MaxLinks && !origin.Passed(from, cluster)
+}
+
+// QueryOf returns a query that finds all events of some patterns in the streams with a prefix, and few others.
+func QueryOf(streamPrefix string, patterns []string) log.Query {
+	q := log.Query{StreamPrefix: streamPrefix}
+	common, whole := "", true
+	for i, pattern := range patterns {
+		begin, open := strings.CutSuffix(pattern, "*")
+		whole = whole && !open
+		if i == 0 {
+			common = begin
+		}
+		for !strings.HasPrefix(begin, common) {
+			common = common[:len(common)-1]
+		}
+		q.Types = append(q.Types, begin)
+	}
+	if !whole {
+		q.Types, q.TypePrefix = nil, common
+	}
+	return q
+}

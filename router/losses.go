@@ -1,0 +1,201 @@
+package router
+
+import (
+	"encoding/binary"
+	"slices"
+	"strconv"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/log"
+)
+
+// The key of a loss is the name of the reader's pins (pin.go), and then the subscription's name.
+const pinNameBytes = 9
+
+// losses implements core.StateMachine.Losses.
+func losses(s *core.Search) (all []core.Loss, _ error) {
+	for _, find := range [...]func(*core.Search) ([]core.Loss, error){lostDeliveries, lostDeadLetters, lostRequests} {
+		some, err := find(s)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return slices.DeleteFunc(all, func(l core.Loss) bool { return l.Events == 0 }), nil
+}
+
+func lossOf(sub *Subscription, kind string, pinName []byte) core.Loss {
+	name := sub.Config.Name
+	return core.Loss{
+		Owner:   core.Owner{Kind: kind, Name: name, Read: core.Right{Verb: core.Read, Object: core.Subscriptions, Name: name}},
+		HoldAge: sub.Config.MaxHoldAge, HoldBytes: uint64(sub.Config.MaxHoldBytes), Key: append(pinName, name...),
+	}
+}
+
+// lostDeliveries counts the events that each subscription has yet to deliver.
+func lostDeliveries(s *core.Search) (list []core.Loss, _ error) {
+	it := s.View.Scan(machineName, []byte{kindProgress}, []byte{kindProgress + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		g, err := parseProgress(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		if g.pin > s.To {
+			continue
+		}
+		sub, _, err := SubscriptionOf(s.View, string(g.name))
+		if err != nil {
+			return nil, err
+		}
+		if sub.Generation != binary.BigEndian.Uint64(it.Key()[1:]) {
+			continue
+		}
+		l := lossOf(&sub, "subscription", generationPin(sub.Generation))
+		if t := sub.Config.Target; t != nil && t.Push != "" {
+			l.Kind = "push"
+		}
+		if err := countUndelivered(s, &sub, &l); err != nil {
+			return nil, err
+		}
+		list = append(list, l)
+	}
+	return list, it.Err()
+}
+
+func countUndelivered(s *core.Search, sub *Subscription, l *core.Loss) error {
+	it := viewEvents(s.View, sub.Generation, s.From, s.To+1)
+	defer it.Close()
+	for !l.More && it.Next() {
+		if it.done {
+			continue
+		}
+		if err := s.CountAt(l, it.position); err != nil {
+			return err
+		}
+	}
+	if err := it.Err(); err != nil {
+		return err
+	}
+	ahead := queryOf(&sub.Config)
+	ahead.From = sub.Cursor + 1
+	return s.Count(l, ahead, func(r *log.Record) (bool, error) { return selects(sub, *r) })
+}
+
+// lostDeadLetters counts the dead letters that nobody can redrive afterwards.
+func lostDeadLetters(s *core.Search) (list []core.Loss, _ error) {
+	counts, err := countDeadLetters(s)
+	if len(counts) == 0 || err != nil {
+		return nil, err
+	}
+	for sub, err := range Subscriptions(s.View, "", "") {
+		if err != nil {
+			return nil, err
+		}
+		l, count := lossOf(&sub, "dead_letter", deadPin(sub.ID)), counts[sub.ID]
+		l.Events, l.More, l.From, l.To = count.Events, count.More, count.From, count.To
+		list = append(list, l)
+	}
+	return list, nil
+}
+
+// countDeadLetters returns the counts that are not 0, by the ids of subscriptions.
+func countDeadLetters(s *core.Search) (map[uint64]core.Loss, error) {
+	counts := map[uint64]core.Loss{}
+	for id := uint64(0); ; id++ {
+		it := s.View.Scan(machineName, eventKey(kindDead, id, 0), []byte{kindDead + 1}, false)
+		if !it.Next() {
+			defer it.Close()
+			return counts, it.Err()
+		}
+		id = binary.BigEndian.Uint64(it.Key()[1:])
+		it.Close()
+		count, err := countDeadOf(s, id)
+		if err != nil {
+			return nil, err
+		}
+		if count.Events > 0 {
+			counts[id] = count
+		}
+	}
+}
+
+func countDeadOf(s *core.Search, id uint64) (l core.Loss, _ error) {
+	it := s.View.Scan(machineName, eventKey(kindDead, id, s.From), eventKey(kindDead, id, s.To+1), false)
+	defer it.Close()
+	for !l.More && it.Next() {
+		if err := s.CountAt(&l, positionOf(it.Key())); err != nil {
+			return l, err
+		}
+	}
+	return l, it.Err()
+}
+
+// lostRequests finds the open requests. Their callers get errors.
+func lostRequests(s *core.Search) (list []core.Loss, _ error) {
+	it := s.View.Scan(machineName, numberKey(kindRequest, uint64(s.From)), numberKey(kindRequest, uint64(s.To)+1), false)
+	defer it.Close()
+	for it.Next() {
+		r, err := parseRequest(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		if r.state != requestOpen {
+			continue
+		}
+		p := event.Position(binary.BigEndian.Uint64(it.Key()[1:]))
+		l := core.Loss{Owner: requestOwner(p), HoldAge: event.DefaultMaxHoldAge, HoldBytes: event.DefaultMaxHoldBytes}
+		if err := s.CountAt(&l, p); err != nil {
+			return nil, err
+		}
+		list = append(list, l)
+	}
+	return list, it.Err()
+}
+
+// tellLoss implements core.StateMachine.Lose. It only announces the loss: the leader skips the events when it
+// finds them gone, and a member that has one may still settle it.
+func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
+	if len(l.Key) <= pinNameBytes {
+		return core.ErrUndecodable
+	}
+	letters, number, name := l.Key[0] == kindDead, binary.BigEndian.Uint64(l.Key[1:]), l.Key[pinNameBytes:]
+	row, err := tx.Get(subscriptionKey(name))
+	if row == nil || err != nil {
+		return err
+	}
+	sub, err := parseSubscription(row)
+	if err != nil || letters && number != sub.id || !letters && number != sub.generation {
+		return err
+	}
+	config, err := appliedConfig(name, sub.config)
+	if err != nil {
+		return err
+	}
+	g, _, err := getProgress(tx, sub.generation)
+	if err != nil {
+		return err
+	}
+	counted, pending := "dead", uint64(0)
+	if !letters {
+		list, end, err := pendingBetween(tx, sub.generation, l.From, l.To+1, maxRelease)
+		if err != nil || len(list) == 0 && end > l.To && g.cursor >= l.To {
+			return err // it has handled the events meanwhile
+		}
+		counted, pending = "events", min(uint64(len(list)), l.Events)
+	}
+	data := new(jsonwrite.Object).String("subscription", config.Name).String("generation", strconv.FormatUint(sub.generation, 10)).
+		String("from", l.From.String()).String("to", l.To.String()).String("cursor", g.cursor.String()).
+		JSON("pending", strconv.AppendUint(nil, pending, 10)).String("by", string(d.By)).
+		String("stream", d.Stream).String("streamPrefix", d.StreamPrefix).String("typePrefix", d.TypePrefix).
+		JSON(counted, strconv.AppendUint(nil, l.Events, 10))
+	if l.More {
+		data.JSON("more", []byte("true"))
+	}
+	return announce(tx, &config, lostType, data.Done())
+}
+
+// Selection returns a query that selects at least the events of the subscription.
+func (s *Subscription) Selection() log.Query { return queryOf(&s.Config) }

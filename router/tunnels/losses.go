@@ -1,0 +1,120 @@
+package tunnels
+
+import (
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+// A tunnel belongs to the stream of its opening event. The purge of that event takes the tunnel's frames, its
+// problem and its reasons too. Only a live tunnel with a handler goes on: it stores no frames.
+
+// losses implements core.StateMachine.Losses. A purge may take any number of tunnels, so one loss with the
+// range of their ids stands for all of them in apply.
+func losses(s *core.Search) (list []core.Loss, _ error) {
+	after := s.From - 1
+	_, hasFrames := log.Query{StreamPrefix: event.TunnelStreamPrefix, TypePrefix: event.OwnTypePrefix}.Within(s.Query())
+	if hasFrames {
+		after = 0
+	}
+	purged := core.Loss{Key: pinName, From: s.From}
+	for t, err := range List(s.View, after) {
+		if err != nil {
+			return nil, err
+		}
+		if t.ID > s.To {
+			break
+		}
+		if t.Stream == s.Stream {
+			purged.To = t.ID
+		}
+		if !t.Kept && (t.State == stateEnded || t.State == stateAttached && s.By == core.ByPurge) {
+			continue
+		}
+		l, err := t.loss(s, hasFrames)
+		if err != nil {
+			return nil, err
+		}
+		if l.Events > 0 {
+			list = append(list, l)
+		}
+	}
+	if purged.To != 0 {
+		list = append(list, purged)
+	}
+	return list, nil
+}
+
+// loss counts the opening event and the frames. An end that reads a purged frame gets an error (relay_kept.go).
+func (t *Tunnel) loss(s *core.Search, hasFrames bool) (l core.Loss, err error) {
+	if l.Owner, err = owner(s.View, core.Pin{Position: t.ID}); err != nil {
+		return l, err
+	}
+	if err := s.CountAt(&l, t.ID); err != nil || !hasFrames {
+		return l, err
+	}
+	own := t.writtenStreams()
+	frames := log.Query{StreamPrefix: event.TunnelStreamPrefix + t.ID.String() + "/", From: t.ID}
+	err = s.Count(&l, frames, func(r *log.Record) (bool, error) { return slices.Contains(own, r.Stream), nil })
+	return l, err
+}
+
+// writtenStreams returns the streams that have frames of the tunnel. A stream with the name of another side
+// may be a user's, from before these names were reserved.
+func (t *Tunnel) writtenStreams() (streams []string) {
+	for side := range t.sides {
+		if t.sides[side].written.Frames > 0 {
+			streams = append(streams, t.stream(side))
+		}
+	}
+	return streams
+}
+
+// purgeAll implements core.StateMachine.Lose.
+func (m *machine) purgeAll(tx *core.Tx, d core.Deletion, l core.Loss) error {
+	list, err := openedIn(tx, d.Stream, l.From, l.To)
+	if err != nil {
+		return err
+	}
+	for _, t := range list {
+		if err := m.purge(tx, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func openedIn(tx *core.Tx, stream string, from, to event.Position) (list []*Tunnel, _ error) {
+	it := tx.Scan(idKey(kindTunnel, from), idKey(kindTunnel, to+1), false)
+	defer it.Close()
+	for it.Next() {
+		t, err := parseTunnel(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		if t.Stream == stream {
+			list = append(list, t)
+		}
+	}
+	return list, it.Err()
+}
+
+func (m *machine) purge(tx *core.Tx, t *Tunnel) error {
+	for _, stream := range t.writtenStreams() {
+		if err := tx.PurgeWhole(stream); err != nil {
+			return err
+		}
+	}
+	t.Reason = ""
+	if t.Kept || t.State == stateWaiting || t.Problem != "" || t.code != "" {
+		t.Problem = ""
+		t.fail(event.CodeCompacted, "the tunnel was purged with its opening event")
+		if t.State != stateEnded {
+			return m.end(tx, t)
+		}
+	}
+	save(tx, t)
+	return nil
+}

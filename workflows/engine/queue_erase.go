@@ -1,0 +1,175 @@
+package engine
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/timers"
+)
+
+// A key often names a person. After its work has ended, its row and a timer stay for as long as its rate
+// forbids the next permit. To delete them would let every key exceed its rate. So an erasure renames such keys
+// to hashes, and new work of a key takes the pace of its hash over. The operation erase_queue_keys names only
+// the timers, so the keys do not enter Raft's log again.
+
+const (
+	maxErasedKeys = 250 // in one operation
+	timerBytes    = 16
+)
+
+// hashedKey returns the name of a key after an erasure. It begins with the byte 0, which no key has.
+func (q *permitQueue) hashedKey(name []byte) []byte {
+	sum := sha256.Sum256(q.keyRow(name))
+	return append([]byte{0}, sum[:16]...)
+}
+
+func isHashedKey(name []byte) bool { return len(name) > 0 && name[0] == 0 }
+
+// keepsOnlyPace reports whether a key has neither work nor limits of its own.
+func (k *queueKey) keepsOnlyPace() bool {
+	return k.held == 0 && k.waiting() == 0 && k.limits == [keyLimitCount]uint64{}
+}
+
+// newKey returns a key that has no row, with the pace of its hash.
+func (w *work) newKey(q *permitQueue, name []byte) (*queueKey, error) {
+	k := &queueKey{name: clone(name)}
+	if q.limits[limitRatePerKey] == 0 {
+		return k, nil
+	}
+	row, err := w.tx.Get(q.keyRow(q.hashedKey(name)))
+	if row == nil || err != nil {
+		return k, err
+	}
+	hashed, err := parseKey(nil, row)
+	k.pace.last = hashed.pace.last
+	return k, err
+}
+
+// keyLeftovers finds the timers of keys from before the last erasure.
+func keyLeftovers(v *core.View) (list []core.Leftover, _ error) {
+	before, err := v.ErasedIncarnation()
+	if before == 0 || err != nil {
+		return nil, err
+	}
+	var packed []byte
+	err = timers.Each(v, machineName, func(t timers.Timer, payload []byte) error {
+		if payload[0] == timerDropKeys {
+			list = append(list, core.Leftover{})
+		}
+		if payload[0] != timerKey || t.Number > before {
+			return nil
+		}
+		_, key, err := parseQueueTimer(payload[1:])
+		if !isHashedKey(key) {
+			packed = append(packed, pair(uint64(t.Due), t.Number)...)
+		}
+		return err
+	})
+	for some := range slices.Chunk(packed, maxErasedKeys*timerBytes) {
+		list = append(list, core.Leftover{Op: ops.EraseQueueKeys, Body: wire.AppendBytes(nil, 1, some)})
+	}
+	return list, err
+}
+
+// decodeEraseKeys returns the timers that field 1 has one after the other.
+func decodeEraseKeys(b []byte) (list []timers.Timer, _ error) {
+	var packed []byte
+	f := wire.Walk(b)
+	for f.Next() {
+		if f.Number == 1 {
+			f.SetBytes(&packed)
+		} else {
+			f.Unknown()
+		}
+	}
+	if len(packed)%timerBytes != 0 {
+		f.Failf("timers of %d bytes", len(packed))
+	}
+	for r := wire.ReadRow(packed); r.More(); {
+		list = append(list, timers.Timer{Due: int64(r.BE8()), Number: r.BE8()})
+	}
+	return list, f.Err()
+}
+
+// eraseKeys executes erase_queue_keys.
+func (w *work) eraseKeys(list []timers.Timer) ([]byte, error) {
+	for _, t := range list {
+		payload, err := w.m.timers.Payload(w.tx, t)
+		if len(payload) > 0 && payload[0] == timerKey {
+			payload = clone(payload)
+			w.m.timers.Cancel(w.tx, t)
+			err = w.eraseKey(t, payload[1:])
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+// eraseKey renames the key of a canceled timer. A key that is in use keeps its name, and gets a new timer.
+func (w *work) eraseKey(t timers.Timer, payload []byte) error {
+	queue, name, err := parseQueueTimer(payload)
+	if err != nil {
+		return err
+	}
+	q, err := w.queue(queue)
+	if q == nil || err != nil {
+		return err
+	}
+	k, err := w.key(q, name)
+	if err != nil {
+		return err
+	}
+	if k.pace.timer == uint64(t.Due) {
+		k.pace.timer = 0
+	}
+	if k.keepsOnlyPace() {
+		w.tx.Delete(q.keyRow(name))
+		k = &queueKey{name: q.hashedKey(name), pace: pace{last: k.pace.last}}
+	}
+	w.putKey(q, k)
+	return nil
+}
+
+// unreached implements core.StateMachine.Unreached. A key with limits of its own is a setting of its queue.
+func unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ error) {
+	if purge != nil {
+		return nil, nil
+	}
+	it := v.Scan(machineName, []byte{kindQueue}, []byte{kindQueue + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		q, err := parseQueue(it.Key()[1:], it.Value())
+		if err != nil {
+			return nil, err
+		}
+		count, err := q.countLimitedKeys(v)
+		if err != nil {
+			return nil, err
+		}
+		if count > 0 {
+			list = append(list, core.Unreached{Owner: core.Owner{Kind: "queue", Name: string(q.name), Read: onQueue(core.Read, q.name)[0]}, Count: count})
+		}
+	}
+	return list, it.Err()
+}
+
+func (q *permitQueue) countLimitedKeys(v *core.View) (count uint64, _ error) {
+	lo, hi := pairsOf(kindQueueKey, q.id)
+	it := v.Scan(machineName, lo, hi, false)
+	defer it.Close()
+	for it.Next() {
+		k, err := parseKey(nil, it.Value())
+		if err != nil {
+			return 0, err
+		}
+		if k.limits != [keyLimitCount]uint64{} {
+			count++
+		}
+	}
+	return count, it.Err()
+}
