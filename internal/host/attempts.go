@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,16 +10,21 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/workflows"
 )
 
 // A key names an attempt for all hosts:
 //
-//	EPOCH/RUN/SEQ/ATTEMPT/VERSION/CALL/WORKFLOW
+//	TIME/RUN/SEQ/ATTEMPT/VERSION/CALL@EPOCH/WORKFLOW
 //
-// EPOCH is the beginning of the cluster's epoch: after a restore, the numbers of runs mean other runs.
+// EPOCH is the cluster's whole epoch: after a restore, the numbers of runs mean other runs.
 // CALL is the name of the connection and the attempt's id there.
+//
+// TIME is the first four bytes of the epoch, which two epochs of the same minute share. It is there because
+// hosts of the previous release need it, and attempts move between both kinds of hosts during an upgrade.
+// Their keys lack @EPOCH.
 
 const (
 	maxKey = 2048
@@ -37,17 +43,17 @@ type claim struct {
 	at  time.Time
 }
 
-func (c *conn) keyPrefix() string { return fmt.Sprintf("%x/", c.epoch[:4]) }
+func keyPrefix(epoch event.Epoch) string { return hex.EncodeToString(epoch[:4]) + "/" }
 
 // takeHeld takes the attempts of the hello. The SDK forgets those that cannot be continued here.
 func (c *conn) takeHeld() {
-	held, prefix := c.hello.Held, c.keyPrefix()
+	held := c.hello.Held
 	c.hello.Held = nil
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.takesHeld = false
 	for _, h := range held {
-		number, cl, ok := parseKey(h.Key, prefix)
+		number, cl, ok := parseKey(h.Key, c.epoch)
 		known := func(w foreign.Workflow) bool { return w.Name == cl.workflow.Type && w.Version == cl.workflow.Version }
 		if !ok || !slices.ContainsFunc(c.hello.Workflows, known) {
 			c.forget(h.Key, true)
@@ -60,10 +66,14 @@ func (c *conn) takeHeld() {
 	}
 }
 
-func parseKey(key, prefix string) (run uint64, cl claim, ok bool) {
-	rest, ok := strings.CutPrefix(key, prefix)
+// parseKey reads a key, and reports false unless it belongs to the epoch.
+func parseKey(key string, epoch event.Epoch) (run uint64, cl claim, ok bool) {
+	rest, ok := strings.CutPrefix(key, keyPrefix(epoch))
 	parts := strings.SplitN(rest, "/", 6)
 	if !ok || len(key) > maxKey || len(parts) != 6 {
+		return 0, cl, false
+	}
+	if _, of, named := strings.Cut(parts[4], "@"); named && of != hex.EncodeToString(epoch[:]) {
 		return 0, cl, false
 	}
 	var numbers [4]uint64
@@ -235,7 +245,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 	}
 	c.last++
 	if id = c.last; !attach {
-		k = r.keepLocked(a, fmt.Sprintf("%x/%d/%d/%d/%d/%s%d/%s", c.epoch[:4], r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, r.workflow.Type))
+		k = r.keepLocked(a, fmt.Sprintf("%s%d/%d/%d/%d/%s%d@%x/%s", keyPrefix(c.epoch), r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, c.epoch[:], r.workflow.Type))
 	}
 	c.calls[id] = k
 	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.TraceParent, a.TraceState})

@@ -132,7 +132,7 @@ func TestAnAttemptThatTheLastHostTimedOutIsATimeout(t *testing.T) {
 }
 
 func TestHeldAttemptsThatNobodyNeedsAreForgotten(t *testing.T) {
-	for _, why := range []string{"late", "ended", "committed", "other epoch", "other workflow", "no key"} {
+	for _, why := range []string{"late", "ended", "committed", "other epoch", "other epoch of the same minute", "other workflow", "no key"} {
 		t.Run(why, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {
 				old := h.connect(script{code: onceThenAgain})
@@ -145,6 +145,9 @@ func TestHeldAttemptsThatNobodyNeedsAreForgotten(t *testing.T) {
 					old.say(`{"result":{"id":%d}}`, other.ID)
 				case "other epoch":
 					other.Key = "ff" + other.Key[2:]
+				case "other epoch of the same minute":
+					end := strings.LastIndex(other.Key, "/")
+					other.Key = other.Key[:end-8] + "ffffffff" + other.Key[end:]
 				case "other workflow":
 					other.Key += "x"
 				case "no key":

@@ -95,7 +95,7 @@ func (h *harness) outcome(id string) workflows.RunOutcome {
 func (h *harness) kinds(id string) string {
 	var kinds []string
 	for _, e := range h.Stream(workflows.HistoryStream(id)) {
-		if kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); kind != workflows.KindCalled {
+		if kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); kind != workflows.KindCalled && kind != workflows.KindIDsRecorded {
 			kinds = append(kinds, kind)
 		}
 	}
