@@ -59,12 +59,17 @@ func ValidCalls(text string) bool {
 
 // CallsOf returns the calls that an event of a history records.
 func CallsOf(e *event.Event) iter.Seq[RecordedCall] {
+	text := ""
+	if value, ok := e.Extensions[CallsAttribute]; ok {
+		text = value.String()
+	}
+	return ParseCalls(text)
+}
+
+// ParseCalls is the inverse of FormatCalls. It skips invalid calls.
+func ParseCalls(text string) iter.Seq[RecordedCall] {
 	return func(yield func(RecordedCall) bool) {
-		value, ok := e.Extensions[CallsAttribute]
-		if !ok {
-			return
-		}
-		for field := range strings.SplitSeq(value.String(), " ") {
+		for field := range strings.FieldsSeq(text) {
 			if c, ok := parseCall(field); ok && !yield(c) {
 				return
 			}

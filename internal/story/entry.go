@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )
@@ -20,13 +21,14 @@ type entry struct {
 	// also is the response or awaited event that an event of a history records.
 	also                       event.Position
 	id, correlation, causation string
-	copied, hidden             bool
+	copied, hidden, request    bool
 
 	// Of an event of a run's history; kind is empty otherwise.
 	kind     string
 	run, seq uint64
 	before   uint64 // the run that this first event continues
 	child    bool   // the first event of a child
+	calls    string // see ids.CallsAttribute
 }
 
 // Record has the fields of a history's events that a story uses.
@@ -72,7 +74,7 @@ func (s *search) entryOf(r *log.Record) (*entry, error) {
 	}
 	e := &entry{
 		position: r.Position, stamp: r.Stamp, cause: r.Cause, id: string(h.ID), correlation: string(h.Correlation),
-		copied: r.Origin != "", hidden: s.Hides != nil && s.Hides(r.Stream),
+		copied: r.Origin != "", hidden: s.Hides != nil && s.Hides(r.Stream), request: string(h.Kind) == event.KindRequest,
 	}
 	if e.cause == 0 {
 		e.causation, _ = h.Attribute(event.AttrCausation)
@@ -82,6 +84,7 @@ func (s *search) entryOf(r *log.Record) (*entry, error) {
 		return e, nil
 	}
 	e.kind, e.run, e.seq = record.Kind, record.Run, record.Seq
+	e.calls, _ = h.Attribute(ids.CallsAttribute)
 	switch e.kind {
 	case workflows.KindStarted:
 		e.before, _ = numbersOf(record.Continues)
@@ -101,8 +104,9 @@ func (e *entry) beginsRun() bool {
 
 // linker finds causes within one correlation. It takes the events in the order of their positions.
 type linker struct {
-	ids  map[string]event.Position // the last event with each id
-	runs map[uint64]event.Position // the first event of each run
+	ids   map[string]event.Position // the last event with each id
+	runs  map[uint64]event.Position // the first event of each run
+	calls map[ids.Hash]call
 	// root is the event without a correlation id whose id is this correlation id; 0: none is known.
 	root event.Position
 	// records are the steps and requests in the events right before the next one, by one entry of the log.
@@ -110,8 +114,11 @@ type linker struct {
 	last    *entry
 }
 
+// call is a step, or another call of a run's code.
+type call struct{ run, seq uint64 }
+
 func newLinker() *linker {
-	return &linker{ids: map[string]event.Position{}, runs: map[uint64]event.Position{}}
+	return &linker{ids: map[string]event.Position{}, runs: map[uint64]event.Position{}, calls: map[ids.Hash]call{}}
 }
 
 // add gives an event its cause, unless it has one.
@@ -127,6 +134,9 @@ func (l *linker) add(e *entry) {
 		l.runs[e.run] = e.position
 	case e.kind == workflows.KindStepCompleted, e.kind == workflows.KindRequestSent:
 		l.records = append(l.records, e)
+	}
+	for c := range ids.ParseCalls(e.calls) {
+		l.calls[c.Hash] = call{e.run, c.Seq}
 	}
 	l.ids[e.id], l.last = e.position, e
 }
@@ -152,12 +162,16 @@ func (e *entry) wantsRoot() bool {
 	return e.causation != "" && (e.causation == e.correlation || e.copied)
 }
 
-// recordOf returns the step or request that has made an event. Its id names them, unless the step
-// has chosen another id. Then the last step before it counts.
+// recordOf returns the step or request that has made an event. A request follows its record. The id of a
+// step's event names the step, unless the step has chosen another id. Then the last step before it counts.
 func (l *linker) recordOf(e *entry) (step event.Position) {
 	run, seq := numbersOf(e.id)
+	first, _, _ := strings.Cut(e.id, "/")
+	if hash, ok := ids.Parse(first); ok {
+		run, seq = l.calls[hash].run, l.calls[hash].seq
+	}
 	for _, r := range l.records {
-		if r.run == run && r.seq == seq {
+		if r.run == run && r.seq == seq || e.request && r == l.last && r.kind == workflows.KindRequestSent {
 			return r.position
 		}
 		if r.kind == workflows.KindStepCompleted {
