@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -61,7 +62,7 @@ func SignalRunOp(run RunID, s workflows.Signal) Op {
 // run, and false if the run existed already.
 func (c *Client) StartRun(ctx context.Context, s workflows.Start) (run RunID, byThis bool, err error) {
 	if s.ID == "" {
-		s.ID = uuid.Must(uuid.NewV7()).String()
+		s.ID = ids.DefaultRunID(s.Cause, uuid.Must(uuid.NewV7()).String())
 	}
 	r, err := c.commitOne(ctx, StartRunOp(s))
 	return RunID{ID: s.ID, Number: r.Run}, r.Started, err

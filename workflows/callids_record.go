@@ -14,8 +14,8 @@ const recordIDsAfter = time.Second
 // idRecording is a live run's state of recording the hashes of calls.
 type idRecording struct {
 	begun uint64      // no step with a higher number has begun on this worker
-	timer *time.Timer // sets due; nil: no step runs with an unrecorded hash
-	due   bool
+	timer *time.Timer // nil: no step has an unrecorded hash
+	due   bool        // the hashes need an advance of their own
 }
 
 // recordIDs adds the unrecorded hashes to an advance. They go with its last input, which a retry keeps.
@@ -74,9 +74,15 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 func (r *live) recordIDsSoon() {
 	r.recording.begun = r.m.seq
 	if len(r.m.ids.unrecorded) > 0 && len(r.tasks) > 0 && r.recording.timer == nil {
-		r.recording.timer = time.AfterFunc(recordIDsAfter, func() {
-			r.post(func() { r.recording.due = true })
-		})
+		r.recording.timer = time.AfterFunc(recordIDsAfter, func() { r.post(r.recordIDsIfBegun) })
+	}
+}
+
+// recordIDsIfBegun spares a run the commit while its steps only wait for slots.
+func (r *live) recordIDsIfBegun() {
+	r.recording.stop()
+	for _, t := range r.tasks {
+		r.recording.due = r.recording.due || t.state.Load() == taskBegun
 	}
 }
 

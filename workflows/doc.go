@@ -128,6 +128,7 @@
 //     inputs. A result whose effects were refused becomes a failure. Entries that arrived meanwhile
 //     go before a result that would have ended the run.
 //  5. An advance has the effects of one step at most, and each has the same ids on each attempt.
+//     callids.go has the rules of these ids.
 //  6. If the code panics, is stuck, or ends on a signal that it could not decode, its inputs are
 //     committed. The records that it made from them are not.
 //

@@ -237,8 +237,8 @@ func TestTwoWorkersWithTheSameRun(t *testing.T) {
 				synctest.Wait()
 				stopFirst := w.stop
 				w.work()
-				w.StealFrom("r") // and the one that has it goes on
-				time.Sleep(time.Second)
+				w.StealFrom("r")            // and the one that has it goes on
+				time.Sleep(time.Second / 2) // before either records the id
 				if calls.Load() != 2 {
 					t.Fatalf("%d calls", calls.Load())
 				}
@@ -521,7 +521,7 @@ func TestDrain(t *testing.T) {
 		time.Sleep(time.Second)
 		w.Drain("r")
 		time.Sleep(10 * time.Second)
-		if got := w.kinds("r"); len(got) != 2 || w.runner.Stats().Replays == 0 {
+		if got := w.kinds("r"); !slices.Equal(got, []string{"started", "ids.recorded", "step.completed"}) || w.runner.Stats().Replays == 0 {
 			t.Errorf("history %q, %+v", got, w.runner.Stats())
 		}
 		completed[int](w, "r")

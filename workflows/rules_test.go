@@ -19,6 +19,7 @@ func asLevelOne(c workflows.Cluster) workflows.Cluster { return levelOne{c} }
 type levelOneSession struct{ workflows.Session }
 
 func (c levelOne) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+	w.Rules = 0 // so that the leader offers no hashed ids
 	s, err := c.Cluster.Work(ctx, w)
 	return levelOneSession{s}, err
 }

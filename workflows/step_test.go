@@ -289,7 +289,7 @@ func TestAGracefulStopCommitsWhatSteps(t *testing.T) {
 		w.start("grace", "r", nil)
 		time.Sleep(time.Second)
 		w.stop()
-		if got := w.kinds("r"); !slices.Equal(got, []string{"started", "step.completed"}) {
+		if got := w.kinds("r"); !slices.Equal(got, []string{"started", "ids.recorded", "step.completed"}) {
 			t.Errorf("history %q", got)
 		}
 		w.work()
@@ -300,9 +300,9 @@ func TestAGracefulStopCommitsWhatSteps(t *testing.T) {
 }
 
 func TestEffectsAreCommittedWithTheResult(t *testing.T) {
-	var ids []string
+	var bank keyedBank
 	step := workflows.NewStep("s", func(ctx context.Context, n int) (int, error) {
-		ids = append(ids, workflows.EffectID(ctx))
+		bank.book(ctx, fmt.Sprint(n))
 		workflows.Effects(ctx).Emit("ledger", "charged", n)
 		workflows.Effects(ctx).Put("", fmt.Sprint("order/", n), n)
 		if workflows.Attempt(ctx) < 3 {
@@ -323,15 +323,13 @@ func TestEffectsAreCommittedWithTheResult(t *testing.T) {
 			got = append(got, string(e.Data)+" "+e.Source+" "+e.ID+" "+correlation)
 		}
 		slices.Sort(got)
-		if want := []string{"1 /workflows/effects 1/1/0 r", "2 /workflows/effects 1/2/0 r"}; !slices.Equal(got, want) {
+		bank.has(t, "1 2")
+		hash := func(n string) string { return strings.TrimPrefix(bank.idOf(n), "r/") }
+		if want := []string{"1 /workflows/effects " + hash("1") + "/0 r", "2 /workflows/effects " + hash("2") + "/0 r"}; !slices.Equal(got, want) {
 			t.Errorf("effects %q", got)
 		}
 		if k, ok := w.Key("default", "order/2"); !ok || string(k.Value) != "2" {
 			t.Errorf("key %+v", k)
-		}
-		slices.Sort(ids)
-		if got := slices.Compact(ids); !slices.Equal(got, []string{"r/1/1", "r/1/2"}) {
-			t.Errorf("effect ids %q", got)
 		}
 	}, flow)
 }

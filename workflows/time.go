@@ -62,7 +62,8 @@ func Random(ctx Context) *rand.Rand {
 	return ctx.s.m.seed()
 }
 
-// NewID returns a random id of 32 hexadecimal digits, the same on each replay.
+// NewID returns a random id of 32 hexadecimal digits, the same on each replay. It is no idempotency key:
+// after a restore, other work may get the same id. Use EffectID.
 func NewID(ctx Context) string {
 	r := Random(ctx)
 	return fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64())

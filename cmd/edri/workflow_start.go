@@ -47,6 +47,7 @@ complete successfully.`,
 	flags.StringArrayVar(&f.attributes, "attribute", nil, "searchable attribute as NAME=VALUE, with the type that the workflow declares; may be repeated")
 	flags.StringVar(&f.memo, "memo", "", "note to store with the run: JSON, @FILE, or - for standard input")
 	flags.StringVar(&f.start.Correlation, "correlation", "", "correlation id for all events of the run; default the run's id")
+	flags.StringVar(&f.start.Cause, "cause", "", "why the run starts, such as an invoice's number; the same cause and input give the steps the same effect ids")
 	flags.StringVar(&f.signal, "signal", "", "signal to send with the start, as NAME or NAME=JSON; with --conflict use, an existing run gets it too")
 	flags.IntVar(&f.start.Priority, "priority", 0, "priority in queues, from 1, the highest, to 5; default 3")
 	flags.BoolVar(&f.wait, "wait", false, "wait for the run to end and print its result")

@@ -14,6 +14,14 @@ const DefaultRunPrefix = "effect/"
 // MaxCauseBytes limits the cause of a start.
 const MaxCauseBytes = 1024
 
+// DefaultRunID returns the id for a client's start that chose none. unique is a text that no other run has.
+func DefaultRunID(cause, unique string) string {
+	if cause == "" {
+		return unique
+	}
+	return DefaultRunPrefix + unique
+}
+
 // derive is Sum for a recipe whose parts have a key, which tells clusters apart already.
 // Workers use such recipes: they do not know the cluster's id.
 func derive(tag string, parts ...[]byte) Hash { return Sum(tag, event.Epoch{}, parts...) }

@@ -99,7 +99,7 @@
 // slots that these have for steps, see lead_slots.go.
 //
 // It also says in the log which version of a workflow new runs begin with, since only it sees
-// the workers: lead_versions.go.
+// the workers: lead_versions.go. For the same reason it says whether a run has hashed ids: lead_rules.go.
 //
 // # Crashes
 //

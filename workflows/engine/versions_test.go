@@ -320,9 +320,9 @@ func TestVersionIsToldAgainWhenItWasNotTaken(t *testing.T) {
 	o := setupVersions(t)
 	one := o.serve(1)
 	o.live(adoptionTime+time.Second, one)
-	o.d.node = refusing{o.plant}
 	number := o.begin(&edriv1.StartRun{Id: "called", Type: "order"})
 	equal(t, "given", o.told(one), "assign called@0 []+1")
+	o.d.node = refusing{o.plant}
 	one.Leave(false)
 	o.serve(2)
 	free := func() bool {

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
@@ -33,7 +34,7 @@ func (c *Cluster) named(s workflows.Start) workflows.Start {
 		v := c.state.View()
 		defer v.Close()
 		c.lastID = max(c.lastID, v.Incarnation) + 1
-		s.ID = fmt.Sprintf("%s-%d", s.Type, c.lastID)
+		s.ID = ids.DefaultRunID(s.Cause, fmt.Sprintf("%s-%d", s.Type, c.lastID))
 	}
 	return s
 }

@@ -122,7 +122,7 @@ func (p *play) history(ctx context.Context, run client.RunID) (history []event.R
 func kindsOf(history []event.Recorded) (kinds []string) {
 	for _, e := range history {
 		switch kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); kind {
-		case workflows.KindStarted, workflows.KindCalled, workflows.KindStepHeartbeat:
+		case workflows.KindStarted, workflows.KindCalled, workflows.KindIDsRecorded, workflows.KindStepHeartbeat:
 		default:
 			var data struct{ Name string }
 			_ = json.Unmarshal(e.Data, &data) // without a name, the kind stands alone

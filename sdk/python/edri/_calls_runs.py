@@ -60,6 +60,7 @@ class RunCalls(Base):
         correlation: str = "",
         signal: tuple[str, Any] | None = None,
         priority: int = 0,
+        cause: str = "",
     ) -> Run[Result]:
         """Starts a run. A workflow that is given by its name must be known to the cluster. See Start."""
         start = Start(
@@ -76,6 +77,7 @@ class RunCalls(Base):
             correlation,
             signal,
             priority,
+            cause,
         )
         op = encode_op(start, self._source)
         try:

@@ -118,6 +118,8 @@ class Start:
     """The name and input of a signal that the run gets first, also a run that is already under way."""
     priority: int = 0
     """In queues: from 1, the highest, to 5. By default 3."""
+    cause: str = ""
+    """Why the run starts, such as an invoice's number. The same cause, workflow and input give the same effect ids."""
 
 
 @dataclass(frozen=True)
@@ -190,7 +192,8 @@ def encode_op(op: Op, source: str) -> Message:
     if isinstance(op, CancelLater):
         return {"cancelLater": {"source": op.source or source, "id": op.id}}
     if isinstance(op, Start):
-        return {"startRun": {**encode_start(op), "id": op.id or str(uuid.uuid4())}}
+        root = "effect/" if op.cause else ""  # effect ids begin with the run's id up to its first slash
+        return {"startRun": {**encode_start(op), "id": op.id or f"{root}{uuid.uuid4()}"}}
     if isinstance(op, Signal):
         return {"signalRun": {**encode_run(op.run), "signal": {"name": op.name, "input": to_json(op.input)}}}
     if isinstance(op, (Cancel, Terminate)):
@@ -213,6 +216,7 @@ def encode_start(op: Start) -> Message:
         "correlation": op.correlation,
         "signal": op.signal and {"name": op.signal[0], "input": to_json(op.signal[1])},
         **({"priority": op.priority} if op.priority else {}),  # an older node refuses even an empty field
+        **({"cause": op.cause} if op.cause else {}),
     }
 
 

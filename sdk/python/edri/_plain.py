@@ -15,6 +15,8 @@ from functools import lru_cache
 from typing import Any
 from uuid import UUID
 
+from ._sets import order, sort_sets
+
 _SCALARS = frozenset({str, int, float, bool, type(None)})
 
 
@@ -33,9 +35,9 @@ def to_plain(value: Any, in_class: bool = False) -> Any:
     if isinstance(value, (list, tuple)):
         return [to_plain(item, in_class) for item in value]
     if isinstance(value, (set, frozenset)):
-        return sorted((to_plain(item, in_class) for item in value), key=_order)
+        return sorted((to_plain(item, in_class) for item in value), key=order)
     if is_model(type(value)):
-        return value.model_dump(mode="json", by_alias=True, round_trip=True)
+        return sort_sets(value.model_dump(mode="json", by_alias=True, round_trip=True), value)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         kind: Any = type(value)
         return {name: to_plain(getattr(value, name), True) for name in _field_names(kind)}
@@ -73,7 +75,3 @@ def _scalar(value: Any, in_class: bool) -> Any:
 def _key(key: Any) -> Any:
     plain = to_plain(key, True)
     return str(plain) if type(plain) is int else plain
-
-
-def _order(item: Any) -> tuple[bool, Any]:
-    return (False, item) if isinstance(item, (int, float, Decimal)) else (True, repr(item))

@@ -288,7 +288,7 @@ export class Client {
   start<Out>(workflow: runs.Startable<void, Out>): Promise<Run<Out>>;
   start(workflow: string, input?: unknown, options?: StartOptions): Promise<Run>;
   async start(workflow: string | runs.Startable<never, unknown>, input?: unknown, options: StartOptions = {}) {
-    const op = { ...options, op: "start" as const, workflow, input, id: options.id || crypto.randomUUID() };
+    const op = { ...options, op: "start" as const, workflow, input, id: wire.runId(options) };
     if (typeof workflow !== "string" && workflow.options.input)
       await definitions.check(workflow.options.input, input, workflow.name);
     const { runStarted } = await this.#execute(op).catch(async (error: unknown) => {

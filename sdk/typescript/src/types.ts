@@ -180,6 +180,8 @@ export interface StartOptions {
   attributes?: Record<string, string | number | boolean | Date>;
   memo?: unknown;
   correlation?: string;
+  /** Why the run starts, such as an invoice's number. The same cause, workflow and input give the same effect ids. */
+  cause?: string;
   /** In queues: from 1, the highest, to 5. Default: 3. */
   priority?: number;
   /** The run gets this signal first, also if it is under way already. */

@@ -46,7 +46,7 @@ export function encodeOp(op: Op, source: string): Message {
     case "delete":
       return { deleteKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
     case "start":
-      return { startRun: { ...encodeStart(op), id: op.id || crypto.randomUUID() } };
+      return { startRun: { ...encodeStart(op), id: runId(op) } };
     case "appendLater":
       return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source), at: encodeTime(dueTime(op)) } };
     case "cancelLater":
@@ -65,13 +65,19 @@ export function encodeOp(op: Op, source: string): Message {
   }
 }
 
+/** Returns the id of a start, or a new one. Effect ids begin with it up to its first slash, so a cause fixes that part. */
+export function runId({ id, cause }: Pick<Start, "id" | "cause">): string {
+  return id || (cause ? "effect/" : "") + crypto.randomUUID();
+}
+
 export function encodeStart(start: Start): Message {
-  const { workflow, id, version, correlation, priority, signal } = start;
+  const { workflow, id, version, correlation, cause, priority, signal } = start;
   return {
     type: typeof workflow === "string" ? workflow : workflow.name,
     id,
     version,
     correlation,
+    cause,
     priority,
     input: encodeInput(start.input),
     reuse: start.reuse?.toUpperCase(),

@@ -87,6 +87,17 @@ test("start, signal, wait", async ({ client, name }) => {
   deepEqual(await client.wait(run), 3);
 });
 
+test("the same cause gives the same key", async ({ client, name }) => {
+  const keys = new Set<string>();
+  for (const cause of [name, name, "other"]) {
+    const run = await client.start("divide", 12, { cause });
+    match(run.id, /^effect\//);
+    const [started] = await take(client.read({ stream: "run/" + run.id }));
+    keys.add((started.data as { key: string }).key);
+  }
+  deepEqual(keys.size, 2);
+});
+
 test("a failed run throws", async ({ client }) => {
   const run = await client.start("divide", 12);
   await client.signal(run, "by", 0);
