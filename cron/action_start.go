@@ -1,6 +1,7 @@
 package cron
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/core"
@@ -22,7 +23,8 @@ type Runs interface {
 	CancelIn(tx *core.Tx, number uint64) (ended bool, err error)
 }
 
-// ops.StartRun is the operation start_run of the machine of workflows.
+// fieldCause is the number of edri.v1.StartRun.cause.
+const fieldCause = 16
 
 // startAction starts a run of a workflow. Its message is an edri.v1.StartRun.
 type startAction struct {
@@ -90,7 +92,11 @@ func (a *startAction) do(m *Machine, tx *core.Tx, s *schedule, f fire) (done, er
 	if err != nil {
 		return done{}, err
 	}
-	number, position, err := m.Runs.StartIn(tx, a.start, runID(string(s.name), f), f.nominal)
+	start := a.start
+	if !f.hash.IsZero() {
+		start = wire.AppendBytes(slices.Clip(start), fieldCause, f.hash.String())
+	}
+	number, position, err := m.Runs.StartIn(tx, start, runID(string(s.name), f), f.nominal)
 	if err != nil {
 		return done{}, err
 	}
@@ -111,8 +117,7 @@ func (s *Spec) runs(name string) string {
 // maxRunName is how much of a schedule's name is in the ids of its runs.
 const maxRunName = 100
 
-// runID is the id of the run of a fire whose action gives none: like that of an event, no
-// two are the same, ever.
+// runID is the id of the run of a fire whose action gives none. No two in a cluster are the same.
 func runID(schedule string, f fire) string { return runPrefix(schedule) + f.id() }
 
 // runPrefix is the prefix of these runs' ids.

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -17,12 +18,13 @@ const maxBackfills = 10
 const backfillVersion = 2
 
 // backfillRow is the row of a backfill that is under way, under the schedule's
-// incarnation and its batch: version | BE8 cursor | BE8 to | in version 2: overlap, waits.
+// incarnation and its batch: version | BE8 cursor | BE8 to | in version 2: overlap, waits | key, if it has one.
 // Times up to the cursor are done.
 type backfillRow struct {
 	cursor, to int64
 	overlap    overlap // that of the schedule, if it is not set
 	waits      bool    // for the end of a fire's run
+	key        ids.Hash
 }
 
 func (b backfillRow) append(dst []byte) []byte {
@@ -35,7 +37,7 @@ func (b backfillRow) append(dst []byte) []byte {
 	if version == backfillVersion {
 		dst = append(dst, byte(b.overlap), byte(flag(b.waits)))
 	}
-	return dst
+	return appendKey(dst, b.key)
 }
 
 func parseBackfill(row []byte) (backfillRow, error) {
@@ -49,6 +51,7 @@ func parseBackfill(row []byte) (backfillRow, error) {
 	default:
 		r.Fail()
 	}
+	b.key = readKey(&r)
 	return b, r.Done(errRow, "backfill")
 }
 
@@ -69,7 +72,11 @@ func (m *Machine) backfill(tx *core.Tx, o backfillOp) ([]byte, error) {
 		return nil, event.Errorf(event.CodeQuotaExceeded, "%d backfills of schedule %q are under way, as many as may be", maxBackfills, o.name)
 	}
 	batch := tx.Incarnation()
-	tx.Put(pairKey(kindBackfill, s.incarnation, batch), backfillRow{cursor: o.from - 1, to: o.to, overlap: o.overlap}.append(nil))
+	key, err := batchKey(tx, batch)
+	if err != nil {
+		return nil, err
+	}
+	tx.Put(pairKey(kindBackfill, s.incarnation, batch), backfillRow{cursor: o.from - 1, to: o.to, overlap: o.overlap, key: key}.append(nil))
 	tx.Note(noteSchedule{string(o.name)})
 	return wire.AppendMessage(nil, 32, wire.AppendUint(nil, 1, batch)), nil
 }
@@ -173,7 +180,7 @@ func (m *Machine) makeUp(tx *core.Tx, s *schedule, b *backfillRow, a *advance) (
 		if err != nil || b.waits || made == len(a.fires) {
 			return made, err
 		}
-		f := fire{incarnation: s.incarnation, kind: kindBackfilled, batch: a.batch, nominal: a.fires[made]}
+		f := fire{incarnation: s.incarnation, kind: kindBackfilled, batch: a.batch, key: b.key, nominal: a.fires[made]}
 		if tx.Feature() >= feature.BackfillOverlap {
 			_, err = m.act(tx, s, f, a.batch)
 		} else {

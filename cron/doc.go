@@ -32,8 +32,8 @@
 //   - A fire's effects stand in the commit that moves through: event, request or keys,
 //     next time, counters.
 //
-// The id of a fire's event is incarnation/kind/[batch/]nominal time, see fire.id. A
-// schedule of a name that was used before has another incarnation.
+// The id of a fire is number/kind/[batch/]nominal time. The number is a hash in the id of an event, and
+// otherwise the schedule's incarnation. A run has the fire's hash as its cause. See fire_ids.go.
 //
 // # Why the loop proposes fires, and timers do not
 //

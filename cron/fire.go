@@ -1,12 +1,14 @@
 package cron
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/wire"
 )
 
@@ -34,17 +36,23 @@ func (k kind) String() string { return [...]string{"scheduled", "trigger", "back
 type fire struct {
 	incarnation uint64
 	kind        kind
-	batch       uint64 // of a trigger or backfill
+	batch       uint64   // of a trigger or backfill
+	key         ids.Hash // of the batch
 	nominal     int64
+
+	// Set by identify.
+	hash   ids.Hash
+	number uint64 // takes the place of the incarnation in the id of an event
 }
 
-// id is that of the fire's event.
+// id is that of the fire's event, or the end of its run's id.
 func (f fire) id() string {
+	number := cmp.Or(f.number, f.incarnation)
 	at := formatTime(f.nominal)
 	if f.kind == kindScheduled {
-		return fmt.Sprintf("%d/%s/%s", f.incarnation, f.kind, at)
+		return fmt.Sprintf("%d/%s/%s", number, f.kind, at)
 	}
-	return fmt.Sprintf("%d/%s/%d/%s", f.incarnation, f.kind, f.batch, at)
+	return fmt.Sprintf("%d/%s/%d/%s", number, f.kind, f.batch, at)
 }
 
 func formatTime(t int64) string { return time.Unix(0, t).UTC().Format(time.RFC3339Nano) }
@@ -79,6 +87,9 @@ func (d fired) result() []byte {
 // fire executes a schedule's action, unless another fire of it is not over. It changes the
 // counters of s, which the caller puts.
 func (m *Machine) fire(tx *core.Tx, s *schedule, f fire) (fired, error) {
+	if err := f.identify(tx, s); err != nil {
+		return fired{}, err
+	}
 	if reason, err := m.overlapped(tx, s, f); err != nil {
 		return fired{}, err
 	} else if reason == reasonBuffered {
@@ -93,6 +104,9 @@ func (m *Machine) fire(tx *core.Tx, s *schedule, f fire) (fired, error) {
 // act executes a schedule's action; batch is that of the backfill to which the run
 // belongs, 0: none. An action that fails leaves nothing, and is told and counted.
 func (m *Machine) act(tx *core.Tx, s *schedule, f fire, batch uint64) (fired, error) {
+	if err := f.identify(tx, s); err != nil {
+		return fired{}, err
+	}
 	var d done
 	err := tx.Attempt(func(tx *core.Tx) (err error) {
 		if d, err = s.spec.action.do(m, tx, s, f); err == nil && d.number != 0 {

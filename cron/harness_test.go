@@ -38,6 +38,7 @@ type shop struct {
 	failer
 	cfg       core.Config
 	dir       string
+	epoch     event.Epoch
 	scheduler *Scheduler
 	clock     func() int64
 
@@ -61,6 +62,11 @@ func newShop(t testing.TB, clock func() int64) *shop {
 
 func openShop(t failer, dir string, clock func() int64) *shop {
 	t.Helper()
+	return openShopIn(t, dir, clock, testEpoch, core.FeatureLevel) // package consensus tests the older levels
+}
+
+func openShopIn(t failer, dir string, clock func() int64, epoch event.Epoch, level uint32) *shop {
+	t.Helper()
 	table := timers.New()
 	requests := router.NewMachine(table)
 	keys := kv.New(table)
@@ -70,10 +76,10 @@ func openShop(t failer, dir string, clock func() int64) *shop {
 	if err != nil {
 		t.Fatalf("mux: %v", err)
 	}
-	s := &shop{failer: t, dir: dir, scheduler: scheduler, clock: clock, cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
+	s := &shop{failer: t, dir: dir, epoch: epoch, scheduler: scheduler, clock: clock, cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
 	s.open()
-	s.raw(core.LeadCommit("n1", testEpoch, 0))
-	s.raw(core.FeatureCommit(core.FeatureLevel, 0)) // package consensus tests the older levels
+	s.raw(core.LeadCommit("n1", epoch, 0))
+	s.raw(core.FeatureCommit(level, 0))
 	return s
 }
 
@@ -109,7 +115,7 @@ func (s *shop) raw(commit []byte) *edriv1.CommitResult {
 	defer s.mu.Unlock()
 	s.index++
 	now := s.clock()
-	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: testEpoch, Now: now, Stamp: now}, [][]byte{commit})
+	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: s.epoch, Now: now, Stamp: now}, [][]byte{commit})
 	outcomes, err := s.core.Apply(s.index, 1, entry)
 	if err != nil {
 		s.Fatalf("apply: %v", err)

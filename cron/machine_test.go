@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/timers"
 )
@@ -281,6 +282,8 @@ func TestFireThatFailsIsTold(t *testing.T) {
 	s.must(create("a", every(time.Minute)))
 	incarnation := s.of("a").Incarnation
 	f := fire{incarnation: incarnation, nominal: now + int64(time.Minute)}
+	tick := event.Event{ID: "any", Source: defaultSource, Type: "tick"}
+	f.number = ids.FireEvent(testEpoch, ids.Fire(testEpoch, []byte("a"), f.nominal, ids.Hash{}), []byte("ticks"), tick.Fingerprint().Content)
 	s.must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: "other", Event: &edriv1.CloudEvent{SpecVersion: "1.0", Id: f.id(), Source: defaultSource, Type: "mine"}}}})
 	s.lead(advance{incarnation: incarnation, revision: 1, through: now, next: f.nominal, due: f.nominal})
 	now = f.nominal

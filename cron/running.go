@@ -236,15 +236,15 @@ func takeBuffered(tx *core.Tx, s *schedule) (f fire, found bool, err error) {
 	return f, true, nil
 }
 
-// appendTo is the row of a fire that waits: kind | BE8 batch | BE8 nominal.
+// appendTo is the row of a fire that waits: kind | BE8 batch | BE8 nominal | key, if it has one.
 func (f fire) appendTo(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint64(append(dst, byte(f.kind)), f.batch)
-	return binary.BigEndian.AppendUint64(dst, uint64(f.nominal))
+	return appendKey(binary.BigEndian.AppendUint64(dst, uint64(f.nominal)), f.key)
 }
 
 func parseFire(incarnation uint64, row []byte) (fire, error) {
 	r := wire.ReadRow(row)
-	f := fire{incarnation: incarnation, kind: kind(r.Byte()), batch: r.BE8(), nominal: int64(r.BE8())}
+	f := fire{incarnation: incarnation, kind: kind(r.Byte()), batch: r.BE8(), nominal: int64(r.BE8()), key: readKey(&r)}
 	if f.kind > kindBackfilled {
 		r.Fail()
 		f.kind = kindScheduled

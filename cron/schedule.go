@@ -201,7 +201,12 @@ func (m *Machine) trigger(tx *core.Tx, name []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	done, err := m.fire(tx, s, fire{incarnation: s.incarnation, kind: kindTrigger, batch: tx.Incarnation(), nominal: max(tx.Now(), 0)})
+	batch := tx.Incarnation()
+	key, err := batchKey(tx, batch)
+	if err != nil {
+		return nil, err
+	}
+	done, err := m.fire(tx, s, fire{incarnation: s.incarnation, kind: kindTrigger, batch: batch, key: key, nominal: max(tx.Now(), 0)})
 	if err != nil {
 		return nil, err
 	}

@@ -83,12 +83,12 @@ func tell(tx *core.Tx, s *schedule, typ, id string, what told) error {
 // appendOwn appends an event of edri's own, of which nothing can be refused: ids of
 // clients' events with this source and id, of which one might be, are refused nobody.
 func appendOwn(tx *core.Tx, stream, typ, id string, data []byte) error {
-	e := event.Event{ID: id, Source: defaultSource, Type: typ, DataContentType: "application/json", Data: data}
+	e := event.Event{ID: tx.InEpoch(id), Source: defaultSource, Type: typ, DataContentType: "application/json", Data: data}
 	_, _, err := tx.Append(stream, event.ExpectAny, event.AppendEvent(nil, &e))
 	if event.CodeOf(err) == event.CodeIDConflict {
 		// A client has given an event of its own this id. Its event is there, ours has
 		// another id.
-		e.ID = fmt.Sprintf("%s/%d", id, tx.Incarnation())
+		e.ID = fmt.Sprintf("%s/%s", id, tx.EventID())
 		_, _, err = tx.Append(stream, event.ExpectAny, event.AppendEvent(nil, &e))
 	}
 	return err

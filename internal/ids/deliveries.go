@@ -44,8 +44,10 @@ func DeliveryOfCall(cluster event.Epoch, key, call Hash) Hash {
 }
 
 // Counted returns the number that stands for the generation in ids which end with a position. The epoch is
-// that of the position. The number has 63 bits, since members may read it as a signed integer.
+// that of the position.
 func Counted(cluster event.Epoch, key Hash, epoch event.Epoch) uint64 {
-	h := Sum("counted", cluster, key[:], epoch[:])
-	return binary.BigEndian.Uint64(h[:]) >> 1
+	return Sum("counted", cluster, key[:], epoch[:]).number()
 }
+
+// number returns 63 bits of a hash, since programs may read them as a signed integer.
+func (h Hash) number() uint64 { return binary.BigEndian.Uint64(h[:]) >> 1 }
