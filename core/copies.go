@@ -72,7 +72,11 @@ func (c *State) appendCopy(layer *store.Tx, a *appendOp, f *event.Fingerprint) (
 	if from == "" {
 		return opResult{kind: resultAppended, duplicate: true}, nil
 	}
-	r, err := c.append(nil, a, f)
+	known, err := c.fingerprintOfCopy(a, f, from)
+	if err != nil {
+		return opResult{}, err
+	}
+	r, err := c.append(nil, a, &known)
 	if err == nil {
 		return r, nil
 	}

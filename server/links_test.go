@@ -301,6 +301,12 @@ func TestARefusedEventStopsTheLinkUntilItIsSkipped(t *testing.T) {
 			}
 			must[[]client.TypeDifference](t)(to.ApplyTypes(to.ctx, []byte(`{set: s, types: {typed: {}}}`), client.ApplyTypesOptions{}))
 			to.has("a1", "a4", "a6", "a7", "a8")
+			to.alarms("has skipped 1 copy")
+			links, _, err := to.Links(to.ctx)
+			to.ok(err)
+			must[client.Link](t)(to.PauseLink(to.ctx, links[0].Name, ""))
+			must[client.Link](t)(to.ResumeLink(to.ctx, links[0].Name))
+			to.alarms("")
 			dials.alarms("")
 		})
 	}

@@ -201,6 +201,13 @@ func (k *condition) refused(sent, received *edriv1.LinkRefusal, how string) {
 func (c *Connector) alarm(list []*links.Link) {
 	var subjects []string
 	for _, l := range list {
+		if l.Conflicts > 0 {
+			subject := alarmKind + l.Name + " conflicts" // no name has a space
+			subjects = append(subjects, subject)
+			c.cfg.Node.Alarm(subject, fmt.Sprintf("link %[1]s has skipped %[2]s whose source and id another event has here; "+
+				"see the stream links/%[1]s, give each site its own sources, then pause and resume the link to end this alarm",
+				l.Name, event.FormatCount(l.Conflicts, "copy", "copies")))
+		}
 		if k := c.conditionOf(l); k.alarms {
 			subjects = append(subjects, alarmKind+l.Name)
 			state := k.state

@@ -114,6 +114,7 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 			l.Actor = ""
 		}
 		l.Paused, l.Note, l.Resumed, l.Epoch = false, "", true, own.Current()
+		l.Conflicts = 0
 	}
 	return nil, revise(tx, l, l.Pin)
 }

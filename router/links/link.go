@@ -61,6 +61,8 @@ type Link struct {
 	Marks uint64
 	// Purged is the position of the last event that the link may send and that a purge has deleted.
 	Purged event.Position
+	// Conflicts counts the copies that were skipped for a conflict since the link was last resumed.
+	Conflicts uint64
 }
 
 // Number distinguishes the link from earlier links between the two clusters, whichever side dialled them.
@@ -118,7 +120,7 @@ func (l *Link) fields() []any {
 	return []any{
 		&l.Name, &l.ID, &l.Revision, &l.Config, &l.Accepted, &l.Actor, &l.Paused, &l.Note, &l.Resumed, &l.Epoch,
 		&l.Peer, &l.PeerName, &l.PeerPaused, &l.From, &l.Cursor, &l.Gap, &l.Start, &l.Held, &l.Pin, &l.Ruled,
-		&l.Stamp, &l.Marks, &l.Purged,
+		&l.Stamp, &l.Marks, &l.Purged, &l.Conflicts,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/origin"
@@ -96,10 +97,27 @@ func receive(tx *core.Tx, o *Receive) ([]byte, error) {
 		if err != nil {
 			return err
 		}
+		if err := countConflict(tx, l.Name); err != nil {
+			return err
+		}
 		return tell(tx, l, typeSkipped, about(l).String("origin", origin.Text(from)).
 			Text("source", h.Source).Text("id", h.ID).String("reason", why.Message))
 	})
 	return nil, nil
+}
+
+// countConflict keeps that a link has skipped a copy, so that every leader raises the alarm.
+func countConflict(tx *core.Tx, name string) error {
+	if tx.Feature() < feature.CountedCopies {
+		return nil
+	}
+	l, err := getter(tx.Get).link(name)
+	if err != nil {
+		return err
+	}
+	l.Conflicts++
+	put(tx, l)
+	return nil
 }
 
 // tellLosses appends the events for a gap that is new, and for a skipped event.
