@@ -53,11 +53,25 @@ func (o origin) completeRuns(list []RunChange) []RunChange {
 	list = slices.Clone(list)
 	for i := range list {
 		if c := &list[i]; c.Workflow != "" {
+			c.Cause = cmp.Or(c.Cause, o.cause(c.ID, i))
 			c.ID = cmp.Or(c.ID, "effect/"+o.delivery.counter()+"/"+o.commit+strconv.Itoa(i))
 			c.Correlation = cmp.Or(c.Correlation, o.correlation().String())
 		}
 	}
 	return list
+}
+
+// cause returns the default cause of a start, empty if the cluster takes none yet. An id that the handler has
+// chosen stays right if the starts come in another order.
+func (o origin) cause(chosenID string, index int) string {
+	if o.delivery.EffectKey == "" {
+		return ""
+	}
+	prefix := o.delivery.EffectKey + "/" + o.commit
+	if chosenID != "" {
+		return prefix + "id/" + chosenID
+	}
+	return prefix + strconv.Itoa(index)
 }
 
 // workerStart and workerSignal are effects of an ack.

@@ -67,7 +67,7 @@ func TestWhateverHappensEachEventIsSettledOnce(t *testing.T) {
 		upgrade := drawUpgrade(t, steps)
 		for step := range steps {
 			if step == upgrade {
-				s.useBlocks()
+				s.useIDs() // and blocks
 			}
 			w.step()
 			w.check()

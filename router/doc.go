@@ -30,6 +30,12 @@
 //
 // A person may end an event's wait, or skip the event as a settlement would (change_pending.go).
 //
+// # Effect ids
+//
+// A generation has a key, and a form of ids for each position (ids.go). The leader commits a form before it
+// hands out an event in it, and never changes the form of an event that a member may have had (lead_ids.go).
+// A dead letter keeps key and form, its recipe, through a seek.
+//
 // # Rows
 //
 // Integers are big-endian (BE8: 8 bytes) or uvarints; the rows' layouts stand in
@@ -42,7 +48,10 @@
 //	                                     or done: position of the commit that settled it
 //	'q' BE8 generation, BE8 position     block: takes the place of 'p' for up to 32 events that have
 //	                                     no failed attempts, see events.go
-//	'd' BE8 id, BE8 position             dead letter: generation, stamp, failed attempts
+//	'd' BE8 id, BE8 position             dead letter: recipe, generation, stamp, failed attempts
+//	'i' BE8 generation                   key and forms of effect ids
+//	'o' BE8 generation, BE8 position     recipe of a dead letter that was redriven after a seek
+//	'e'                                  mark of the last deletion of a subscription
 //	'r' BE8 position                     request: state, deadline, gather, responses, claims
 //	'x' BE8 generation or id             garbage: rows to be swept, see garbage.go
 //	'u' BE8 position                     a request that was given up, its caller not told

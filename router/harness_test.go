@@ -48,6 +48,7 @@ type hall struct {
 	witness *witness
 	cfg     core.Config
 	dir     string
+	epoch   event.Epoch
 	index   uint64
 	term    uint64
 	now     int64
@@ -70,7 +71,9 @@ func newHall(t testing.TB) *hall {
 	return h
 }
 
-func openHall(t failer, dir string) *hall {
+func openHall(t failer, dir string) *hall { t.Helper(); return openHallIn(t, dir, testEpoch) }
+
+func openHallIn(t failer, dir string, epoch event.Epoch) *hall {
 	t.Helper()
 	table := timers.New()
 	w := &witness{Machine: NewMachine(table)}
@@ -78,9 +81,9 @@ func openHall(t failer, dir string) *hall {
 	if err != nil {
 		t.Fatalf("mux: %v", err)
 	}
-	h := &hall{failer: t, witness: w, dir: dir, term: 1, now: 1000, cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
+	h := &hall{failer: t, witness: w, dir: dir, epoch: epoch, term: 1, now: 1000, cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
 	h.open()
-	h.raw(core.LeadCommit("n1", testEpoch, 0))
+	h.raw(core.LeadCommit("n1", epoch, 0))
 	return h
 }
 
@@ -129,7 +132,7 @@ func (h *hall) try(commit []byte) (*edriv1.CommitResult, error) {
 func (h *hall) entry(commits [][]byte) ([]*edriv1.CommitResult, error) {
 	h.Helper()
 	h.index++
-	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: testEpoch, Now: h.now, Stamp: h.now}, commits)
+	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: h.epoch, Now: h.now, Stamp: h.now}, commits)
 	outcomes, err := h.core.Apply(h.index, h.term, entry)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -110,8 +111,8 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 	})
 }
 
-// identify gives the delivery of a stored event its effect id.
-func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header) (err error) {
+// identify gives the delivery of a stored event its effect id. call is Request.Call.
+func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, call ids.Hash) (err error) {
 	q, p := m.queue, out.Record.Position
 	if !q.hasForms() {
 		return nil
@@ -123,15 +124,19 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		}
 	}
 	q.ids.handed = max(q.ids.handed, p)
-	if !m.computesIDs {
-		out.EffectKey, err = d.effectKeys.of(v, r, out.Record, h)
-		return err
+	if m.computesIDs {
+		out.Generation = d.effectKeys.number(r, p)
+		if r.form == formHashed {
+			d.alarmChanged(q, p)
+		}
+		return nil
 	}
-	out.Generation = d.effectKeys.number(r, p)
-	if r.form == formHashed {
-		d.alarmChanged(q, p)
+	out.EffectKey, err = d.effectKeys.of(v, r, out.Record, h)
+	if r.form == formHashed && !call.IsZero() {
+		out.EventKey = out.EffectKey
+		out.EffectKey = ids.DeliveryOfCall(d.effectKeys.lineage.Cluster(), r.key, call).String()
 	}
-	return nil
+	return err
 }
 
 // identifyUnrecorded is identify for a request that is not recorded. Such a request waits for no commit.

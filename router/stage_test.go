@@ -113,7 +113,7 @@ func (s *stage) elect() {
 		s.resign()
 	}
 	s.term++
-	s.raw(core.LeadCommit("n1", testEpoch, 0))
+	s.raw(core.LeadCommit("n1", s.epoch, 0))
 	s.d = newDispatcher(s, slog.New(slog.DiscardHandler), &counts{})
 	s.router.leading.Store(s.d)
 	if err := s.d.load(); err != nil {
@@ -217,6 +217,8 @@ type seat struct {
 	held   map[event.Position]*Delivery
 	got    []string // deliveries since the last call of gets: "position" or "position#attempt"
 	events []event.Position
+	// computes is Join.ComputesIDs.
+	computes bool
 }
 
 // join makes a member with credits.
@@ -227,7 +229,7 @@ func (s *stage) join(subscription, name string, credits int) *seat {
 
 func (s *stage) rejoin(c *seat, subscription string, credits int) *seat {
 	s.Helper()
-	m, err := s.router.Join(Join{Subscription: subscription, Name: c.name, Held: c.holds(), Encode: c.encode})
+	m, err := s.router.Join(Join{Subscription: subscription, Name: c.name, Held: c.holds(), ComputesIDs: c.computes, Encode: c.encode})
 	if err != nil {
 		s.Fatalf("join: %v", err)
 	}

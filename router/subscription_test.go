@@ -144,7 +144,7 @@ func TestNumberOfSubscriptionsIsBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &hall{failer: t, witness: &witness{}, dir: t.TempDir(), cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
+	h := &hall{failer: t, epoch: testEpoch, witness: &witness{}, dir: t.TempDir(), cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
 	h.open()
 	t.Cleanup(func() { _ = h.core.Close() })
 	h.raw(core.LeadCommit("n1", testEpoch, 0))

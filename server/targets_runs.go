@@ -46,7 +46,10 @@ func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
 	if t.StartWorkflow == "" {
 		return runwire.EncodeOp(ops.SignalRun, &edriv1.SignalRun{Id: id, Signal: runwire.SignalMessage(signal)})
 	}
-	start := workflows.Start{ID: id, Type: t.StartWorkflow, Input: d.Data}
+	start := workflows.Start{ID: id, Type: t.StartWorkflow, Input: d.Data, Cause: d.EffectKey}
+	if start.Cause != "" && t.RunID != "" {
+		start.Cause += "/id/" + id
+	}
 	if t.Signal != "" {
 		start.Signal, start.Conflict = signal, workflows.ConflictUse
 	}

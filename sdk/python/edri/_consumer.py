@@ -20,6 +20,7 @@ from . import _traces
 from ._batch import Batcher
 from ._effects import Delivery, encode_failure
 from ._errors import Error, NoToken
+from ._ids import Keys
 from ._runners import Runner
 from ._transport import Transport, Tries, encode, logger, with_ops
 from ._values import Message, decode_recorded, nanoseconds
@@ -113,9 +114,9 @@ class Consumer:
         answer = await self._transport.call("Subscriptions/Fetch", request, tries, _FETCH_SECONDS)
         for message in answer.get("deliveries", []):
             event = decode_recorded(message["event"])
-            delivery = Delivery(
-                event, message["attempt"], f"{self._subscription}/{message['generation']}/{event.position}"
-            )
+            key = message.get("effectKey") or f"{message['generation']}/{event.position}"
+            keys = Keys(message["generation"], message.get("eventKey", "")) if "effectKey" in message else Keys()
+            delivery = Delivery(event, message["attempt"], f"{self._subscription}/{key}", _keys=keys)
             held = {"position": event.position, "token": message["token"]}
             lease = _Lease(held, delivery, time.monotonic() + self._timeout)
             self._leases[asyncio.create_task(self._deliver(lease))] = lease

@@ -11,8 +11,9 @@ from typing import Any, Optional, Union, get_args
 from urllib.parse import quote
 
 from ._errors import Problem
+from ._ids import Keys
 from ._json import to_json
-from ._ops import Op, Respond, encode_op, with_event
+from ._ops import Op, Respond, Start, encode_op, with_event
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
 
 _MAX_REASON_BYTES = 8 << 10
@@ -31,6 +32,7 @@ class Delivery:
     """The same in every attempt: the idempotency key for other systems."""
     lost: threading.Event = field(default_factory=threading.Event)
     """Set when the lease is lost or the handler's time is over. The handler should then stop."""
+    _keys: Keys = field(default_factory=Keys, repr=False, compare=False)
 
 
 class Reject(Exception):
@@ -56,6 +58,7 @@ class Effects:
         self._takes_data = takes_data
         self._cause = delivery.event
         self._id = delivery.effect_id[len(subscription) + 1 :]
+        self._keys = delivery._keys
         self._source = _source(subscription)
 
     def encode(self, returned: Any) -> list[Message]:
@@ -78,6 +81,10 @@ class Effects:
     def _encode(self, index: int, effect: Op | Respond) -> Message:
         if isinstance(effect, Respond):
             return self._respond(effect)
+        if isinstance(effect, Start):
+            defaults = self._keys.of_start(self._id, self._cause.position, effect.id, index)
+            start = encode_op(replace(effect, id=defaults["id"]), self._source)["startRun"]
+            return {"startRun": {**defaults, **start}}
         return encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self._source)
 
     def _may_respond(self) -> bool:
@@ -100,7 +107,7 @@ class Effects:
         names = ["correlationid"] + ([] if "traceparent" in event.attributes else ["traceparent", "tracestate"])
         inherited = {name: value for name, value in self._cause.attributes.items() if name in names}
         attributes = {"correlationid": self._cause.id, "causationid": self._cause.id, **inherited, **event.attributes}
-        return replace(event, id=event.id or f"{self._id}/{index}", attributes=attributes)
+        return replace(event, id=event.id or f"{self._keys.event_key or self._id}/{index}", attributes=attributes)
 
 
 class Failed(Exception):

@@ -25,6 +25,7 @@ from ._ops import Op, worker_effects
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
 from ._processes import InProcesses
 from ._reader import decode_structured
+from ._ids import Keys
 from ._runners import Code, Runner, runner_for
 from ._served import HandlerTunnel
 from ._servers import Server
@@ -143,7 +144,8 @@ class Members(Part):
 
     def _begin(self, message: Message, outbox: Outbox) -> None:
         handler = self._handlers[message["subscription"]]
-        delivery = Delivery(decode_structured(message["event"]), message["attempt"], message["effectId"])
+        keys = Keys(message.get("generation", ""))
+        delivery = Delivery(decode_structured(message["event"]), message["attempt"], message["effectId"], _keys=keys)
         tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
         task = asyncio.create_task(self._answer(message["id"], outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)

@@ -100,7 +100,7 @@ class _Child:
         self._replace_if_dead()
         self.await_ready(delivery.lost)
         with suppress(OSError):  # _receive reports why
-            self._pipe.send((delivery.event, delivery.attempt, delivery.effect_id))
+            self._pipe.send((delivery.event, delivery.attempt, delivery.effect_id, delivery._keys))
         try:
             outcome = self._receive(delivery.lost)
         except ChildProcessError:
@@ -154,7 +154,8 @@ def _serve(pickled: bytes, pipe: Connection) -> None:
     with suppress(EOFError, OSError):
         while True:
             pipe.send(outcome)
-            delivery = Delivery(*pipe.recv())
+            event, attempt, effect_id, keys = pipe.recv()
+            delivery = Delivery(event, attempt, effect_id, _keys=keys)
             try:
                 begun = code.begin(delivery)
                 outcome = begun if isinstance(begun, list) else loop.run_until_complete(code.end(delivery, begun))

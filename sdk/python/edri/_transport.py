@@ -36,6 +36,7 @@ _MAX_SHORT_CALLS = 64
 _MAX_REQUEST_BYTES = (8 << 20) + (64 << 10)
 
 _JSON = {"Content-Type": "application/json"}
+_HEADERS = {"Subscriptions/Fetch": {**_JSON, "Edri-Effect-Keys": "true"}}
 
 _RETRYABLE = {"unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"}
 _DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}
@@ -111,7 +112,7 @@ class Transport:
             try:
                 async with UNLIMITED if wait else self.io.limit("calls", _MAX_SHORT_CALLS):
                     with Attempt(self, tries) as attempt:
-                        response = await attempt.send("/edri.v1." + procedure, body, _JSON, wait)
+                        response = await attempt.send("/edri.v1." + procedure, body, _HEADERS.get(procedure, _JSON), wait)
                         answer: Message = json.loads(await response.read())
                         self.epochs.saw_answer(attempt.epoch, procedure, body, answer)
                         return answer

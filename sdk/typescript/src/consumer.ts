@@ -62,7 +62,7 @@ export class Consumer<T> {
       }
       const limit = Math.min(concurrency - running.size, maxFetch);
       const request = { subscription: this.subscription, wait: nanoseconds(fetchMs), limit };
-      const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs };
+      const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs, headers: { "Edri-Effect-Keys": "true" } };
       const { deliveries = [] } = await this.transport.call("Subscriptions/Fetch", request, options);
       for (const message of deliveries) {
         const delivering = this.#deliver(message).finally(() => (running.delete(delivering), onFree()));
@@ -71,10 +71,11 @@ export class Consumer<T> {
     }
   }
 
-  async #deliver({ event: recorded, generation, attempt, token, lease = 0 }: Message): Promise<void> {
+  async #deliver({ event: recorded, generation, effectKey, eventKey, attempt, token, lease = 0 }: Message): Promise<void> {
     const event = decodeRecorded<T>(recorded);
     const lost = new AbortController();
-    const effectId = `${this.subscription}/${generation}/${event.position}`;
+    const effectId = `${this.subscription}/${effectKey ?? `${generation}/${event.position}`}`;
+    const keys = effectKey ? { generation, eventKey } : {};
     const delivery = { event, attempt, effectId, signal: lost.signal };
     const held = { position: event.position, token };
     // After the handler, the settlement ends the lease, and reports its own failure.
@@ -84,7 +85,7 @@ export class Consumer<T> {
       lost.abort(why);
     });
     try {
-      const effects = await handle(this.subscription, this.handler, delivery).finally(() => (handling = false));
+      const effects = await handle(this.subscription, this.handler, delivery, keys).finally(() => (handling = false));
       const traced = carryInStarts(effects, traceOf(delivery.event.attributes), this.transport);
       await this.#settle(held, Array.isArray(traced) ? traced : await traced);
     } catch (error) {

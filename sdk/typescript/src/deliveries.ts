@@ -48,7 +48,7 @@ export class Deliveries {
     });
   }
 
-  async deliver({ id, subscription, attempt, effectId, event: raw, tunnel }: Message): Promise<void> {
+  async deliver({ id, subscription, attempt, effectId, generation, event: raw, tunnel }: Message): Promise<void> {
     const running: Running = {};
     this.#running.set(id, running);
     // Another connection may use the same id.
@@ -70,7 +70,7 @@ export class Deliveries {
         await running.tunnel.sent();
         send(checkLine(toJSON({ ack: { id, ...(await writes.fields()) } })));
       } else {
-        const ops = await handle(subscription, handler, delivery);
+        const ops = await handle(subscription, handler, delivery, { generation });
         // The number of an unrecorded request is too large for a JavaScript number.
         for (const { respond } of ops) if (respond) respond.request = raw.edriposition;
         send(checkLine(toJSON({ ack: { id, ops: ops.length ? ops : undefined } })));

@@ -2,6 +2,7 @@
 
 import { checkOps } from "./definitions.js";
 import { describe, Problem, Reject } from "./errors.js";
+import { Ids, type Keys } from "./ids.js";
 import { toJSON } from "./json.js";
 import { processing } from "./traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "./types.js";
@@ -9,13 +10,18 @@ import { copyAttributes, encodeEvent, encodeOp, type Message, problemType } from
 
 const maxReasonLength = 8 << 10;
 
-export function handle<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>): Promise<Message[]> {
-  return processing(subscription, delivery, () => call(subscription, handler, delivery));
+export function handle<T>(
+  subscription: string,
+  handler: Handler<T>,
+  delivery: Delivery<T>,
+  keys: Keys,
+): Promise<Message[]> {
+  const ids = new Ids(delivery.effectId.slice(subscription.length + 1), delivery.event.position, keys);
+  return processing(subscription, delivery, () => call(subscription, handler, delivery, ids));
 }
 
-async function call<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>): Promise<Message[]> {
-  const id = delivery.effectId.slice(subscription.length + 1);
-  const effects = new Effects(delivery.event, id, "/subscriptions/" + encodeURIComponent(subscription));
+async function call<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>, ids: Ids): Promise<Message[]> {
+  const effects = new Effects(delivery.event, ids, "/subscriptions/" + encodeURIComponent(subscription));
   try {
     const returned = (await handler(delivery)) ?? [];
     await checkOps(returned);
@@ -38,7 +44,7 @@ export function reasonOf(error: unknown): string {
 export class Effects {
   constructor(
     private readonly cause: Recorded,
-    private readonly id: string,
+    private readonly ids: Ids,
     private readonly source: string,
   ) {}
 
@@ -48,6 +54,11 @@ export class Effects {
 
   encode(effect: Effect, index: number): Message {
     if (effect.op === "respond") return this.respond(effect);
+    if (effect.op === "start") {
+      const { id, cause } = this.ids.ofStart(effect.id, index);
+      const { startRun } = encodeOp({ ...effect, id }, this.source);
+      return { startRun: { ...startRun, cause: startRun.cause || cause } };
+    }
     if ("event" in effect) effect = { ...effect, event: this.#complete(effect.event, String(index)) };
     return encodeOp(effect, this.source);
   }
@@ -70,6 +81,6 @@ export class Effects {
       if (name in this.cause.attributes) inherited[name] = this.cause.attributes[name];
     }
     const attributes = { ...inherited, ...copyAttributes(event) };
-    return { ...event, id: event.id || `${this.id}/${index}`, attributes };
+    return { ...event, id: event.id || this.ids.ofEvent(index), attributes };
   }
 }

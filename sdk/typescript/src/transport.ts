@@ -43,6 +43,7 @@ export class Tries {
 
 interface CallOptions {
   tries?: Tries;
+  headers?: Record<string, string>;
   /** How long the node may hold back its answer. */
   waitMs?: number;
   /** Aborts the call, also during an attempt. */
@@ -78,7 +79,7 @@ export class Transport {
     }
     for (;;) {
       try {
-        const headers = { "Content-Type": "application/json" };
+        const headers = { "Content-Type": "application/json", ...options.headers };
         const text = await join(this.attempt("/edri.v1." + procedure, body, { ...options, tries, headers }));
         const answer = JSON.parse(text);
         this.epochs.sawAnswer(tries.epoch, procedure, request, answer);

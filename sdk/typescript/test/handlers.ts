@@ -36,6 +36,22 @@ test("a handler gets parsed data, and its effects are committed once", async (t)
   deepEqual((await take(t.client.follow({ stream: t.out }), 2))[1].data, 12345678901234567891n);
 });
 
+test("members get hashed ids, and name their effects after them", async (t) => {
+  const handle = ({ effectId }: { effectId: string }) => [
+    t.done(effectId.split("/").at(-1)),
+    { op: "start" as const, workflow: "divide", input: 1 },
+  ];
+  await t.consume(handle);
+  await serve(t, handler(t.name + "-hosted").on(eventType(t.name), (_, delivery) => handle(delivery)));
+  const { position } = await t.client.append(t.name, t.event());
+  for (const made of await take(t.client.follow({ stream: t.out }), 2)) {
+    match(made.id, /^[0-9a-f]{32}\/0$/);
+    deepEqual(made.id, `${made.data}/0`);
+    const [started] = await take(t.client.read({ from: made.position + 1 }), 1);
+    match(started.stream, new RegExp(`^run/effect/\\d+/${position}/1$`));
+  }
+});
+
 test("requests are answered, also unrecorded ones", async (t) => {
   for (const recorded of [true, false]) {
     const name = t.name + recorded;

@@ -1,0 +1,252 @@
+package router
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/ops"
+)
+
+// useIDs raises the level.
+func (s *stage) useIDs() *stage {
+	s.raw(core.FeatureCommit(feature.DeliveryIDs, 0))
+	s.run()
+	return s
+}
+
+// joinOlder makes a member that computes ids itself.
+func (s *stage) joinOlder(subscription string, credits int) *seat {
+	s.Helper()
+	return s.rejoin(&seat{stage: s, name: "older", held: map[event.Position]*Delivery{}, computes: true}, subscription, credits)
+}
+
+// key returns the effect id that the member has for a position, without the subscription.
+func (c *seat) key(p event.Position) string {
+	c.Helper()
+	c.run()
+	d := c.held[p]
+	if d == nil {
+		c.Fatalf("%s does not have %d\n%s", c.name, p, c.dump())
+	}
+	return cmp.Or(d.EffectKey, fmt.Sprintf("%d/%d", d.Generation, p))
+}
+
+func isHashed(key string) bool { _, ok := ids.Parse(key); return ok }
+
+// backUp copies the state, and returns the function that restores it in another epoch.
+func (s *stage) backUp(t *testing.T) (restore func(event.Epoch)) {
+	clone := func(dir string) string {
+		to := t.TempDir()
+		if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
+			t.Fatal(err)
+		}
+		return to
+	}
+	s.reopen()
+	dir, index, term := clone(s.dir), s.index, s.term
+	return func(epoch event.Epoch) {
+		s.dir, s.index, s.term, s.epoch = clone(dir), index, term, epoch
+		s.reopen()
+		if _, _, err := s.core.BeginLineage(core.Lineage{Epoch: epoch, Self: core.Member{ServerID: "n1"}}); err != nil {
+			t.Fatal(err)
+		}
+		s.raw(core.FeatureCommit(feature.DeliveryIDs, 0))
+		s.elect()
+	}
+}
+
+func TestATokenFromBeforeARestoreIsStale(t *testing.T) {
+	for _, level := range []uint32{feature.EventBlocks, feature.DeliveryIDs} {
+		s := newStage(t)
+		s.raw(core.FeatureCommit(level, 0))
+		s.subscribe("s", of("a"))
+		restore := s.backUp(t)
+		ann := s.join("s", "ann", 1)
+		s.append("a")
+		lost := ann.key(1)
+		restore(event.Epoch{15: 2})
+		s.append("a")
+		bob := s.join("s", "bob", 1)
+		if bob.key(1) == lost {
+			t.Errorf("level %d: two events have the key %s", level, lost)
+		}
+		bob.m.Leave(true)
+		s.rejoin(ann, "s", 0).loses("1")
+		ann.refused(1, "stale_token")
+		bob.acks(1)
+	}
+}
+
+func TestAnUpgradeKeepsTheIDsAndTokensOfEarlierEvents(t *testing.T) {
+	s := newStage(t)
+	g := s.subscribe("s", of("a"))
+	s.append("a", "a", "a")
+	c := s.joinOlder("s", 2)
+	s.run()
+	c.says(2, edriv1.Settle_PARK)
+	s.useIDs()
+	c.acks(1)
+	s.append("a")
+	c.credits(3)
+	if backlog, later := c.key(3), c.key(5); backlog != countedKey(g, 3) || later == countedKey(g, 5) { // 4 announces the dead letter
+		t.Errorf("generation %d: got the keys %s and %s", g, backlog, later)
+	}
+	s.must(seekTo("s", atNow()))
+	s.must(redriveOf("s"))
+	if got := c.key(2); got != countedKey(g, 2) || len(s.alarms) > 0 {
+		t.Errorf("the dead letter of generation %d has the key %s; alarms: %v", g, got, s.alarms)
+	}
+}
+
+func TestNothingIsHandedOutBeforeItsFormIsCommitted(t *testing.T) {
+	s := newStage(t).useIDs()
+	s.subscribe("s", of("a"))
+	s.append("a")
+	s.elect() // nobody can have had the event, although it is older than this leader
+	s.refuse = func(op uint32) *event.Error {
+		if op == ops.SetIDForm {
+			return event.Errorf(event.CodeOverloaded, "busy")
+		}
+		return nil
+	}
+	older := s.joinOlder("s", 1)
+	s.wait(2 * adoptionTime)
+	older.gets("")
+	s.refuse = nil
+	s.wait(leaseTick)
+	want := older.key(1)
+	if len(s.alarms) > 0 {
+		t.Errorf("alarms: %v", s.alarms)
+	}
+	s.elect()
+	c := s.join("s", "new", 1)
+	s.wait(2 * adoptionTime)
+	if got := c.key(1); got != want {
+		t.Errorf("the next member has the key %s, want %s", got, want)
+	}
+}
+
+func TestIDsAreCountedUntilADayAfterTheLastOlderMember(t *testing.T) {
+	s := newStage(t).useIDs()
+	s.subscribe("s", of("a"))
+	c := s.join("s", "new", 10)
+	next := func(after time.Duration, hashed bool) {
+		t.Helper()
+		s.pass(after)
+		s.run()
+		s.append("a")
+		p := event.Position(s.events)
+		if key := c.key(p); isHashed(key) != hashed {
+			t.Errorf("position %d has the key %s", p, key)
+		}
+		c.acks(p)
+	}
+	next(0, true)
+	s.joinOlder("s", 0)
+	next(0, false)
+	next(2*countedFor, false)
+	s.elect()
+	c = s.join("s", "new", 10)
+	next(countedFor-time.Minute, false)
+	next(time.Minute, true)
+}
+
+func TestAHashedEventAtAnOlderMemberIsAnAlarm(t *testing.T) {
+	s := newStage(t).useIDs()
+	s.subscribe("s", of("a"))
+	s.append("a", "a")
+	c := s.join("s", "new", 1)
+	s.run()
+	older := s.joinOlder("s", 2)
+	s.run()
+	older.acks(2)
+	if len(s.alarms) > 0 {
+		t.Errorf("alarms for an event that nobody had begun: %v", s.alarms)
+	}
+	c.m.Leave(true)
+	s.run()
+	older.acks(1)
+	s.wait(checkpointTick)
+	if !strings.Contains(s.alarms[changedAlarm+"s"], "position 1 ") {
+		t.Errorf("alarms: %v", s.alarms)
+	}
+	s.pass(changedFor)
+	s.run()
+	if len(s.alarms) > 0 {
+		t.Errorf("alarms after a day: %v", s.alarms)
+	}
+}
+
+func TestAnEventKeepsItsIDWhenItLeavesTheWindow(t *testing.T) {
+	s := newStage(t).useIDs()
+	s.raw(core.SettingCommit(core.SettingWindow, 1, 0))
+	s.subscribe("s", of("a"))
+	s.append("a")
+	want := s.join("s", "first", 1).key(1)
+	s.publish(1100)
+	again := event.Position(s.must(appends("a", 1)).GetAppended().GetPosition())
+	s.elect()
+	c := s.join("s", "second", 2)
+	s.wait(2 * adoptionTime)
+	if c.key(1) != want || c.key(again) != want || again == 1 {
+		t.Errorf("got %s, and %s for the equal event at %d; want %s", c.key(1), c.key(again), again, want)
+	}
+}
+
+func TestOwnEventsHaveOtherIDsInEachRestoredCopy(t *testing.T) {
+	s := newStage(t).useIDs()
+	s.subscribe("s", of("a"))
+	s.subscribe("dead", of(deadType))
+	restore := s.backUp(t)
+	seen := map[string]bool{}
+	for n := range byte(2) {
+		restore(event.Epoch{15: 2 + n})
+		s.must(appends("a", 1))
+		c, told := s.join("s", "c", 1), s.join("dead", "told", 1)
+		s.run()
+		c.says(1, edriv1.Settle_PARK)
+		seen[told.key(2)] = true
+		v := s.View()
+		rec, _ := v.Journal().Get(2)
+		h, _ := event.ScanHeader(rec.Event)
+		seen[string(h.ID)] = true
+		v.Close()
+	}
+	if len(seen) != 4 {
+		t.Errorf("got the ids and keys %v, want 4", seen)
+	}
+}
+
+func TestTheRequestsOfACallShareTheirEffectIDButNotTheIDsOfEvents(t *testing.T) {
+	s := newCallStage(t)
+	s.subscribe("clerks", patientClerks())
+	c := s.join("clerks", "c", 3)
+	first := s.attempt(ids.Hash{1})
+	s.must(problem(first))
+	second, other := s.attempt(ids.Hash{1}), s.attempt(ids.Hash{2})
+	if c.key(first) != c.key(second) || c.key(first) == c.key(other) || c.held[first].EventKey == c.held[second].EventKey {
+		t.Errorf("got %+v and %+v, and for another call %+v", c.held[first], c.held[second], c.held[other])
+	}
+}
+
+func TestAnUnrecordedRequestKeepsItsIDAtTheNextMember(t *testing.T) {
+	s := newStage(t).useIDs()
+	s.subscribe("s", of("a"))
+	first := s.answering("first", 2)
+	p, other := s.mustAsk("a").record.Position, s.mustAsk("a").record.Position
+	want := first.key(p)
+	second := s.answering("second", 2)
+	first.m.Leave(true)
+	if second.key(p) != want || second.key(other) == want || !isHashed(want) {
+		t.Errorf("got %s, and %s for another request; want %s", second.key(p), second.key(other), want)
+	}
+}
