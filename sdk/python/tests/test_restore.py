@@ -46,6 +46,8 @@ class Restore(AsyncCase):
         stale += [edri.Put("lock", 1, expected=lock), edri.Delete("lock", expected=lock)]
         for client in (writer, reader):
             with self.assertLogs("edri") as logs:
+                if client is writer:  # its connection breaks under this commit, which the backup might have
+                    self.assertRaises((edri.OutcomeUnknown, edri.Error), client.commit, stale[0])
                 for op in stale:
                     with self.fails("epoch_changed"):
                         client.commit(op)

@@ -69,7 +69,7 @@ test("deleting a subscription under a member warns", async (t) => {
   const warnings: string[] = [];
   const client = t.connect({ warn: (w) => warnings.push(w) });
   await client.subscribe(t.name, { types: [t.name] });
-  const member = t.client.consume(t.name, () => t.done(1), { concurrency: 2 });
+  const member = t.client.consume(t.name, () => [t.done(1)], { concurrency: 2 });
   const ended = rejects(member, { code: "not_found" });
   await client.append(t.name, t.event());
   await t.first(t.out);
