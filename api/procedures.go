@@ -86,6 +86,7 @@ func (s *service) mountProcedures(mux *http.ServeMux) {
 		edriv1connect.DelayedName:       s.cfg.Schedules == nil,
 		edriv1connect.WorkflowsName:     s.cfg.Workflows == nil,
 		edriv1connect.QueuesName:        s.cfg.Workflows == nil,
+		edriv1connect.RepairsName:       s.cfg.Workflows == nil,
 		edriv1connect.LinksName:         s.cfg.Links == nil,
 		edriv1connect.AccessName:        s.cfg.Access == nil,
 		edriv1connect.TunnelsName:       s.cfg.Tunnels == nil,

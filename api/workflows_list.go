@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -13,7 +11,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 // Bounds of one List of runs.
@@ -67,8 +64,8 @@ func (s *service) resetRun(ctx context.Context, f *wire.Frame[edriv1.ResetRun]) 
 	if err != nil {
 		return nil, invalid(err)
 	}
-	if len(m.Signals) > 0 || m.Through != 0 || len(m.Failures) > 0 || len(m.Children) > 0 {
-		return nil, event.Errorf(event.CodeInvalid, "signals, through, failures and children: the node sets these fields; leave them out")
+	if len(m.Signals) > 0 || m.Through != 0 || len(m.Failures) > 0 || len(m.Children) > 0 || m.Attributes != "" || len(m.Retry) > 0 {
+		return nil, event.Errorf(event.CodeInvalid, "signals, through, failures, children, attributes and retry: the node sets these fields; leave them out")
 	}
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
@@ -93,11 +90,9 @@ func (s *service) resetRun(ctx context.Context, f *wire.Frame[edriv1.ResetRun]) 
 
 // resetOp returns the encoded operation, with the fields that the node adds.
 func (s *service) resetOp(m *edriv1.ResetRun) ([]byte, error) {
-	v := s.cfg.Node.View()
-	defer v.Close()
-	info, err := engine.ResetInfoOf(v, m.Id, m.Number, event.Revision(m.Revision), m.DropSignals)
+	plan, err := s.planReset(m)
 	if err != nil {
 		return nil, err
 	}
-	return proto.Marshal(runwire.ResetMessage(m, info.Number, info.Through, info.Signals, info.Children))
+	return plan.Op()
 }

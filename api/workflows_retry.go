@@ -1,9 +1,8 @@
 package api
 
 import (
+	"cmp"
 	"context"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
@@ -13,11 +12,11 @@ import (
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsRetryProcedure, (*service).retryRun, byCommit)
+	unaryAtLeader(edriv1connect.WorkflowsRetryProcedure, (*service).retryRun, byCommit)
+	unaryAtLeader(edriv1connect.RepairsPreviewProcedure, (*service).previewRepair, inHandler) // the request does not name the run's workflow
 }
 
 // retryRun lets a paused run go on, and starts another one in the place of a failed run.
@@ -26,44 +25,83 @@ func (s *service) retryRun(ctx context.Context, f *wire.Frame[edriv1.RetryRun]) 
 	if err != nil {
 		return nil, invalid(err)
 	}
-	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
-		return nil, err
-	}
-	if err := s.mayRun(ctx, m.Id, m.Number, core.Control); err != nil {
-		return nil, err
-	}
-	body, err := s.retryOp(m)
-	if err != nil {
-		return nil, err
-	}
-	if body != nil {
+	for try := 1; ; try++ {
+		number, failed, err := s.runToRepair(ctx, m.Id, m.Number)
+		switch {
+		case err != nil:
+			return nil, err
+		case !failed && (m.Step != "" || len(m.Repeat)+len(m.Results) > 0):
+			return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed; to retry a paused run, leave the step out", m.Id, number)
+		case !failed:
+			r, err := s.executeOp(ctx, ops.RetryRun, f.Bytes)
+			return r.GetRunChanged(), err
+		}
+		m.Number = number
+		plan, err := s.planRetry(ctx, m, false)
+		if err != nil {
+			return nil, err
+		}
+		body, err := plan.Op()
+		if err != nil {
+			return nil, err
+		}
 		r, err := s.executeOp(ctx, ops.ResetRun, body)
-		return &edriv1.RunChanged{Number: r.GetRunStarted().GetNumber()}, err
+		if event.CodeOf(err) != event.CodeRevisionConflict || try == maxResets { // else a child has changed meanwhile
+			return &edriv1.RunChanged{Number: r.GetRunStarted().GetNumber()}, err
+		}
 	}
-	r, err := s.executeOp(ctx, ops.RetryRun, f.Bytes)
-	return r.GetRunChanged(), err
 }
 
-// retryOp returns the encoded reset by which only the failed steps of a run run again; nil: the run
-// has not failed.
-func (s *service) retryOp(m *edriv1.RetryRun) ([]byte, error) {
+// runToRepair finds a run that the caller may control, and reports whether it has failed.
+func (s *service) runToRepair(ctx context.Context, id string, number uint64) (found uint64, failed bool, err error) {
+	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
+		return 0, false, err
+	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	r, err := engine.RunOf(v, m.Id, m.Number)
-	switch {
-	case err != nil:
-		return nil, err
-	case r.Status != workflows.Failed && m.Step != "":
-		return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed; to retry a paused run, leave the step out", r.ID, r.Number)
-	case r.Status != workflows.Failed:
-		return nil, nil
+	r, err := runFor(ctx, v, id, number, core.Control)
+	return r.Number, r.Status == workflows.Failed, err
+}
+
+func (s *service) planRetry(ctx context.Context, m *edriv1.RetryRun, preview bool) (engine.Plan, error) {
+	allowed := s.rightsToRun(ctx, m.Id, m.Number, core.Control)
+	plan, err := s.cfg.Workflows.PlanRetry(ctx, s.cfg.Node.View, engine.Retry{
+		Run: m.Id, Number: m.Number, Step: m.Step, Note: m.Note, Repeat: m.Repeat, Results: m.Results, Preview: preview,
+	})
+	return plan, cmp.Or(allowed(), err)
+}
+
+func (s *service) planReset(m *edriv1.ResetRun) (engine.Plan, error) {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	return engine.PlanReset(v, m.Id, m.Number, event.Revision(m.Revision), m.DropSignals, m.Reason)
+}
+
+// previewRepair tells what a retry or a reset would repeat.
+func (s *service) previewRepair(ctx context.Context, f *wire.Frame[edriv1.PreviewRepairRequest]) (*edriv1.RepairPreview, error) {
+	m, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
 	}
-	info, err := engine.RetryInfoOf(v, m.Id, r.Number, m.Step)
+	var plan engine.Plan
+	switch retry, reset := m.GetRetry(), m.GetReset_(); {
+	case retry != nil:
+		if retry.Number, _, err = s.runToRepair(ctx, retry.Id, retry.Number); err == nil {
+			plan, err = s.planRetry(ctx, retry, true)
+		}
+	case reset != nil:
+		if reset.Number, _, err = s.runToRepair(ctx, reset.Id, reset.Number); err == nil {
+			plan, err = s.planReset(reset)
+		}
+	default:
+		err = event.Errorf(event.CodeInvalid, "retry and reset: one of them is needed")
+	}
 	if err != nil {
 		return nil, err
 	}
-	reset := &edriv1.ResetRun{Id: m.Id, Revision: uint64(info.Revision), Reason: m.Note}
-	reset = runwire.ResetMessage(reset, info.Number, info.Through, info.Signals, nil)
-	reset.Failures = info.Revisions()
-	return proto.Marshal(reset)
+	preview := &edriv1.RepairPreview{Repeats: plan.Repeats}
+	for _, u := range plan.Undecided {
+		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why})
+	}
+	return preview, nil
 }

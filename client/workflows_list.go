@@ -115,56 +115,32 @@ type Reset struct {
 // of its history. The new run continues from there and repeats the later steps. If the run is not
 // the last of its ID, the error is check_failed.
 func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, error) {
+	request, err := c.resetMessage(ctx, run, to)
+	if err != nil {
+		return RunID{}, err
+	}
+	run.Number = request.Number
+	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
+		response, err := workflowsReset.call(ctx, n, request)
+		return response.GetNumber(), err
+	})
+}
+
+func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1.ResetRun, error) {
 	if to.Revision == 0 || run.Number == 0 {
 		// By its number, so that a repeat does not reset the run that the first try started.
 		r, err := c.Run(ctx, run, Linearizable)
 		if err != nil {
-			return RunID{}, err
+			return nil, err
 		}
 		run = r.RunID
 		if to.Revision == 0 {
 			if to.Revision, err = c.resetPoint(ctx, r, to); err != nil {
-				return RunID{}, err
+				return nil, err
 			}
 		}
 	}
-	request := &edriv1.ResetRun{
-		Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals,
-	}
-	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := workflowsReset.call(ctx, n, request)
-		if err != nil {
-			return 0, err
-		}
-		return response.Number, nil
-	})
-}
-
-// RetryFailedRun replaces a failed run with a new run that keeps all its results. Only the steps
-// that made it fail run again, with a full set of attempts. If step is not empty, only steps with
-// that name do. The error is check_failed in these cases:
-//
-//   - The run has not failed.
-//   - It is not the latest run with its ID.
-//   - Its code did more work after the failure, such as compensation.
-func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note string) (RunID, error) {
-	if run.Number == 0 {
-		r, err := c.Run(ctx, run, Linearizable)
-		if err != nil {
-			return RunID{}, err
-		}
-		if run = r.RunID; r.Status != workflows.Failed {
-			return RunID{}, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed: it is %s", run.ID, run.Number, r.Status)
-		}
-	}
-	request := &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: note, Step: step}
-	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := workflowsRetry.call(ctx, n, request)
-		if err != nil {
-			return 0, err
-		}
-		return response.Number, nil
-	})
+	return &edriv1.ResetRun{Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals}, nil
 }
 
 // replaceRun has a run started in the place of another, whose number is known, so that a repeat
@@ -212,6 +188,7 @@ func (c *Client) resetPoint(ctx context.Context, r Run, to Reset) (event.Revisio
 var asked = map[string]bool{
 	workflows.KindStepStarted: true, workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
 	workflows.KindRequestSent: true, workflows.KindTimerSet: true, workflows.KindEventAwaited: true, workflows.KindChildStarted: true,
+	workflows.KindPermitAsked: true,
 }
 
 // stepOf returns the sequence number of the item that an event is about, and the name of a

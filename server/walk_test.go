@@ -76,6 +76,7 @@ var allowed = []struct{ role, follows, may string }{
 		Files: Read
 		Schedules: Create Update Delete Pause Trigger Backfill StopBackfill
 		Workflows: Define SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
+		Repairs: Preview
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription
 		Op: change_pending retry_step
 		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
@@ -111,6 +112,7 @@ const onCall = `
 	Queues: Get Pause
 	Op: pause_queue
 	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
+	Repairs: Preview
 	Tunnels: Get Close
 	Op: close_tunnel change_pending retry_step
 	Op: pause_subscription seek_subscription redrive dismiss pause_schedule trigger_schedule backfill_schedule stop_backfill

@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -55,7 +56,11 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	m.enterChanging()
 	o := m.open(ctx.s, opChild, workflow)
 	child := &Child[Out]{Future: Future[Out]{o}, ID: with.ID}
-	if child.ID == "" {
+	switch {
+	case child.ID != "":
+	case with.OnClose == CloseAbandon:
+		child.ID = m.lastingIDOf(KindChildStarted, o.seq)
+	default:
 		child.ID = m.idOf(o.seq)
 	}
 	if with.OnClose == "" {
@@ -92,6 +97,18 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 func (m *machine) idOf(seq uint64) string {
 	own := fmt.Sprintf("/%08x", uint32(m.seedOf(seq)))
 	return cut(m.run.ID, maxRunID-len(own)) + own
+}
+
+// lastingIDOf is idOf for a run that a reset leaves alone, so that the new run needs another ID.
+func (m *machine) lastingIDOf(kind string, seq uint64) string {
+	switch key := m.ids.key; {
+	case key == keyOr(m.begun.Key, m.begun.Seed, 0): // there was no reset
+	case m.replay.recorded(kind, seq):
+		return identityOf(m.replay.expected[0].data).ID
+	case m.hashed(): // else an older worker may replay the run
+		return m.idOf(seq ^ binary.BigEndian.Uint64(key[:]))
+	}
+	return m.idOf(seq)
 }
 
 // seedOf is a number that belongs to one thing that one run asked for.

@@ -25,13 +25,34 @@ func (m *machine) learn(history iter.Seq2[event.Recorded, error]) error {
 		}
 		for _, failed := range reset.Failures {
 			if m.replay.undone == nil {
-				m.replay.undone = map[event.Revision]bool{}
+				m.replay.undone = map[event.Revision]event.Revision{}
 			}
-			m.replay.undone[failed] = true
+			m.replay.undone[failed] = 1
+			if reset.Retry {
+				m.replay.undone[failed] = e.Revision
+			}
 		}
 	}
 	return nil
 }
+
+// holdForRetry leaves the op of a forgotten failure open until its retry. It reports whether that is all
+// that the input does. A step's own failures go on to block the step.
+func (m *machine) holdForRetry(in input) bool {
+	o := m.ops[identityOf(in.data).Seq]
+	if o == nil {
+		return false
+	}
+	o.retriedAt = m.replay.undone[in.at]
+	if in.kind == KindStepFailed || in.kind == KindStepResolved {
+		return false
+	}
+	o.attempt = 1
+	return true
+}
+
+// awaitsRetry reports whether an op has failed, and the replay has not come to its retry yet.
+func (o *op) awaitsRetry() bool { return o.retriedAt > max(o.m.replay.reset, 1) }
 
 // learnResets is learn for a run in the cluster. A reset begins a part of the history, since it
 // stands behind the events that hold no more.

@@ -141,7 +141,7 @@ func TestARetryIsRefusedWhereTheCodeDidMoreThanEnd(t *testing.T) {
 	}, flow)
 }
 
-func TestARetryRepeatsAStepWhoseOutcomeIsUnknown(t *testing.T) {
+func TestARetryRepeatsAStepWhoseOutcomeIsUnknownOnlyIfItIsNamed(t *testing.T) {
 	var made calls
 	once := workflows.NewStep("once", func(ctx context.Context, _ string) (string, error) {
 		if made.add("once") == 1 {
@@ -157,7 +157,10 @@ func TestARetryRepeatsAStepWhoseOutcomeIsUnknown(t *testing.T) {
 		if r := w.wait("r"); r.Err == nil || r.Err.Type != workflows.ErrorUnknown {
 			t.Fatalf("the run ended with %v", r.Err)
 		}
-		if err := w.Retry("r"); err != nil {
+		if err := w.Retry("r"); event.CodeOf(err) != event.CodeCheckFailed {
+			t.Fatalf("retry that does not name the step: %v", err)
+		}
+		if err := w.RetryFailed("r", []string{"once"}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if got := completed[string](w, "r"); got != "done" || made.of("once") != 2 {

@@ -46,7 +46,7 @@ func Compensate(ctx Context, undo func(Context) error) {
 // error.
 func (m *machine) compensate(err error) error {
 	undo := m.undo
-	m.undo, m.undoing = nil, true
+	m.undo, m.undoing, m.beforeUndo = nil, true, m.seq
 	var failed []error
 	for _, f := range slices.Backward(undo) {
 		if e := f(Context{&scope{m: m}}); e != nil {
@@ -85,6 +85,7 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 		if m.cancelled && e.Type == ErrorCanceled {
 			kind, end.Status = KindCanceled, Canceled
 		}
+		record.Compensated = kind == KindFailed && m.undoing && m.seq > m.beforeUndo
 	}
 	m.endAt = m.emit(kind, mustMarshal(record), *end)
 	m.end = end

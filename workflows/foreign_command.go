@@ -194,7 +194,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	case "drain":
 		m.drainsUpdates = true
 	case "undo":
-		m.undoing = true
+		m.undoing, m.beforeUndo = true, m.seq
 	default:
 		panic("this host does not know it; upgrade edri")
 	}

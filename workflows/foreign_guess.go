@@ -130,13 +130,16 @@ func (g *guesses) guess(calls int) {
 // In the place of an input that the code does not hear of, it returns one that changes nothing.
 func (g *guesses) prepare(r recorded, records []recorded) input {
 	in := input{kind: r.kind, time: r.time, data: r.data, at: r.revision}
-	silent, undone := input{kind: KindRetryRequested, time: r.time}, g.real.m.replay.undone[r.revision]
+	silent, undone := input{kind: KindRetryRequested, time: r.time}, g.real.m.replay.undone[r.revision] != 0
+	if undone {
+		return silent
+	}
 	switch r.kind {
 	case KindStarted, KindSignal, KindUpdate, KindCancelRequested:
 		return in
 	case KindStepCompleted, KindStepFailed, KindStepResolved:
 		var step StepRecord
-		if decode(r.data, &step) != nil || step.RetryIn != "" || step.Blocks || undone || step.Seq == 0 {
+		if decode(r.data, &step) != nil || step.RetryIn != "" || step.Blocks || step.Seq == 0 {
 			return silent
 		}
 		if r.kind != KindStepResolved {
@@ -145,9 +148,7 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 		g.expect(opStep, step.Seq, step.Name)
 		return in
 	case KindWorkerLost:
-		if !undone {
-			return in // it ends the steps that run at most once
-		}
+		return in // it ends the steps that run at most once
 	case KindPermitRefused:
 		g.expect(opStep, identityOf(r.data).Seq, "").state = opPermit
 		return in

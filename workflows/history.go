@@ -252,6 +252,8 @@ type EndRecord struct {
 	Result json.RawMessage `json:"result,omitempty"`
 	Error  *Error          `json:"error,omitempty"`
 	Input  json.RawMessage `json:"input,omitempty"` // of the run that continues
+	// Compensated says of a failed run that its compensations have done work.
+	Compensated bool `json:"compensated,omitempty"`
 }
 
 // Unhandled is an entry that the run had not consumed when it ended.

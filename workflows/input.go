@@ -51,6 +51,9 @@ func classOf(kind string) class {
 
 // apply changes the machine's state by an input; the code runs after that.
 func (m *machine) apply(in input) {
+	if m.replay.undone[in.at] != 0 && m.holdForRetry(in) {
+		return
+	}
 	switch in.kind {
 	case KindStarted:
 		into(m, in, m.applyStarted)
@@ -92,7 +95,7 @@ func (m *machine) apply(in input) {
 		m.replay.reset = in.at
 		into(m, in, func(r ResetRecord) {
 			m.cutIDs(in.at, &r)
-			m.applyReset(in.at, r.Children)
+			m.applyReset(in.at, &r)
 		})
 	default:
 		m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, "", nil)

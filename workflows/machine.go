@@ -66,9 +66,10 @@ type machine struct {
 	drainsUpdates bool
 	versions      map[string]int
 	undo          []func(Context) error
-	undoing       bool // the functions of undo run
-	resolved      bool // a person gave a step its result
-	cancelled     bool // the run was asked to end
+	undoing       bool   // the functions of undo run
+	beforeUndo    uint64 // seq when they began
+	resolved      bool   // a person gave a step its result
+	cancelled     bool   // the run was asked to end
 
 	// The output.
 	out    []Record

@@ -3,6 +3,8 @@ package workflows
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/edri-io/edri/event"
 )
 
 type opKind uint8
@@ -58,6 +60,8 @@ type op struct {
 	blockedBy *Error
 	// lost: its step.started is of the past, so that some worker may have run it.
 	lost bool
+	// retriedAt is the retry that forgets its failure; 0: none does.
+	retriedAt event.Revision
 	// claims: the step has a permit, or waits for one.
 	claims bool
 }

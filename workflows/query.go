@@ -39,6 +39,9 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	}
 	run := q.Run
 	run.Rules = run.rules()
+	if q.Name == replayrules.TrialQuery && len(q.Input) > 0 {
+		return h.answerTrial(def, run, q.Input)
+	}
 	m := newMachine(def, run, h.cfg.StuckAfter)
 	h.watch(m)
 	defer h.dismiss(m)

@@ -39,8 +39,9 @@ type replay struct {
 	// yet; more is the event behind it, which is an input; zero: there is none.
 	expected []recorded
 	more     recorded
-	// undone are the events at which steps failed that a reset has let begin anew.
-	undone map[event.Revision]bool
+	// undone are the failures that count no more, each with the revision of its retry. Where a reset
+	// forgot it, that is 1: the step then begins anew at any reset.
+	undone map[event.Revision]event.Revision
 	// reset is the revision of the last reset that the code was given; 0: none.
 	reset event.Revision
 	// seen is the revision of the last event that was replayed.

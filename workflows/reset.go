@@ -27,13 +27,20 @@ func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
 // earlier run's too. So do those that run at most once: the reset was meant to repeat them.
 //
 // Children whose ends follow are not asked for again.
-func (m *machine) applyReset(cut event.Revision, ended []uint64) {
+//
+// A retry asks again in the same way, and the cluster lets the earlier work go on instead. Steps keep their heartbeats.
+func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
 		o := m.ops[seq]
 		if o == nil || o.done {
 			continue // by an op before it in this loop
 		}
-		o.heartbeat = nil
+		if o.awaitsRetry() {
+			continue
+		}
+		if !reset.Retry {
+			o.heartbeat = nil
+		}
 		if o.kind == opStep && m.run.Rules >= replayrules.AllInputs {
 			o.limit()
 		}
@@ -44,7 +51,7 @@ func (m *machine) applyReset(cut event.Revision, ended []uint64) {
 			o.claims = false
 			m.begin(o)
 		case behind: // it is this run's
-		case o.kind == opChild && slices.Contains(ended, o.seq):
+		case o.kind == opChild && slices.Contains(reset.Children, o.seq):
 		case o.kind == opStep && o.state == opBackoff:
 			o.attempt++
 			m.begin(o)

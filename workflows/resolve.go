@@ -34,7 +34,7 @@ type openStep struct {
 // applyResolved ends a step by what a person gave it, unless it has ended already.
 func (m *machine) applyResolved(in input, r StepResolved) {
 	m.resolved = true
-	o, undone := m.resolvedStep(r), m.replay.undone[in.at]
+	o, undone := m.resolvedStep(r), m.replay.undone[in.at] != 0
 	if o == nil || undone && m.replay.reset > in.at {
 		return // it has ended, or has begun anew in the same call
 	}

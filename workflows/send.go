@@ -55,7 +55,7 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 	m := ctx.s.m
 	return send(ctx, KindRunStarted, func(o *op, c *Send, r *sendRecord) error {
 		chosenID := options.ID
-		options.ID = cmp.Or(options.ID, m.idOf(c.Seq))
+		options.ID = cmp.Or(options.ID, m.lastingIDOf(KindRunStarted, c.Seq))
 		start, err := (&definition{name: workflow}).start(in, *options)
 		m.identify(o, start.Input, KindRunStarted, workflow, chosenID)
 		c.Start, r.ID, r.Type = &start, start.ID, workflow

@@ -195,7 +195,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 		o.resolve(r.Result, nil)
 	case r.RetryIn != "":
 		o.leaveAsked(opBackoff)
-	case r.Blocks, m.replay.undone[in.at]:
+	case r.Blocks, m.replay.undone[in.at] != 0:
 		o.block(r.Error)
 	case r.Error == nil:
 		o.resolve(nil, &Error{Type: anonymous})
@@ -212,7 +212,7 @@ func (m *machine) applyWorkerLost(in input) {
 		}
 		retry := &o.step.options.Retry
 		lost := &Error{Type: ErrorWorkerLost, Message: fmt.Sprintf("the worker of step %s is gone", o.name)}
-		undone := m.replay.undone[in.at]
+		undone := m.replay.undone[in.at] != 0
 		m.dropPermit(o)
 		switch {
 		case o.step.once() && m.call.begins:
@@ -247,7 +247,7 @@ func outcomeUnknown(step string) *Error {
 // applyRetry lets the steps that block the run begin anew.
 func (m *machine) applyRetry() {
 	for _, o := range m.openSteps() {
-		if o.state == opBlocked {
+		if o.state == opBlocked && !o.awaitsRetry() {
 			o.attempt = 1
 			o.limit()
 			m.begin(o)

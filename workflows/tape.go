@@ -180,7 +180,8 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 			if !m.play(t, played, called, t.inputs[begin]) {
 				return
 			}
-			if played = called; !m.lacksStep(t.inputs[begin:]) {
+			played = called
+			if !m.lacksStep(t.inputs[begin:]) && !m.hasPassed() { // joined calls may number their steps in another order
 				break
 			}
 		}

@@ -1078,7 +1078,11 @@ type RetryRun struct {
 	Note   string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`
 	// Only of Workflows.Retry: which step of a failed run has its attempts again; empty: all whose
 	// failures ended it.
-	Step          string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
+	Step string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
+	// Only of Workflows.Retry, from feature level 5 on. These name work with an unknown outcome: by a step's
+	// name, a child's id, or RUN#SEQ. Work in repeat runs again. Work in results does not, and has that result.
+	Repeat        []string          `protobuf:"bytes,5,rep,name=repeat,proto3" json:"repeat,omitempty"`
+	Results       map[string]string `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1139,6 +1143,20 @@ func (x *RetryRun) GetStep() string {
 		return x.Step
 	}
 	return ""
+}
+
+func (x *RetryRun) GetRepeat() []string {
+	if x != nil {
+		return x.Repeat
+	}
+	return nil
+}
+
+func (x *RetryRun) GetResults() map[string]string {
+	if x != nil {
+		return x.Results
+	}
+	return nil
 }
 
 // RetryStep ends the backoff of a failed step, so that its next attempt begins at once. It fails with
@@ -1223,7 +1241,13 @@ type ResetRun struct {
 	// The revisions up to the one above at which steps failed that are to have their attempts again.
 	Failures []uint64 `protobuf:"varint,8,rep,packed,name=failures,proto3" json:"failures,omitempty"`
 	// The ends of children that are not to be started again, as the history has them.
-	Children      []string `protobuf:"bytes,9,rep,name=children,proto3" json:"children,omitempty"`
+	Children []string `protobuf:"bytes,9,rep,name=children,proto3" json:"children,omitempty"`
+	// Only of the operation too, from feature level 5 on.
+	//
+	// The attributes that changed after revision, with their values there.
+	Attributes string `protobuf:"bytes,10,opt,name=attributes,proto3" json:"attributes,omitempty"`
+	// Makes it a retry, and says how the open work goes on. Only nodes know its format.
+	Retry         []byte `protobuf:"bytes,11,opt,name=retry,proto3" json:"retry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1317,6 +1341,20 @@ func (x *ResetRun) GetFailures() []uint64 {
 func (x *ResetRun) GetChildren() []string {
 	if x != nil {
 		return x.Children
+	}
+	return nil
+}
+
+func (x *ResetRun) GetAttributes() string {
+	if x != nil {
+		return x.Attributes
+	}
+	return ""
+}
+
+func (x *ResetRun) GetRetry() []byte {
+	if x != nil {
+		return x.Retry
 	}
 	return nil
 }
@@ -2940,7 +2978,7 @@ type RunSend_Later struct {
 
 func (x *RunSend_Later) Reset() {
 	*x = RunSend_Later{}
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +2990,7 @@ func (x *RunSend_Later) String() string {
 func (*RunSend_Later) ProtoMessage() {}
 
 func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3074,16 +3112,21 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06paused\x18\x03 \x01(\bR\x06paused\x12\x12\n" +
-	"\x04note\x18\x04 \x01(\tR\x04note\"Z\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\"\xe8\x01\n" +
 	"\bRetryRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x12\n" +
-	"\x04step\x18\x04 \x01(\tR\x04step\"E\n" +
+	"\x04step\x18\x04 \x01(\tR\x04step\x12\x16\n" +
+	"\x06repeat\x18\x05 \x03(\tR\x06repeat\x128\n" +
+	"\aresults\x18\x06 \x03(\v2\x1e.edri.v1.RetryRun.ResultsEntryR\aresults\x1a:\n" +
+	"\fResultsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +
 	"\tRetryStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x89\x02\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\xbf\x02\n" +
 	"\bResetRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
@@ -3093,7 +3136,12 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\asignals\x18\x06 \x03(\v2\x12.edri.v1.RunSignalR\asignals\x12\x18\n" +
 	"\athrough\x18\a \x01(\x04R\athrough\x12\x1a\n" +
 	"\bfailures\x18\b \x03(\x04R\bfailures\x12\x1a\n" +
-	"\bchildren\x18\t \x03(\tR\bchildren\"\xb8\x01\n" +
+	"\bchildren\x18\t \x03(\tR\bchildren\x12\x1e\n" +
+	"\n" +
+	"attributes\x18\n" +
+	" \x01(\tR\n" +
+	"attributes\x12\x14\n" +
+	"\x05retry\x18\v \x01(\fR\x05retry\"\xb8\x01\n" +
 	"\fCompleteStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -3258,7 +3306,7 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_edriv1_workflow_proto_goTypes = []any{
 	(RunStatus)(0),              // 0: edri.v1.RunStatus
 	(WorkflowAttribute_Type)(0), // 1: edri.v1.WorkflowAttribute.Type
@@ -3296,47 +3344,49 @@ var file_edriv1_workflow_proto_goTypes = []any{
 	(*RunStarted)(nil),          // 33: edri.v1.RunStarted
 	(*RunChanged)(nil),          // 34: edri.v1.RunChanged
 	(*RunAdvanced)(nil),         // 35: edri.v1.RunAdvanced
-	(*RunSend_Later)(nil),       // 36: edri.v1.RunSend.Later
-	(*DeclaredQueue)(nil),       // 37: edri.v1.DeclaredQueue
-	(*CloudEvent)(nil),          // 38: edri.v1.CloudEvent
+	nil,                         // 36: edri.v1.RetryRun.ResultsEntry
+	(*RunSend_Later)(nil),       // 37: edri.v1.RunSend.Later
+	(*DeclaredQueue)(nil),       // 38: edri.v1.DeclaredQueue
+	(*CloudEvent)(nil),          // 39: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
 	6,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
-	37, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
+	38, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
 	1,  // 2: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
 	2,  // 3: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
 	3,  // 4: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
 	9,  // 5: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
 	9,  // 6: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
-	9,  // 7: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	22, // 8: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	21, // 9: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
-	9,  // 10: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	25, // 11: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	26, // 12: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	27, // 13: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	28, // 14: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	29, // 15: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	30, // 16: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	31, // 17: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	23, // 18: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
-	24, // 19: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
-	37, // 20: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
-	36, // 21: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
-	8,  // 22: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
-	10, // 23: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
-	38, // 24: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
-	8,  // 25: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
-	4,  // 26: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
-	0,  // 27: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
-	8,  // 28: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
-	9,  // 29: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
-	38, // 30: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	36, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
+	9,  // 8: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
+	22, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	21, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	9,  // 11: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
+	25, // 12: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	26, // 13: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	27, // 14: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	28, // 15: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	29, // 16: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	30, // 17: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	31, // 18: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	23, // 19: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
+	24, // 20: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
+	38, // 21: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
+	37, // 22: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
+	8,  // 23: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
+	10, // 24: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
+	39, // 25: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	8,  // 26: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
+	4,  // 27: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
+	0,  // 28: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
+	8,  // 29: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
+	9,  // 30: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
+	39, // 31: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflow_proto_init() }
@@ -3373,7 +3423,7 @@ func file_edriv1_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -145,54 +145,6 @@ func (a *app) workflowResumeCommand() *cobra.Command {
 	})
 }
 
-func (a *app) workflowRetryCommand() *cobra.Command {
-	var step string
-	var now bool
-	var seq uint64
-	return a.changeCommand(change{
-		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
-		about: `If a failed step has paused the run, the run continues. If the run has failed, a new run
-starts with all its results. Only the steps that caused the failure run again.
-
-A retry is refused if the workflow did more work after the failure, such as
-compensation. Use 'edri workflow reset' instead.
-
-With --now, steps that wait for their next attempt make it at once.`,
-		example: `  edri workflow retry order-7 --note 'the bank is back'
-  edri workflow retry --filter 'status = "failed" and ended > "1d"' --step charge
-  edri workflow retry --filter 'failing = true' --now`,
-		flags: func(cmd *cobra.Command) {
-			cmd.Flags().StringVar(&step, "step", "", "for a failed run: retry only the steps with this name")
-			cmd.Flags().BoolVar(&now, "now", false, "end the backoff of the steps that are being retried")
-			cmd.Flags().Uint64Var(&seq, "seq", 0, "with --now: only the step with this number from 'edri workflow show'")
-			cmd.MarkFlagsMutuallyExclusive("now", "step")
-			cmd.MarkFlagsMutuallyExclusive("now", "note")
-		},
-		prepare: func([]string) error {
-			if seq != 0 && !now {
-				return usagef("--seq needs --now")
-			}
-			return nil
-		},
-		do: func(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
-			if now {
-				return "", c.RetryStep(ctx, run, seq)
-			}
-			next, err := explain.Retry(ctx, c, run, step, note)
-			if next.Number == 0 {
-				return "", err
-			}
-			return "goes on as " + runName(next), err
-		},
-		needless: func(r client.Run) string {
-			if now {
-				return "no step waits for its next attempt"
-			}
-			return explain.NeedsNoRetry(r)
-		},
-	})
-}
-
 func (a *app) workflowRemoveCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "rm RUN", short: "Delete a run that has ended", done: "is forgotten",
@@ -225,11 +177,13 @@ func (a *app) workflowSignalCommand() *cobra.Command {
 
 func (a *app) workflowResetCommand() *cobra.Command {
 	var to client.Reset
+	repeats := &repeatList{app: a, meaning: explain.ResetMakesIDs}
 	return a.changeCommand(change{
 		use: "reset RUN", reason: "reason", done: "is reset",
 		about: `If the run is still open, it is terminated. A new run with the same id keeps the history
 up to the chosen point. Steps that had not finished at that point run again, even
-at-most-once steps. Later signals are delivered again, but later updates are not.`,
+at-most-once steps, and with new effect ids. The command lists that work. Attributes go
+back to that point. Later signals are delivered again, but later updates are not.`,
 		short: "Restart a run from a point in its history",
 		example: `  edri workflow reset order-7 --step charge --reason 'was charged from the wrong account'
   edri workflow reset order-7 --revision 12 --drop-signals`,
@@ -239,14 +193,18 @@ at-most-once steps. Later signals are delivered again, but later updates are not
 			flags.Uint64Var(&to.Seq, "seq", 0, "like --step, but with the step's number from 'edri workflow show'")
 			flags.Uint64Var((*uint64)(&to.Revision), "revision", 0, "keep the history up to and including this revision")
 			flags.BoolVar(&to.DropSignals, "drop-signals", false, "do not deliver later signals again")
+			flags.BoolVar(&repeats.dryRun, "dry-run", false, "only list the work that would be repeated")
 			cmd.MarkFlagsMutuallyExclusive("step", "seq", "revision")
 			cmd.MarkFlagsOneRequired("step", "seq", "revision")
 		},
 		do: func(ctx context.Context, c *client.Client, run client.RunID, reason string) (string, error) {
 			point := to
 			point.Reason = reason
-			next, err := c.ResetRun(ctx, run, point)
-			return "goes on as " + runName(next), err
+			preview, err := explain.OrAllWork(c.PreviewReset(ctx, run, point))
+			if err != nil {
+				return "", err
+			}
+			return repeats.around(run, preview, func() (client.RunID, error) { return c.ResetRun(ctx, run, point) })
 		},
 		needless: explain.Replaced,
 	})

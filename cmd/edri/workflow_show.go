@@ -69,7 +69,9 @@ func (a *app) writeRun(ctx context.Context, c *client.Client, r client.Run) erro
 		}
 		movesTo = explain.ServedVersion(list)
 	}
-	_, err := a.stdout.Write(renderRun(r, t, movesTo))
+	out := bytes.NewBuffer(renderRun(r, t, movesTo))
+	writeRetryAdvice(out, r, explain.AdviseRetry(ctx, c, r))
+	_, err := out.WriteTo(a.stdout)
 	return wrapWrite(err)
 }
 
@@ -91,9 +93,6 @@ func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 	}
 	if t.Pause != nil && r.Paused {
 		writePause(&out, t.Pause.Diagnose(r))
-	}
-	if t.MayRetry(r) {
-		fmt.Fprintf(&out, "\nnext  run only the failed steps again: edri workflow retry %s\n", shellWord(r.ID))
 	}
 	if len(t.Waits(r)) > 0 || explain.WaitsForInput(r) {
 		out.WriteString("\nwaits for\n")

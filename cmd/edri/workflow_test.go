@@ -497,8 +497,6 @@ WHAT         NAME    NO  TRIES  AT    TOOK                                     S
 step         charge  1   1      +0s   50s    ████████████████················  failed: edri.outcome_unknown
 step         copy    2   1      +0s   1m40s  ████████████████████████████████  at 7, unfinished
 worker lost                     +50s         ················█···············
-
-next  run only the failed steps again: edri workflow retry o-1
 `)
 	if want := "\nerror     sold out: no lamp\ndetails   {\"left\":0}"; !strings.HasSuffix(head, want) {
 		t.Errorf("its head is\n%s\nwant at its end%s", head, want)

@@ -35,6 +35,7 @@ type action struct {
 type dialog struct {
 	Title, Text string
 	Body        template.HTML // under Text
+	Repeats     []string      // work that the action does again
 	Fields      []field
 	Harmful     bool
 	// Retype is a name that the user must type, for an action that destroys data.

@@ -146,13 +146,22 @@ func completeStep(v *visit, a url.Values, run client.RunID, seq uint64) (_ outco
 	return outcome{Text: "Completed the step " + with.Step + "."}, err
 }
 
-func askReset(_ *visit, a url.Values) (dialog, error) {
+func askReset(v *visit, a url.Values) (dialog, error) {
 	run, err := parseRunRef(a.Get("run"))
+	if err != nil {
+		return dialog{}, err
+	}
+	revision, err := numberOf(a, "revision")
+	if err != nil {
+		return dialog{}, err
+	}
+	preview, err := explain.OrAllWork(v.client.PreviewReset(v.ctx, run, client.Reset{Revision: event.Revision(revision), DropSignals: true}))
 	return dialog{
 		Title: "Reset " + run.ID + " to event " + a.Get("revision"), Harmful: true,
 		Text: "A new run keeps the history up to this event, and does everything after it again, even steps that run at most once. " +
-			"If this run is open, it is terminated.",
-		Fields: []field{noteField, {Name: "drop-signals", Label: "Do not deliver later signals again", Check: true}},
+			"If this run is open, it is terminated. " + explain.ResetMakesIDs,
+		Repeats: preview.Repeats,
+		Fields:  []field{noteField, {Name: "drop-signals", Label: "Do not deliver later signals again", Check: true}},
 	}, err
 }
 

@@ -39,9 +39,9 @@ type runChange struct {
 
 var runChanges = []runChange{
 	{verb: "retry", done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
-		text: "The failed steps get all their attempts again. A paused run goes on. A failed run goes on as a new run that keeps its results.",
+		text: "The failed steps get all their attempts again. A paused run goes on. A failed run goes on as a new run that keeps its results and effect ids.",
 		do: func(c *client.Client, ctx context.Context, run client.RunID, note string) error {
-			_, err := explain.Retry(ctx, c, run, "", note)
+			_, err := explain.Retry(ctx, c, run, client.RunRetry{Note: note})
 			return err
 		}},
 	{verb: "retry-now", done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
@@ -134,15 +134,19 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 		}
 	case 1:
 		d.Title = ch.label() + " " + runs[0].ID
+		if ch.verb == "retry" {
+			err = previewRetry(v, runs[0], &d)
+		}
 	}
-	return d, nil
+	return d, err
 }
 
 func (ch runChange) command(a url.Values) string {
 	words := withFlag(withFlag(strings.Fields("edri workflow "+strings.Replace(ch.verb, "-", " --", 1)), "filter", a.Get("filter")), "cursor", a.Get("cursor"))
 	switch runs := a["run"]; len(runs) {
 	case 0, 1:
-		return shellOf(withFlag(append(words, runs...), ch.flag, a.Get("note")))
+		_, decisions := retryOf(a)
+		return shellOf(withFlag(slices.Concat(words, runs, decisions), ch.flag, a.Get("note")))
 	default:
 		return "printf '%s\\0' " + shellOf(runs) + " | xargs -0 -n 1 " + shellOf(withFlag(words, ch.flag, a.Get("note"))) + " --"
 	}
@@ -156,7 +160,8 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 	note := a.Get("note")
 	switch {
 	case len(runs) == 1 && ch.verb == "retry":
-		next, err := explain.Retry(v.ctx, v.client, runs[0], "", note)
+		with, _ := retryOf(a)
+		next, err := explain.Retry(v.ctx, v.client, runs[0], with)
 		if next.Number != 0 {
 			return outcome{Text: runs[0].ID + " goes on as a new run.", Go: runLink(next)}, err
 		}

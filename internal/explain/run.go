@@ -75,11 +75,6 @@ func (t *Timeline) Waits(r client.Run) []Wait {
 	return waits
 }
 
-// MayRetry reports whether a failed run has failed steps that a retry would run again.
-func (t *Timeline) MayRetry(r client.Run) bool {
-	return r.Status == workflows.Failed && r.Next == 0 && t.StepFailed()
-}
-
 // ReadTimeline reads the history of a run.
 func ReadTimeline(ctx context.Context, c *client.Client, r client.Run) (*Timeline, error) {
 	t := NewTimeline(r, time.Now())

@@ -63,13 +63,13 @@ func RunName(r client.RunID) string { return fmt.Sprintf("%s/%d", Printable(r.ID
 
 // Retry retries the failed steps of a run, or only the steps with one name. A paused run goes on. A
 // failed run is replaced, and Retry returns the new run. Otherwise it returns the zero RunID.
-func Retry(ctx context.Context, c *client.Client, run client.RunID, step, note string) (client.RunID, error) {
+func Retry(ctx context.Context, c *client.Client, run client.RunID, with client.RunRetry) (client.RunID, error) {
 	r, err := c.Run(ctx, run, client.Linearizable)
 	if err != nil {
 		return client.RunID{}, err
 	}
-	if r.Status != workflows.Failed && step == "" {
-		return client.RunID{}, c.RetryRun(ctx, run, note)
+	if r.Status != workflows.Failed && with.Step == "" && len(with.Repeat)+len(with.Results) == 0 {
+		return client.RunID{}, c.RetryRun(ctx, run, with.Note)
 	}
-	return c.RetryFailedRun(ctx, r.RunID, step, note)
+	return c.RetryFailedRunWith(ctx, r.RunID, with)
 }

@@ -214,21 +214,19 @@ func (t *Timeline) reset(d *told, at time.Time) {
 			item.State += ", tried again"
 			delete(t.bySeq, item.Seq)
 		}
-		if item.Kind == "update" || !item.End.IsZero() && !item.Blocks {
+		goesOn := d.Retry && item.Kind != "step"
+		if item.Kind == "update" || goesOn || !item.End.IsZero() && !item.Blocks {
 			continue
 		}
 		t.finish(i, at, strings.TrimPrefix(item.State+", asked again", ", "))
 		item.Blocks = false
 		delete(t.bySeq, item.Seq)
 	}
-	t.moment("reset", d.Reason, fmt.Sprintf("from run %s at event %d", d.From, d.Revision), at)
-}
-
-// StepFailed reports whether a step has failed for good.
-func (t *Timeline) StepFailed() bool {
-	return slices.ContainsFunc(t.Items, func(i Item) bool {
-		return i.Kind == "step" && !i.End.IsZero() && i.Failed()
-	})
+	what := "reset"
+	if d.Retry {
+		what = "retry"
+	}
+	t.moment(what, d.Reason, fmt.Sprintf("from run %s at event %d", d.From, d.Revision), at)
 }
 
 // StepUnderway reports whether a step has begun and not ended.

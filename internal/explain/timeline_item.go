@@ -81,6 +81,8 @@ type told struct {
 	OnClose   workflows.ClosePolicy `json:"on_close"`
 	Revision  event.Revision        `json:"revision"`
 	Failures  []event.Revision      `json:"failures"`
+	Retry     bool                  `json:"retry"`
+	Kept      bool                  `json:"kept"`
 	Data      struct{ Name string } `json:"data"`
 }
 

@@ -33,6 +33,9 @@ func (t *Timeline) resolve(d *told, at time.Time, revision event.Revision) {
 	if d.Error != nil {
 		state = failedState(d.Error, "") + ", given" + by
 	}
+	if d.Kept { // a retry has carried the step's own outcome over
+		state = failedState(d.Error, "completed")
+	}
 	t.finish(i, at, state)
 	t.Items[i].keep(d)
 	t.Items[i].Blocks, t.Items[i].revision = false, revision

@@ -96,6 +96,11 @@ func (w *work) advanceBy(r *run, o *record) error {
 			return err
 		}
 	}
+	if r.marked(markRetried) {
+		if kept, err := w.askAgain(r, o); kept || err != nil {
+			return err
+		}
+	}
 	return w.do(r, o)
 }
 
@@ -161,7 +166,7 @@ func (w *work) do(r *run, o *record) error {
 	case doAwaitEvent:
 		return command(w, r, o, decodeAwaitEvent, (*work).awaitEvent)
 	case doStartChild:
-		return command(w, r, o, decodeStartChild, (*work).startChild)
+		return w.askChild(r, o.command, false)
 	case doCancelChild:
 		return command(w, r, o, decodeCancelChild, (*work).cancelChild)
 	case doFinishUpdate:

@@ -216,7 +216,7 @@ func checkReset(o resetOp) error {
 			return invalid("children: one is not the end of a child")
 		}
 	}
-	return first(checkTarget(o.target), checkNote("reason", o.reason))
+	return first(checkTarget(o.target), checkNote("reason", o.reason), checkJSON("attributes", o.attributes), checkPlan(o.retry))
 }
 
 func checkDefinition(d definition) error {

@@ -13,8 +13,11 @@ import (
 // signals. The others wait for the next entry's timers.
 const maxClosed = 1000
 
+// parentEnded is why a close policy ends a child.
+const parentEnded = "the parent has ended"
+
 // startChild starts a child. That it cannot be started is how it ended.
-func (w *work) startChild(r *run, c startChild) error {
+func (w *work) startChild(r *run, c startChild, replaces *run) error {
 	if row, err := w.tx.Get(pairKey(kindChild, r.number, c.seq)); err != nil {
 		return err
 	} else if row != nil {
@@ -26,7 +29,7 @@ func (w *work) startChild(r *run, c startChild) error {
 	if len(c.start.correlation) == 0 {
 		c.start.correlation = r.correlated()
 	}
-	child, _, err := w.start(c.start, origin{parent: r, seq: c.seq, granted: w.tx.Granted()})
+	child, _, err := w.start(c.start, origin{parent: r, seq: c.seq, replaces: replaces, granted: w.tx.Granted()})
 	var refused *event.Error
 	if errors.As(err, &refused) {
 		r.open--
@@ -46,6 +49,9 @@ func (w *work) startChild(r *run, c startChild) error {
 	}
 	if err != nil {
 		return err
+	}
+	if replaces != nil && replaces.status == statusFailed {
+		replaces.next, replaces.dirty = child.number, true // so that nobody retries it
 	}
 	w.tx.Put(pairKey(kindChild, r.number, c.seq), pair(child.number, uint64(c.onClose)))
 	return nil
@@ -72,16 +78,24 @@ func (w *work) madeBeforeReset(child, parent *run) (bool, error) {
 
 // childEnded tells a run how a child ended.
 func (w *work) childEnded(r *run, seq uint64, s status, o outcome) {
-	kind := workflows.KindChildFailed
+	kind, data := childEnd(seq, s, o)
+	w.deliver(r, kind, data)
+}
+
+// childEnd returns the entry that tells a run how a child ended.
+func childEnd(seq uint64, s status, o outcome) (kind string, data []byte) {
+	kind = workflows.KindChildFailed
 	if s == statusCompleted {
 		kind = workflows.KindChildCompleted
 	}
-	var data jsonwrite.Object
-	data.Number("seq", seq).Text("status", []byte(s.String())).JSON("result", o.result).JSON("error", o.failure)
-	w.deliver(r, kind, data.Done())
+	var end jsonwrite.Object
+	return kind, end.Number("seq", seq).Text("status", []byte(s.String())).JSON("result", o.result).JSON("error", o.failure).Done()
 }
 
 func (w *work) cancelChild(r *run, c cancelChild) error {
+	if r.marked(markRetried) {
+		w.tx.Delete(pairKey(kindNextChild, r.number, c.seq))
+	}
 	row, err := w.tx.Get(pairKey(kindChild, r.number, c.seq))
 	if row == nil || err != nil {
 		return err // it has ended
@@ -121,6 +135,9 @@ func (w *work) tellParent(r *run, o outcome, next *run) error {
 	}
 	w.tx.Delete(key)
 	parent.open--
+	if started, err := w.startNextChild(parent, r); started || err != nil {
+		return err
+	}
 	w.childEnded(parent, r.seq, r.status, o)
 	return nil
 }
@@ -156,11 +173,18 @@ func (w *work) closeChildren(number uint64) error {
 			continue
 		}
 		spent += 1 + r.open + r.mail + r.unreceived + (r.mailBytes+r.unreceivedBytes)>>12
+		if onClose == closeTerminate && r.is(flagCanceling) && w.tx.Feature() >= feature.RetryContinues {
+			if parent, err := w.run(number); err != nil {
+				return err
+			} else if parent != nil && parent.status == statusTerminated && parent.next != 0 {
+				continue // a reset does not interrupt its cleanup
+			}
+		}
 		switch onClose {
 		case closeTerminate:
-			err = w.end(r, stopped(statusTerminated, "the parent has ended"))
+			err = w.end(r, stopped(statusTerminated, parentEnded))
 		case closeCancel:
-			err = w.cancelRun(r, []byte("the parent has ended"))
+			err = w.cancelRun(r, []byte(parentEnded))
 		}
 		if err != nil {
 			return err

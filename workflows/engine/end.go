@@ -170,7 +170,7 @@ func (w *work) clear(r *run, continues bool) (moved []entry, err error) {
 	if err := w.cancelOwnTimer(r); err != nil {
 		return nil, err
 	}
-	if err := w.clearFailing(r); err != nil {
+	if err := first(w.clearFailing(r), w.clearKept(r)); err != nil {
 		return nil, err
 	}
 	if r.open == 0 {
@@ -222,7 +222,7 @@ func (w *work) clearInbox(r *run, continues bool) (moved []entry, err error) {
 			moved = append(moved, e)
 			continue
 		}
-		if e.mail {
+		if e.mail || w.retryNeeds(&e) {
 			var data jsonwrite.Object
 			data.Text("kind", e.kind).JSON("data", e.data)
 			if err := w.record(r, workflows.KindUnhandled, e.time, data.Done()); err != nil {

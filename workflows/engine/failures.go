@@ -12,7 +12,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// failures reads the history of a failed run, and finds the steps whose last attempts can be
+// failures serves retries below feature.RetryContinues; propose_failures.go serves the others.
+//
+// It reads the history of a failed run, and finds the steps whose last attempts can be
 // forgotten: those after which the code asked for nothing more, but ended. A replay without these
 // failures comes to the same operations, whose results therefore hold.
 //
@@ -187,15 +189,21 @@ func (f *failures) again(run, step string) ([]event.Revision, error) {
 		named = named || !l.canceled
 		found = append(found, l.revision)
 	}
-	switch {
-	case named:
+	if named {
 		return found, nil
-	case f.more != "":
-		return nil, event.Errorf(event.CodeCheckFailed, "run %s did more than end after its step had failed: %s; reset it to an earlier point", run, f.more)
-	case step != "":
-		return nil, event.Errorf(event.CodeCheckFailed, "run %s did not end by a failure of step %s", run, step)
 	}
-	return nil, event.Errorf(event.CodeCheckFailed, "run %s did not end by the failure of a step: reset it to an earlier point", run)
+	return nil, notRetried(run, step, f.more)
+}
+
+// notRetried says why no failure of a run can be forgotten. more is the work that followed one.
+func notRetried(run, step, more string) error {
+	switch {
+	case more != "":
+		return event.Errorf(event.CodeCheckFailed, "run %s did more than end after its step had failed: %s; reset it to an earlier point", run, more)
+	case step != "":
+		return event.Errorf(event.CodeCheckFailed, "run %s did not end by a failure of step %s", run, step)
+	}
+	return event.Errorf(event.CodeCheckFailed, "run %s did not end by the failure of a step: reset it to an earlier point", run)
 }
 
 // RetryInfo has the facts about a failed run that its retry must name: a reset that forgets

@@ -19,3 +19,11 @@ func noteData(reason, details []byte) []byte {
 	var o jsonwrite.Object
 	return o.Text("reason", reason).JSON("details", details).Done()
 }
+
+// textIn returns a member of an object if it is a string.
+func textIn(data []byte, name string) string {
+	if v := member(data, name); v.kind == '"' {
+		return v.text()
+	}
+	return ""
+}

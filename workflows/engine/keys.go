@@ -23,6 +23,8 @@ const (
 	kindCall       = 'C'
 	kindPosition   = 'p'
 	kindChild      = 'c'
+	kindKept       = 'g'
+	kindNextChild  = 'a'
 	kindUpdate     = 'u'
 	kindAnswered   = 'U'
 	kindAwait      = 'v'

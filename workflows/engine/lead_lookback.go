@@ -133,6 +133,11 @@ func (o *looked) search(v *core.View, after event.Position) (query log.Query, se
 	if err != nil {
 		return query, nil, err
 	}
+	return o.searchFor(typ, &a, after)
+}
+
+// searchFor is search for a wait that has no row.
+func (o *looked) searchFor(typ string, a *awaited, after event.Position) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
 	match, _, _, err := parseMatch(a.match)
 	if err != nil {
 		return query, nil, errRow
@@ -156,7 +161,13 @@ func (o *looked) lookIn(v *core.View, after event.Position) error {
 	if err != nil {
 		return err
 	}
-	if err = v.Journal().CheckFrom(query, query.From); err == nil {
+	return o.find(v, query, selects)
+}
+
+// find executes a search. If events are missing, the wait fails.
+func (o *looked) find(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
+	err := v.Journal().CheckFrom(query, query.From)
+	if err == nil {
 		err = o.findFirst(v, query, selects)
 	}
 	if event.CodeOf(err) == event.CodeCompacted {
@@ -202,7 +213,7 @@ func (o *looked) take(rec *log.Record) error {
 	if err != nil {
 		return err
 	}
-	o.position, o.stream = uint64(rec.Position), []byte(rec.Stream)
+	o.position, o.stream, o.stamp = uint64(rec.Position), []byte(rec.Stream), rec.Stamp
 	o.data, o.failed, err = receivedEvent(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
 	return err
 }

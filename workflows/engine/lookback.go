@@ -25,6 +25,7 @@ type looked struct {
 	number, seq  uint64 // of the wait
 	through      uint64
 	position     uint64 // of the event
+	stamp        int64  // of the event; it is not proposed
 	stream       []byte
 	data, failed []byte // JSON
 }

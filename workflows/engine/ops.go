@@ -65,13 +65,15 @@ type pauseOp struct {
 // resetOp is an edri.v1.ResetRun.
 type resetOp struct {
 	target
-	revision uint64
-	reason   []byte
-	drop     bool
-	signals  []signal // that were received after revision
-	through  uint64   // the history's end when they were collected
-	failures []uint64 // revisions of failures that count no more
-	children [][]byte // data of the ends of children that are not started again
+	revision   uint64
+	reason     []byte
+	drop       bool
+	signals    []signal   // that were received after revision
+	through    uint64     // the history's end when they were collected
+	failures   []uint64   // revisions of failures that count no more
+	children   [][]byte   // data of the ends of children that are not started again
+	attributes []byte     // that changed after revision, with their values there
+	retry      *retryPlan // nil: it is a reset
 }
 
 func decodeStart(b []byte) (startOp, error) {
@@ -224,7 +226,9 @@ func decodePause(b []byte) (pauseOp, error) {
 	return o, f.Err()
 }
 
-func decodeReset(b []byte) (resetOp, error) {
+func decodeReset(b []byte) (resetOp, error) { return decodeResetAt(b, 0) }
+
+func decodeResetAt(b []byte, depth int) (resetOp, error) {
 	var o resetOp
 	f := wire.Walk(b)
 	for f.Next() {
@@ -249,6 +253,10 @@ func decodeReset(b []byte) (resetOp, error) {
 			})
 		case f.Number == 9 && f.WantBytes():
 			o.children = append(o.children, f.Bytes)
+		case f.Number == 10:
+			f.SetBytes(&o.attributes)
+		case f.Number == 11:
+			o.retry = decodePlan(&f, depth)
 		default:
 			f.Unknown()
 		}

@@ -18,6 +18,15 @@ import (
 // history, and goes on from there. The code asks again for the operations that it waited for at
 // that point.
 func (w *work) reset(o resetOp) ([]byte, error) {
+	next, err := w.replace(o, 0)
+	if err != nil {
+		return nil, err
+	}
+	return started(next.number, true), nil
+}
+
+// replace executes a reset or a retry, and returns the new run. That begins no earlier than notBefore.
+func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	r, err := w.find(o.target)
 	if err != nil {
 		return nil, err
@@ -30,7 +39,7 @@ func (w *work) reset(o resetOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if last != r.number {
+	if last != r.number || o.retry != nil && (r.next != 0 || r.status == statusRunning) {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.name())
 	}
 	if !o.drop {
@@ -93,7 +102,7 @@ func (w *work) reset(o resetOp) ([]byte, error) {
 	if err := w.beginReset(r, next, &o); err != nil {
 		return nil, err
 	}
-	return started(next.number, true), w.beginAt(next, due)
+	return next, w.beginAt(next, max(due, notBefore))
 }
 
 // unreadSignals appends the signals that a run has not consumed.
@@ -137,11 +146,19 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 		return err
 	}
 	d.note = nil
+	if err := w.restoreAttributes(next, &d, o.attributes); err != nil {
+		return err
+	}
+	if d.scheduled != 0 && next.first == next.number && w.tx.Feature() >= feature.RetryContinues {
+		if err := w.tellResumed(next); err != nil {
+			return err
+		}
+	}
 	w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
 	w.index(next, d.attributes)
 	var data jsonwrite.Object
 	data.Text("from", strconv.AppendUint(nil, r.number, 10)).Number("revision", o.revision).Text("reason", o.reason)
-	if err := w.passKey(r, next, len(o.failures) > 0, &data); err != nil {
+	if err := w.passKey(r, next, o.retry != nil, &data); err != nil {
 		return err
 	}
 	if len(o.failures) > 0 {
@@ -163,11 +180,19 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	for _, child := range o.children {
 		w.deliver(next, workflows.KindChildCompleted, clone(child))
 	}
-	return nil
+	if o.retry == nil {
+		return nil
+	}
+	if err := w.passCalls(r, next); err != nil {
+		return err
+	}
+	return w.continueWork(next, o.retry)
 }
 
 // repairs reports whether only workers that know rules 3 can replay the run that takes over.
-func (o *resetOp) repairs() bool { return len(o.failures) > 0 || len(o.children) > 0 }
+func (o *resetOp) repairs() bool {
+	return len(o.failures) > 0 || len(o.children) > 0 || o.retry != nil && len(o.retry.entries) > 0
+}
 
 func numberList(list []uint64) []byte {
 	b := []byte{'['}
@@ -307,6 +332,11 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 
 // eachEvent calls f with the events of a run's history.
 func eachEvent(v *core.View, r *run, f func(event.Revision, *event.Event) error) error {
+	return eachRecord(v, r, func(at *log.Record, e *event.Event) error { return f(at.Revision, e) })
+}
+
+// eachRecord is eachEvent with the place of each event in the journal.
+func eachRecord(v *core.View, r *run, f func(*log.Record, *event.Event) error) error {
 	records := v.Journal().Read(log.Query{Stream: workflows.HistoryStream(string(r.id)), From: r.pin})
 	defer records.Close()
 	for rest := r.history; len(rest) > 0 && records.Next(); {
@@ -321,7 +351,7 @@ func eachEvent(v *core.View, r *run, f func(event.Revision, *event.Event) error)
 		if err != nil {
 			return err
 		}
-		if err := f(got.Revision, &e); err != nil {
+		if err := f(&got, &e); err != nil {
 			return err
 		}
 	}

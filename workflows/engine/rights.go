@@ -139,6 +139,10 @@ func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, erro
 		case doAwaitEvent:
 			if c, err := decodeAwaitEvent(r.command); err == nil {
 				rights = append(rights, core.Selects("", string(c.prefix), strings.HasPrefix(string(c.typ), event.OwnTypePrefix)))
+				// A retry looks for the events that the history names.
+				if typ, prefix := textIn(r.data, "type"), textIn(r.data, "stream_prefix"); typ != "" && (typ != string(c.typ) || prefix != string(c.prefix)) {
+					rights = append(rights, core.Selects("", prefix, strings.HasPrefix(typ, event.OwnTypePrefix)))
+				}
 			}
 		case doAskPermit:
 			if c, err := decodeAskPermit(r.command); err == nil {

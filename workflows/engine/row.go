@@ -78,10 +78,12 @@ const (
 	markQueued               // its chain may have a claim of a permit
 	markNewKinds             // only workers that know rules 4 can replay its history
 	markHashed               // its calls have hashed ids, by rules 5
+	markRetried              // it may have rows 'g' and 'a'
+	markForgets              // only workers that know replayrules.Forgets can replay its history
 )
 
 // markKept are those that hold for good.
-const markKept = markMoved | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds | markHashed
+const markKept = markMoved | markRetried | markForgets | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds | markHashed
 
 // run is the row of a run, all that an advance changes:
 //
@@ -152,6 +154,8 @@ func (r *run) needs() uint32 {
 	switch {
 	case r.marked(markHashed):
 		return replayrules.HashedIDs
+	case r.marked(markForgets):
+		return replayrules.Forgets
 	case r.marked(markNewKinds):
 		return replayrules.Permits
 	case r.marked(markRepaired):

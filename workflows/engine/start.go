@@ -20,6 +20,8 @@ type origin struct {
 	seq    uint64 // of the parent's or the sender's call
 	before *run   // that it continues
 	sender *run   // that starts it, but not as a child
+	// replaces is the ended child of an earlier run whose id it takes.
+	replaces *run
 	// scheduled is the time for which a schedule starts it; 0: none does.
 	scheduled int64
 	// signals were not read by the run that it continues, attributes are those that it had,
@@ -128,7 +130,7 @@ func (w *work) meet(o *startOp, from origin, other *run) (use bool, err error) {
 			return false, err
 		case made && other.status == statusRunning && from.refused == nil:
 			return false, w.end(other, stopped(statusTerminated, "its parent was reset, and starts it again"))
-		case made:
+		case made, other == from.replaces:
 			return false, nil
 		}
 	}

@@ -37,8 +37,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.RetryRun, "retry_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).retry))).NeedsIn(controls),
 		core.Op(ops.RetryStep, "retry_step", decodeRetryStep, checkRetryStep, execute(m, byID(core.Control, (*work).retryStep))).Since(feature.RetryNow).
 			NeedsIn(func(v *core.View, o retryStepOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).
-			NeedsIn(func(v *core.View, o resetOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
+		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).NeedsIn(rightsToReset),
 		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(feature.RepairRuns).
 			NeedsIn(func(v *core.View, o completeOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
 		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().NeedsIn(controls),
@@ -158,6 +157,9 @@ func levelOfRecord(r *record) uint32 {
 }
 
 func levelOfReset(o resetOp) uint32 {
+	if o.retry != nil || len(o.attributes) > 0 {
+		return feature.RetryContinues
+	}
 	if o.repairs() {
 		return feature.RepairRuns
 	}

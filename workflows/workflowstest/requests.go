@@ -7,11 +7,11 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	"github.com/edri-io/edri/workflows/wire"
 )
 
 // Signal sends a signal; its input is encoded as JSON.
@@ -36,7 +36,7 @@ func (c *Cluster) Terminate(id, reason string) error {
 }
 
 // Retry resumes a blocked run; steps without attempts left get new ones. For a failed run, Retry
-// starts a new run that repeats only the steps that made it fail.
+// starts a new run that goes on as if the failed work had only taken longer.
 func (c *Cluster) Retry(id string) error {
 	v := c.state.View()
 	defer v.Close()
@@ -44,14 +44,35 @@ func (c *Cluster) Retry(id string) error {
 		_, err = c.execute(context.Background(), ops.RetryRun, &edriv1.RetryRun{Id: id})
 		return err
 	}
-	info, err := engine.RetryInfoOf(v, id, 0, "")
-	if err != nil {
-		return err
-	}
-	reset := wire.ResetMessage(&edriv1.ResetRun{Id: id, Revision: uint64(info.Revision)}, info.Number, info.Through, info.Signals, nil)
-	reset.Failures = info.Revisions()
-	_, err = c.execute(context.Background(), ops.ResetRun, reset)
+	return c.RetryFailed(id, nil, nil)
+}
+
+// RetryFailed is Retry for a failed run with work that may have taken effect, such as a step that runs at
+// most once. Name that work by a step's name or a child's ID. Work in repeat runs again. Work in results
+// does not, and has that JSON as its result.
+func (c *Cluster) RetryFailed(id string, repeat []string, results map[string]string) error {
+	_, err := c.repair(func() (engine.Plan, error) {
+		return c.engine.PlanRetry(context.Background(), c.state.View, engine.Retry{Run: id, Repeat: repeat, Results: results})
+	})
 	return err
+}
+
+// repair executes a retry or a reset, and returns the new run's number.
+func (c *Cluster) repair(plan func() (engine.Plan, error)) (uint64, error) {
+	for {
+		p, err := plan()
+		if err != nil {
+			return 0, err
+		}
+		op, err := p.Op()
+		if err != nil {
+			return 0, err
+		}
+		r, err := c.commit(context.Background(), wire.AppendOp(nil, ops.ResetRun, op, nil))
+		if event.CodeOf(err) != event.CodeRevisionConflict { // else a run went on meanwhile
+			return r.Run, err
+		}
+	}
 }
 
 // CompleteStep gives an open step its result, encoded as JSON, and ends any running attempt. If
@@ -98,19 +119,11 @@ func (c *Cluster) Resume(id string) error {
 // keeps the history up to and including revision, and receives later signals again. A revision at
 // which the code has ended is invalid.
 func (c *Cluster) Reset(id string, revision event.Revision) (number uint64, err error) {
-	reset := &edriv1.ResetRun{Id: id, Revision: uint64(revision)}
-	for {
+	return c.repair(func() (engine.Plan, error) {
 		v := c.state.View()
-		info, err := engine.ResetInfoOf(v, id, 0, revision, false)
-		v.Close()
-		if err != nil {
-			return 0, err
-		}
-		r, err := c.execute(context.Background(), ops.ResetRun, wire.ResetMessage(reset, info.Number, info.Through, info.Signals, info.Children))
-		if event.CodeOf(err) != event.CodeRevisionConflict { // else the run went on meanwhile
-			return r.Run, err
-		}
-	}
+		defer v.Close()
+		return engine.PlanReset(v, id, 0, revision, false, "")
+	})
 }
 
 // Update sends an update and waits for its result.

@@ -1,0 +1,153 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+func (a *app) workflowRetryCommand() *cobra.Command {
+	var with client.RunRetry
+	var results []string
+	var now bool
+	var seq uint64
+	repeats := &repeatList{app: a, meaning: explain.RetryKeepsIDs}
+	return a.changeCommand(change{
+		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
+		about: `The run goes on as if the failed step, request or child had only taken longer. A failed
+run does so as a new run. Children, timers and waits continue, and effect ids stay.
+
+An at-most-once step that may have taken effect needs --repeat or --result. A retry is
+refused if the workflow reacted to the failure with more work, such as compensation.
+Use 'edri workflow reset' then, or to repeat work with new effect ids.
+
+With --now, steps that wait for their next attempt make it at once.`,
+		example: `  edri workflow retry order-7 --note 'the bank is back'
+  edri workflow retry order-7 --result 'wire="receipt 4711"'
+  edri workflow retry --filter 'status = "failed" and ended > "1d"' --step charge
+  edri workflow retry --filter 'failing = true' --now`,
+		flags: func(cmd *cobra.Command) {
+			flags := cmd.Flags()
+			flags.StringVar(&with.Step, "step", "", "for a failed run: retry only the steps with this name")
+			flags.StringArrayVar(&with.Repeat, "repeat", nil, "run this step or child again, although it may have taken effect")
+			flags.StringArrayVar(&results, "result", nil, "NAME=JSON: this step or child has taken effect, with this result")
+			flags.BoolVar(&repeats.dryRun, "dry-run", false, "only list the work that would be repeated")
+			flags.BoolVar(&now, "now", false, "end the backoff of the steps that are being retried")
+			flags.Uint64Var(&seq, "seq", 0, "with --now: only the step with this number from 'edri workflow show'")
+			for _, other := range []string{"step", "note", "repeat", "result", "dry-run"} {
+				cmd.MarkFlagsMutuallyExclusive("now", other)
+			}
+		},
+		prepare: func([]string) (err error) {
+			if seq != 0 && !now {
+				return usagef("--seq needs --now")
+			}
+			with.Results, err = parseResults(results)
+			return err
+		},
+		do: func(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
+			if now {
+				return "", c.RetryStep(ctx, run, seq)
+			}
+			with := with
+			with.Note = note
+			return retryRun(ctx, c, run, with, repeats)
+		},
+		needless: func(r client.Run) string {
+			if now {
+				return "no step waits for its next attempt"
+			}
+			return explain.NeedsNoRetry(r)
+		},
+	})
+}
+
+func parseResults(flags []string) (map[string]string, error) {
+	results := map[string]string{}
+	for _, flag := range flags {
+		name, result, ok := strings.Cut(flag, "=")
+		if !ok {
+			return nil, usagef("--result %q: give NAME=JSON; the result of a step that returns nothing is null", flag)
+		}
+		results[name] = result
+	}
+	return results, nil
+}
+
+func retryRun(ctx context.Context, c *client.Client, run client.RunID, with client.RunRetry, repeats *repeatList) (string, error) {
+	r, err := c.Run(ctx, run, client.Linearizable)
+	if err != nil {
+		return "", err
+	}
+	var preview client.RepairPreview
+	if r.Status == workflows.Failed || repeats.dryRun {
+		run = r.RunID
+		if preview, err = explain.OrAllWork(c.PreviewRetry(ctx, run, with)); err != nil {
+			return "", err
+		}
+	}
+	return repeats.around(run, preview, func() (client.RunID, error) { return explain.Retry(ctx, c, run, with) })
+}
+
+// repeatList tells a person which work a retry or a reset repeats.
+type repeatList struct {
+	app     *app
+	dryRun  bool
+	mu      sync.Mutex // with --filter, many runs are changed at once
+	meaning string     // is said once
+}
+
+// around replaces a run unless it is a dry run, and lists the work. It returns the text of the change.
+func (l *repeatList) around(run client.RunID, preview client.RepairPreview, replace func() (client.RunID, error)) (string, error) {
+	done, verb := "is unchanged", "would repeat"
+	if !l.dryRun {
+		next, err := replace()
+		if err != nil || next.Number == 0 {
+			return "", err
+		}
+		done, verb = "goes on as "+runName(next), "repeats"
+	}
+	var text strings.Builder
+	for _, line := range preview.Repeats {
+		fmt.Fprintf(&text, "%s %s %s\n", printable(run.ID), verb, printable(line))
+	}
+	for _, u := range preview.Undecided {
+		fmt.Fprintf(&text, "%s needs --repeat or --result: %s\n", printable(u.Name), printable(u.Why))
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.meaning != "" {
+		fmt.Fprintln(&text, l.meaning)
+		l.meaning = ""
+	}
+	fmt.Fprint(l.app.stderr, text.String())
+	return done, nil
+}
+
+// writeRetryAdvice writes the next step for a failed run.
+func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
+	command := "edri workflow retry " + shellWord(r.ID)
+	switch {
+	case advice.Refusal != "":
+		fmt.Fprintf(out, "\nno retry  %s\n", printable(advice.Refusal))
+	case len(advice.Undecided) > 0:
+		fmt.Fprintln(out, "\nnext  check what has happened:")
+		repeat, result := command, command
+		for _, u := range advice.Undecided {
+			fmt.Fprintf(out, "        %s\n", printable(u.Why))
+			repeat += " --repeat " + shellWord(u.Name)
+			result += " --result " + shellWord(u.Name+"=JSON")
+		}
+		fmt.Fprintf(out, "      if it had no effect: %s\n      if it is done: %s\n", repeat, result)
+	case advice.Possible:
+		fmt.Fprintf(out, "\nnext  run only the failed steps again: %s\n", command)
+	}
+}

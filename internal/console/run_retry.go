@@ -1,0 +1,53 @@
+package console
+
+import (
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+// The fields of a retry's dialog for undecided work begin so, and end with its name.
+const (
+	repeatField = "repeat:"
+	resultField = "result:"
+)
+
+// previewRetry adds to the dialog of a failed run what the retry repeats, and asks about undecided work.
+func previewRetry(v *visit, run client.RunID, d *dialog) error {
+	r, err := v.client.Run(v.ctx, run, client.Linearizable)
+	if err != nil || r.Status != workflows.Failed {
+		return err
+	}
+	p, err := explain.OrAllWork(v.client.PreviewRetry(v.ctx, r.RunID, client.RunRetry{}))
+	d.Text += " " + explain.RetryKeepsIDs
+	d.Repeats = p.Repeats
+	for _, u := range p.Undecided {
+		d.Harmful = true
+		d.Fields = append(d.Fields,
+			field{Name: resultField + u.Name, Label: "Result of " + u.Name, Hint: sentence(u.Why) + ". If it is done, give its result as JSON."},
+			field{Name: repeatField + u.Name, Label: "Or run " + u.Name + " again", Check: true})
+	}
+	return err
+}
+
+// retryOf reads the fields of a retry's dialog, and returns them as flags too.
+func retryOf(a url.Values) (with client.RunRetry, flags []string) {
+	with = client.RunRetry{Note: a.Get("note"), Results: map[string]string{}}
+	for _, key := range slices.Sorted(maps.Keys(a)) {
+		value := strings.TrimSpace(a.Get(key))
+		if name, ok := strings.CutPrefix(key, repeatField); ok && value != "" {
+			with.Repeat = append(with.Repeat, name)
+			flags = append(flags, "--repeat", name)
+		}
+		if name, ok := strings.CutPrefix(key, resultField); ok && value != "" {
+			with.Results[name] = value
+			flags = append(flags, "--result", name+"="+value)
+		}
+	}
+	return with, flags
+}

@@ -1,0 +1,46 @@
+package explain
+
+import (
+	"context"
+	"errors"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+// What a retry and a reset mean for systems outside.
+const (
+	RetryKeepsIDs = "Steps that were under way run again too. A service may answer a known effect id with its stored refusal: a new charge needs a reset."
+	ResetMakesIDs = "Repeated work has new effect ids, so a bank books it again."
+)
+
+// OrAllWork returns a preview, or the worst case if the node is too old to make one.
+func OrAllWork(p client.RepairPreview, err error) (client.RepairPreview, error) {
+	if errors.Is(err, errors.ErrUnsupported) {
+		return client.RepairPreview{Repeats: []string{"all work that is open at that point, with new effect ids, even steps that run at most once"}}, nil
+	}
+	return p, err
+}
+
+// RetryAdvice says whether the reader can retry a run. The zero value advises nothing.
+type RetryAdvice struct {
+	Possible  bool
+	Undecided []client.UndecidedWork // which the retry must name
+	Refusal   string                 // why the cluster refuses it
+}
+
+// AdviseRetry asks the cluster, so that nobody is advised a retry that is then refused.
+func AdviseRetry(ctx context.Context, c *client.Client, r client.Run) RetryAdvice {
+	if r.Status != workflows.Failed || r.Next != 0 {
+		return RetryAdvice{}
+	}
+	p, err := c.PreviewRetry(ctx, r.RunID, client.RunRetry{})
+	switch {
+	case err == nil:
+		return RetryAdvice{Possible: true, Undecided: p.Undecided}
+	case event.CodeOf(err) == event.CodeCheckFailed:
+		return RetryAdvice{Refusal: event.AsError(err).Message}
+	}
+	return RetryAdvice{}
+}

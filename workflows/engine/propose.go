@@ -1,0 +1,217 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/workflows"
+)
+
+// Apply cannot read histories. So a node plans a retry or a reset, and proposes the plan as one operation.
+
+// Plan is a retry or a reset that is ready to be proposed.
+type Plan struct {
+	// Repeats describes the work that is done again, for people.
+	Repeats []string
+	// Undecided is the work that a retry must name first.
+	Undecided []Undecided
+	op        *resetOp
+}
+
+// Undecided is a step or a child that may have taken effect.
+type Undecided struct {
+	Name string // RUN#SEQ
+	Why  string
+}
+
+// Op returns the encoded edri.v1.ResetRun. It is check_failed while work is undecided.
+func (p *Plan) Op() ([]byte, error) {
+	if len(p.Undecided) == 0 {
+		return p.op.encode(), nil
+	}
+	const most = 5
+	var list []string
+	for _, u := range p.Undecided[:min(most, len(p.Undecided))] {
+		list = append(list, fmt.Sprintf("%s (%s)", u.Why, u.Name))
+	}
+	if more := len(p.Undecided) - most; more > 0 {
+		list = append(list, fmt.Sprintf("and %d more", more))
+	}
+	return nil, event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat NAME to run it again, or with --result NAME=JSON if it is done",
+		strings.Join(list, "; "))
+}
+
+// Retry asks for the retry of a failed run, as edri.v1.RetryRun does.
+type Retry struct {
+	Run        string
+	Number     uint64 // 0: the last of the id
+	Step, Note string
+	Repeat     []string
+	Results    map[string]string
+	// Preview says that the plan is only shown, which spares the search for awaited events.
+	Preview bool
+}
+
+// trialPatience is how long a plan waits for workers to replay histories.
+const trialPatience = 5 * time.Second
+
+// PlanRetry plans the retry of a failed run, on the leader. It is check_failed if the run cannot be retried.
+func (e *Engine) PlanRetry(ctx context.Context, view func() *core.View, ask Retry) (Plan, error) {
+	ctx, cancel := context.WithTimeout(ctx, trialPatience)
+	defer cancel()
+	verdicts := map[uint64]verdict{}
+	for {
+		p := planner{v: view(), ask: ask, verdicts: verdicts, counts: map[string]int{}}
+		err := p.planRetry()
+		p.v.Close()
+		if len(p.trials) == 0 {
+			return p.done(), err
+		}
+		for _, t := range p.trials { // without a view, which must not wait for the network
+			answer, refusal, err := e.Query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
+			verdicts[t.number] = verdict{fit: numberOf(answer, "fit"), unheard: err != nil || refusal != nil}
+		}
+	}
+}
+
+// trial asks a worker which failures of a run its code can do without: see replayrules.TrialQuery.
+type trial struct {
+	id     string
+	number uint64
+	input  []byte
+}
+
+// verdict is the answer to a trial.
+type verdict struct {
+	fit     uint64 // how many of the last doubtful failures can be forgotten
+	unheard bool   // no worker has answered
+}
+
+// planner makes a Plan from one view.
+type planner struct {
+	v        *core.View
+	ask      Retry
+	verdicts map[uint64]verdict // by run
+	trials   []trial            // if there are any, the plan is void
+	counts   map[string]int     // of equal lines of plan.Repeats
+	depth    int
+	plan     Plan
+}
+
+// repeats adds a line for people.
+func (p *planner) repeats(format string, args ...any) {
+	line := fmt.Sprintf(format, args...)
+	if p.counts[line] == 0 {
+		p.plan.Repeats = append(p.plan.Repeats, line)
+	}
+	p.counts[line]++
+}
+
+func (p *planner) done() Plan {
+	const most = 200
+	for i, line := range p.plan.Repeats {
+		if n := p.counts[line]; n > 1 {
+			p.plan.Repeats[i] = fmt.Sprintf("%s (%d times)", line, n)
+		}
+	}
+	if more := len(p.plan.Repeats) - most; more > 0 {
+		p.plan.Repeats = append(p.plan.Repeats[:most], fmt.Sprintf("and %d more", more))
+	}
+	return p.plan
+}
+
+// PlanReset plans the reset of a run to a revision: number 0 is the last of the id. Its errors are those of ResetInfoOf.
+func PlanReset(v *core.View, id string, number uint64, revision event.Revision, dropSignals bool, reason string) (Plan, error) {
+	p := planner{v: v, ask: Retry{Note: reason}, counts: map[string]int{}}
+	r, err := findRun(v, target{[]byte(id), number})
+	if err == nil {
+		err = p.planReset(r, revision, dropSignals, nil)
+	}
+	return p.done(), err
+}
+
+// planReset also plans a retry below feature.RetryContinues, which is a reset that forgets failures.
+func (p *planner) planReset(r *run, revision event.Revision, dropSignals bool, failures []uint64) error {
+	n, err := p.ending(r, revision)
+	if err != nil {
+		return err
+	}
+	for _, f := range failures {
+		n.forgotten[event.Revision(f)] = true
+	}
+	o, open, err := p.cut(r, revision, dropSignals, n.forgotten)
+	if err != nil {
+		return err
+	}
+	o.failures, p.plan.op = failures, o
+	for _, work := range open.open() {
+		ended := func(child []byte) bool { return numberOf(child, "seq") == work.seq }
+		if work.sort == sortTimer || work.sort == sortWait || slices.ContainsFunc(o.children, ended) {
+			continue
+		}
+		state := "had not finished"
+		if work.settled || work.failed {
+			state = "had ended"
+		}
+		if work.once {
+			state += " and is meant to run at most once"
+		}
+		p.repeats("%s %s, which %s", work.sort, work.name, state)
+	}
+	if r.is(flagBusy) || r.status != statusRunning && r.status != statusCompleted {
+		p.repeats("any step that was under way and has no result yet")
+	}
+	return nil
+}
+
+// ending reads a history up to a revision; 0: to its end.
+func (p *planner) ending(r *run, through event.Revision) (*ending, error) {
+	n := &ending{forgotten: map[event.Revision]bool{}, canceled: map[uint64]bool{}, names: map[uint64]string{}}
+	return n, eachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
+		if at > cmp.Or(through, at) {
+			return nil
+		}
+		return n.add(at, e)
+	})
+}
+
+// cut returns the reset of a run to a revision, and the work that is open there.
+func (p *planner) cut(r *run, revision event.Revision, dropSignals bool, forgotten map[event.Revision]bool) (*resetOp, *openWork, error) {
+	info, err := ResetInfoOf(p.v, string(r.id), r.number, revision, dropSignals)
+	if err != nil {
+		return nil, nil, err
+	}
+	o := &resetOp{
+		target: target{clone(r.id), r.number}, revision: uint64(revision), reason: []byte(p.ask.Note),
+		drop: dropSignals, through: uint64(info.Through),
+	}
+	for _, s := range info.Signals {
+		o.signals = append(o.signals, signal{name: []byte(s.Name), input: s.Input})
+	}
+	for _, child := range info.Children {
+		o.children = append(o.children, []byte(child))
+	}
+	open, err := readOpenWork(p.v, r, revision, forgotten)
+	if p.v.Feature >= feature.RetryContinues {
+		o.attributes = open.restored()
+	}
+	return o, open, err
+}
+
+// ifKnown returns nil for a run that is not found.
+func ifKnown(r *run, err error) (*run, error) {
+	if event.CodeOf(err) == event.CodeNotFound {
+		return nil, nil
+	}
+	return r, err
+}
+
+var closePolicies = map[workflows.ClosePolicy]uint64{workflows.CloseCancel: closeCancel, workflows.CloseAbandon: closeAbandon}

@@ -1,0 +1,210 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+// ending reads a history, and finds the failures that a retry can forget and the point at which it cuts.
+// The cut leaves out the code's reaction: it gave up other operations, set attributes, and ended.
+//
+//	step.failed 2  step.completed 3  │  [timer.canceled 1]  step.completed 4  [failed]
+//	forgotten      kept             cut                     delivered again
+type ending struct {
+	failures  []failedWork            // that count, oldest first
+	quiet     int                     // failures[quiet:] have no new work after them
+	forgotten map[event.Revision]bool // by earlier retries
+	canceled  map[uint64]bool         // children that the code has asked to end
+	names     map[uint64]string       // of requests, children, and steps that asked for a permit
+	cuts      []event.Revision        // the events before reactions
+
+	last, input event.Revision // the last event that a replay reads, and the last input
+	work        event.Revision // the last event that no cut may leave out
+	answer      event.Revision // of an update, in the current call
+	highest     uint64         // the highest number of an operation with an event
+	more        string         // the last new work that followed a failure
+	err         string         // the type of the run's error
+
+	begun, compensated bool
+}
+
+// failedWork is the last attempt at an operation.
+type failedWork struct {
+	revision        event.Revision
+	time            time.Time // zero if asked is exact
+	kind, name, err string
+	seq             uint64
+	asked           uint64 // how many operations the code had asked for, at least
+}
+
+// ofStep reports whether it is the failure of a step's attempt. Released workers can forget only those.
+func (f *failedWork) ofStep() bool {
+	return f.kind == workflows.KindStepFailed || f.kind == workflows.KindStepResolved || f.kind == workflows.KindWorkerLost
+}
+
+func (f *failedWork) wasCanceled() bool {
+	return f.kind == workflows.KindStepFailed && f.err == workflows.ErrorCanceled
+}
+
+func (n *ending) add(revision event.Revision, e *event.Event) error {
+	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+	switch kind {
+	case workflows.KindStarted:
+		n.begun = member(e.Data, "continues").kind != 0
+		n.input = revision
+	case workflows.KindReset:
+		n.addReset(revision, readRecord(e.Data).failures)
+	case workflows.KindFailed:
+		n.err = readRecord(e.Data).errorType
+		n.compensated = member(e.Data, "compensated").kind != 0
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindChildCanceled:
+		n.canceled[numberOf(e.Data, "seq")] = true
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindUpdateCompleted:
+		n.answer = revision
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped, workflows.KindPermitDropped,
+		workflows.KindAttributesSet, workflows.KindVersionMarked:
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindCalled:
+	case workflows.KindSignal, workflows.KindUpdate, workflows.KindCancelRequested, workflows.KindRetryRequested,
+		workflows.KindWorkerLost, workflows.KindStepHeartbeat, workflows.KindPermitGranted:
+		n.addInput(revision, kind, e)
+	default:
+		switch {
+		case outcomes[kind]:
+			n.addInput(revision, kind, e)
+		case openings[kind] != "":
+			r := n.addOperation(revision, kind, e)
+			n.names[r.seq] = cmp.Or(r.name, textIn(e.Data, "type"), n.names[r.seq])
+		default:
+			return nil // a note
+		}
+	}
+	n.begun = n.begun || kind != workflows.KindStarted && kind != workflows.KindReset
+	n.last = revision
+	return nil
+}
+
+func (n *ending) addReset(revision event.Revision, forgotten []uint64) {
+	for _, f := range forgotten {
+		n.forgotten[event.Revision(f)] = true
+	}
+	n.remove(func(f failedWork) bool { return n.forgotten[f.revision] })
+	n.follow(workflows.KindReset, func(f *failedWork) bool { return n.cutAfter(f.revision) != 0 })
+	n.input, n.work = revision, revision
+}
+
+func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) {
+	if n.answer != 0 { // not by the run's end, so its caller has a real answer
+		n.follow(workflows.KindUpdateCompleted, func(*failedWork) bool { return true })
+		n.work, n.answer = max(n.work, n.answer), 0
+	}
+	n.input = revision
+	r := n.addOperation(revision, kind, e)
+	if kind != workflows.KindWorkerLost && !isFailure(kind, &r, e.Data) || n.canceled[r.seq] {
+		return
+	}
+	f := failedWork{revision: revision, kind: kind, name: cmp.Or(r.name, n.names[r.seq]), err: r.errorType, seq: r.seq, asked: max(n.highest, r.asked)}
+	if r.asked == 0 {
+		f.time = e.Time
+	}
+	n.failures = append(n.failures, f)
+}
+
+// addOperation takes an event about an operation, for which the code may have asked after a failure.
+func (n *ending) addOperation(revision event.Revision, kind string, e *event.Event) historyRecord {
+	r := readRecord(e.Data)
+	if r.seq <= n.highest {
+		if kind == workflows.KindTimerSet { // a request's next attempt follows
+			n.remove(func(f failedWork) bool { return f.seq == r.seq })
+		}
+		return r
+	}
+	n.highest, n.work = r.seq, revision
+	n.follow(strings.TrimSpace(fmt.Sprintf("%s %d %s", kind, r.seq, r.name)), func(f *failedWork) bool {
+		begunBefore := !r.started.IsZero() && r.started.Before(f.time)
+		return r.seq > f.asked && !begunBefore
+	})
+	return r
+}
+
+// follow notes that new work came after some failures, and so after all before them.
+func (n *ending) follow(what string, after func(*failedWork) bool) {
+	for i := n.quiet; i < len(n.failures); i++ {
+		if f := &n.failures[i]; after(f) {
+			n.quiet = i + 1
+			if f.kind != workflows.KindWorkerLost {
+				n.more = what
+			}
+		}
+	}
+}
+
+func (n *ending) remove(gone func(failedWork) bool) {
+	for _, f := range n.failures[:n.quiet] {
+		if gone(f) {
+			n.quiet--
+		}
+	}
+	n.failures = slices.DeleteFunc(n.failures, gone)
+}
+
+// cutAfter returns the event before the first reaction that follows a revision; 0: there is none.
+func (n *ending) cutAfter(revision event.Revision) event.Revision {
+	if i, _ := slices.BinarySearch(n.cuts, revision); i < len(n.cuts) {
+		return n.cuts[i]
+	}
+	return 0
+}
+
+// causes returns the failures that may have ended the run, only those of one step unless step is empty.
+// New work has followed the doubtful ones: only the code knows whether that was a reaction.
+func (n *ending) causes(step string) (doubtful, sure []failedWork) {
+	lost := n.err == workflows.ErrorWorkerLost || n.err == workflows.ErrorUnknown
+	// The code may have wrapped the error in one of its own.
+	passedOn := lost || slices.ContainsFunc(n.failures, func(f failedWork) bool { return f.err == n.err })
+	for i, f := range n.failures {
+		switch {
+		case f.wasCanceled():
+		case f.kind == workflows.KindWorkerLost && !lost: // it ended no step for good
+		case step != "" && f.kind != workflows.KindWorkerLost && f.name != step:
+		case i >= n.quiet:
+			sure = append(sure, f)
+		case f.err == n.err || f.err == "" || !passedOn:
+			doubtful = append(doubtful, f)
+		}
+	}
+	return doubtful, sure
+}
+
+// canceledBy returns the steps that were canceled after a failure, with no new work after them.
+func (n *ending) canceledBy(failure event.Revision) (list []failedWork) {
+	for _, f := range n.failures[n.quiet:] {
+		if f.wasCanceled() && f.revision > failure {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// isFailure reports whether an event ends an operation, or the attempt of a request, by an error.
+func isFailure(kind string, r *historyRecord, data []byte) bool {
+	switch kind {
+	case workflows.KindStepFailed:
+		return !r.retries && !r.blocks
+	case workflows.KindStepResolved:
+		return r.errorType != ""
+	case workflows.KindResponse:
+		return strings.HasPrefix(textIn(member(data, "response").raw, "datacontenttype"), "application/problem+json")
+	}
+	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed ||
+		kind == workflows.KindPermitRefused || kind == workflows.KindSendFailed
+}

@@ -1,0 +1,215 @@
+package engine
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+)
+
+// Sorts of operations, as people read them.
+const (
+	sortStep    = "step"
+	sortTimer   = "timer"
+	sortRequest = "request"
+	sortWait    = "wait"
+	sortChild   = "child"
+)
+
+// openings has the sort of operation that each kind of record opens.
+var openings = map[string]string{
+	workflows.KindStepStarted: sortStep, workflows.KindPermitAsked: sortStep, workflows.KindTimerSet: sortTimer,
+	workflows.KindRequestSent: sortRequest, workflows.KindEventAwaited: sortWait, workflows.KindChildStarted: sortChild,
+	workflows.KindRunStarted: "spawned run", workflows.KindSignalSent: "signal", workflows.KindEventDelayed: "delayed event",
+}
+
+// outcomes are the kinds of events that end an operation or an attempt.
+var outcomes = map[string]bool{
+	workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
+	workflows.KindPermitRefused: true, workflows.KindTimerFired: true, workflows.KindResponse: true,
+	workflows.KindRequestExpired: true, workflows.KindEvent: true, workflows.KindChildCompleted: true,
+	workflows.KindChildFailed: true, workflows.KindSendCompleted: true, workflows.KindSendFailed: true,
+}
+
+// operation is what a history says of one step, timer, request, wait, child or send.
+type operation struct {
+	seq        uint64
+	sort, name string
+	// The record that opened it. A retry keeps these, and a reset makes position 0.
+	data     []byte
+	position event.Position
+	time     time.Time
+
+	closed   bool   // it ended before the cut
+	settled  bool   // it ended after the cut
+	failed   bool   // it has a failure that is forgotten,
+	err      string // of this type
+	once     bool   // a step that runs at most once,
+	running  bool   // whose attempt has begun,
+	unknown  bool   // and may have taken effect
+	canceled bool   // a child that was asked to end before the cut
+	givenUp  bool   // or after it
+}
+
+// openWork reads a history, and finds the state of its operations at a cut.
+type openWork struct {
+	cut       event.Revision
+	forgotten map[event.Revision]bool
+	ops       map[uint64]*operation
+	later     []entry // outcomes, updates and a cancel after the cut
+	canceling bool
+	// attributes are those at the cut, and changed the ones that were set after it, with their values at the cut.
+	attributes, changed map[string][]byte
+}
+
+func readOpenWork(v *core.View, r *run, cut event.Revision, forgotten map[event.Revision]bool) (*openWork, error) {
+	w := &openWork{cut: cut, forgotten: forgotten, ops: map[uint64]*operation{}, attributes: map[string][]byte{}, changed: map[string][]byte{}}
+	return w, eachRecord(v, r, func(at *log.Record, e *event.Event) error {
+		w.add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
+		return nil
+	})
+}
+
+// open returns the operations that had not ended at the cut, in order.
+func (w *openWork) open() []*operation {
+	list := slices.SortedFunc(maps.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.seq, b.seq) })
+	return slices.DeleteFunc(list, func(o *operation) bool { return o.closed })
+}
+
+func (w *openWork) add(at *log.Record, kind string, data []byte) {
+	kept := at.Revision <= w.cut
+	switch kind {
+	case workflows.KindStarted:
+		w.setAttributes(member(data, "attributes").raw, true)
+	case workflows.KindAttributesSet:
+		w.setAttributes(data, kept)
+	case workflows.KindUnhandled:
+		if kind := textIn(data, "kind"); outcomes[kind] {
+			w.addOutcome(at, kind, member(data, "data").raw)
+		}
+	case workflows.KindReset:
+		if member(data, "retry").kind == 0 && kept {
+			for _, o := range w.ops {
+				o.position, o.unknown = 0, false
+			}
+		}
+	case workflows.KindUpdate, workflows.KindCancelRequested:
+		w.canceling = w.canceling || kind == workflows.KindCancelRequested
+		if !kept {
+			w.deliver(at.Stamp, kind, data)
+		}
+	case workflows.KindWorkerLost:
+		for _, o := range w.ops {
+			if o.running && !o.closed {
+				o.running, o.failed = false, w.forgotten[at.Revision]
+				o.closed = kept && !o.failed
+			}
+		}
+	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped:
+		if o := w.ops[numberOf(data, "seq")]; o != nil && kept && !o.failed {
+			o.closed = true
+		}
+	case workflows.KindChildCanceled:
+		if o := w.ops[numberOf(data, "seq")]; o != nil {
+			o.canceled, o.givenUp = o.canceled || kept, !kept
+		}
+	default:
+		if outcomes[kind] {
+			w.addOutcome(at, kind, data)
+		} else if openings[kind] != "" {
+			w.addOpening(at, kind, data)
+		}
+	}
+}
+
+func (w *openWork) operation(sort string, data []byte) *operation {
+	seq := numberOf(data, "seq")
+	if w.ops[seq] == nil {
+		w.ops[seq] = &operation{seq: seq, sort: sort, name: cmp.Or(textIn(data, "name"), textIn(data, "id"), textIn(data, "type"))}
+	}
+	return w.ops[seq]
+}
+
+func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
+	o := w.operation(openings[kind], data)
+	if o.position == 0 {
+		o.data, o.position, o.time = clone(data), at.Position, time.Unix(0, at.Stamp)
+	}
+	o.closed, o.failed = false, false
+	if kind == workflows.KindStepStarted {
+		o.once, o.running, o.unknown = true, true, true
+	}
+}
+
+func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
+	r := readRecord(data)
+	o := w.operation(sortStep, data) // all others have a record before
+	if kind == workflows.KindStepResolved && r.seq == 0 {
+		delete(w.ops, 0)
+		if i := slices.IndexFunc(w.open(), func(o *operation) bool { return o.sort == sortStep && o.name == r.name }); i >= 0 {
+			o = w.open()[i]
+		}
+	}
+	o.running = false
+	o.unknown = o.unknown && kind == workflows.KindStepFailed && leavesDoubt(r.errorType)
+	switch {
+	case o.closed, o.settled:
+	case r.retries, r.blocks, kind == workflows.KindTimerFired && o.sort != sortTimer: // another attempt follows
+	case w.forgotten[at.Revision]:
+		o.failed, o.err = true, r.errorType
+	case at.Revision <= w.cut:
+		o.closed = true
+	case kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed:
+		var kept jsonwrite.Object
+		kept.Number("seq", o.seq).String("name", o.name).JSON("result", member(data, "result").raw).JSON("error", member(data, "error").raw)
+		w.settle(o, at.Stamp, workflows.KindStepResolved, kept.JSON("kept", []byte("true")).Done())
+	case isFailure(kind, &r, data) && (o.givenUp || o.sort == sortRequest || kind == workflows.KindPermitRefused):
+		// It is asked for again.
+	default:
+		w.settle(o, at.Stamp, kind, data)
+	}
+}
+
+// leavesDoubt reports whether an attempt that failed with this type of error was cut off.
+func leavesDoubt(typ string) bool {
+	return typ == workflows.ErrorUnknown || typ == workflows.ErrorTimeout || typ == workflows.ErrorCanceled || typ == workflows.ErrorWorkerLost
+}
+
+// settle ends an operation by an entry for the new run.
+func (w *openWork) settle(o *operation, at int64, kind string, data []byte) {
+	o.settled = true
+	w.deliver(at, kind, data)
+}
+
+func (w *openWork) deliver(at int64, kind string, data []byte) {
+	w.later = append(w.later, entry{time: at, kind: []byte(kind), data: clone(data)})
+}
+
+func (w *openWork) setAttributes(data []byte, kept bool) {
+	members(data, func(name, v jsonValue) {
+		if kept {
+			w.attributes[name.text()] = clone(v.raw)
+		} else {
+			w.changed[name.text()] = w.attributes[name.text()]
+		}
+	})
+}
+
+// restored returns ResetRun.attributes.
+func (w *openWork) restored() []byte {
+	if len(w.changed) == 0 {
+		return nil
+	}
+	var all jsonwrite.Object
+	for _, name := range slices.Sorted(maps.Keys(w.changed)) {
+		all.JSON(name, []byte(cmp.Or(string(w.changed[name]), "null")))
+	}
+	return all.Done()
+}

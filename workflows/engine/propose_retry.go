@@ -1,0 +1,234 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/workflows"
+)
+
+func (p *planner) planRetry() error {
+	r, err := findRun(p.v, target{[]byte(p.ask.Run), p.ask.Number})
+	if err != nil {
+		return err
+	}
+	if err := p.checkRetry(r); err != nil {
+		return err
+	}
+	if p.v.Feature < feature.RetryContinues {
+		return p.planRestart(r)
+	}
+	n, err := p.ending(r, 0)
+	if err != nil {
+		return err
+	}
+	causes, cut := p.choose(r, n, p.ask.Step)
+	switch {
+	case cut == 0 && p.verdicts[r.number].unheard:
+		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
+			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message)
+	case cut == 0:
+		return notRetried(r.name(), p.ask.Step, n.more)
+	}
+	p.plan.op, err = p.continueRun(r, n, causes, cut)
+	return err
+}
+
+// checkRetry refuses a run that has not failed, or whose work another run has taken over.
+func (p *planner) checkRetry(r *run) error {
+	if r.status != statusFailed {
+		return event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.name(), r.status)
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.ask.Results)) {
+		if err := checkJSON("result of "+name, []byte(p.ask.Results[name])); err != nil {
+			return err
+		}
+	}
+	last, err := findRun(p.v, target{id: r.id})
+	if err != nil {
+		return err
+	}
+	if r.next != 0 || last.number != r.number {
+		return event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.name())
+	}
+	return p.checkStillWanted(r)
+}
+
+// planRestart plans a retry in a cluster that cannot continue open work yet.
+func (p *planner) planRestart(r *run) error {
+	if len(p.ask.Repeat)+len(p.ask.Results) > 0 {
+		return event.Errorf(event.CodeCheckFailed, "repeat and results need feature level %d: upgrade all nodes first", feature.RetryContinues)
+	}
+	info, err := RetryInfoOf(p.v, string(r.id), r.number, p.ask.Step)
+	if err != nil {
+		return err
+	}
+	p.repeats("all open work, with new effect ids, because the cluster is below feature level %d", feature.RetryContinues)
+	return p.planReset(r, info.Revision, false, info.Revisions())
+}
+
+// choose returns the failures that a retry forgets, and where it cuts the history; 0: it cannot.
+func (p *planner) choose(r *run, n *ending, step string) (causes []failedWork, cut event.Revision) {
+	doubtful, sure := n.causes(step)
+	if steps := slices.DeleteFunc(slices.Clone(sure), func(f failedWork) bool { return !f.ofStep() }); len(steps) > 0 && !r.marked(markHashed) {
+		sure = steps // its workers may be unable to forget the others, which are left to another retry
+	}
+	if len(doubtful) > 0 && !n.compensated {
+		others := append(n.canceledBy(doubtful[0].revision), sure...)
+		cut = n.cutAfter(n.work)
+		v, known := p.verdicts[r.number]
+		if !known {
+			var input jsonwrite.Object
+			input.Number("cut", uint64(cut)).JSON("doubtful", numberList(revisions(doubtful, cut))).JSON("sure", numberList(revisions(others, cut)))
+			p.trials = append(p.trials, trial{string(r.id), r.number, input.Done()})
+		}
+		if v.fit > 0 && v.fit <= uint64(len(doubtful)) {
+			return append(doubtful[len(doubtful)-int(v.fit):], others...), cut
+		}
+	}
+	if len(sure) == 0 {
+		return nil, 0
+	}
+	return append(sure, n.canceledBy(sure[0].revision)...), n.cutAfter(sure[0].revision)
+}
+
+// revisions returns those of the failures up to a cut, in order.
+func revisions(failures []failedWork, cut event.Revision) (list []uint64) {
+	for _, f := range failures {
+		if f.revision <= cut {
+			list = append(list, uint64(f.revision))
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
+// continueRun plans the run that continues r from a cut, without some failures.
+func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.Revision) (*resetOp, error) {
+	plan := new(retryPlan)
+	for _, f := range causes {
+		n.forgotten[f.revision] = true
+		if !f.ofStep() && f.revision <= cut {
+			plan.flags |= planNewRules
+		}
+	}
+	o, open, err := p.cut(r, cut, false, n.forgotten)
+	if err != nil {
+		return nil, err
+	}
+	o.retry, o.failures, o.children = plan, revisions(causes, cut), nil
+	for _, work := range open.open() {
+		k, err := p.continueOperation(r, open, work)
+		if err != nil {
+			return nil, err
+		}
+		if work.settled && work.sort != sortStep {
+			k.mode = keptAsIs
+		}
+		if k.mode != 0 {
+			k.seq = work.seq
+			plan.work = append(plan.work, k)
+		}
+	}
+	if open.canceling {
+		plan.flags |= planCanceling
+	}
+	if r.rules() != 0 && !r.marked(markHashed) {
+		p.repeats("the open steps of workflow %s with new effect ids, if a Go worker of an earlier release takes the run", r.typ)
+	}
+	plan.entries = open.later
+	slices.SortStableFunc(plan.entries, func(a, b entry) int { return cmp.Compare(a.time, b.time) })
+	return o, nil
+}
+
+// continueOperation settles an operation, or says how it goes on. Without either, the code's next ask is executed.
+func (p *planner) continueOperation(r *run, open *openWork, o *operation) (keptWork, error) {
+	switch {
+	case o.settled:
+	case o.sort == sortStep:
+		p.continueStep(r, open, o)
+	case o.position == 0: // a reset wants it repeated
+	case o.sort == sortTimer:
+		after, _ := time.ParseDuration(textIn(o.data, "for"))
+		due := later(o.time.UnixNano(), max(int64(after), 0))
+		if due > time.Now().UnixNano() {
+			return keptWork{mode: keptTimer, value: uint64(due)}, nil
+		}
+		open.settle(o, due, workflows.KindTimerFired, seqData(o.seq))
+	case o.sort == sortWait:
+		return p.continueWait(r, open, o)
+	case o.sort == sortChild:
+		return p.continueChild(r, open, o)
+	case o.sort == sortRequest && r.key.IsZero():
+		p.repeats("request %s; an answer from before the cluster's upgrade does not count", o.name)
+	case o.sort == sortRequest:
+		p.repeats("request %s, with the same effect id, unless it has been answered", o.name)
+	case o.failed:
+		p.repeats("%s %s, which was refused", o.sort, o.name)
+	default: // it was sent, and an earlier release has not kept the answer
+		open.settle(o, o.time.UnixNano(), workflows.KindSendCompleted, seqData(o.seq))
+	}
+	return keptWork{}, nil
+}
+
+func (p *planner) continueStep(r *run, open *openWork, o *operation) {
+	if o.unknown {
+		why := fmt.Sprintf("step %s runs at most once, and may have taken effect", o.name)
+		result, repeat := p.decide(r, o, why)
+		if result != nil {
+			var data jsonwrite.Object
+			data.Number("seq", o.seq).String("name", o.name).JSON("result", result).String("reason", p.ask.Note)
+			open.settle(o, r.ended, workflows.KindStepResolved, data.Done())
+		}
+		if !repeat {
+			return
+		}
+	}
+	p.repeats("step %s, with the same effect id", o.name)
+}
+
+// decide returns what the person has said of work that may have taken effect. Without a word, it is undecided.
+func (p *planner) decide(r *run, o *operation, why string) (result []byte, repeat bool) {
+	exact := fmt.Sprintf("%s#%d", r.id, o.seq)
+	for _, name := range [...]string{exact, o.name} {
+		if result, ok := p.ask.Results[name]; ok {
+			return []byte(cmp.Or(result, "null")), false
+		}
+		if slices.Contains(p.ask.Repeat, name) || name == p.ask.Step && o.failed && p.depth == 0 {
+			return nil, true
+		}
+	}
+	p.plan.Undecided = append(p.plan.Undecided, Undecided{exact, why})
+	return nil, false
+}
+
+// continueWait looks for the event now, so that it takes its place in time among the timers.
+func (p *planner) continueWait(r *run, open *openWork, o *operation) (keptWork, error) {
+	a := awaited{filter: member(o.data, "filter").raw, match: member(o.data, "match").raw, prefix: []byte(textIn(o.data, "stream_prefix"))}
+	typ := textIn(o.data, "type")
+	after, end := cmp.Or(numberOf(o.data, "after"), uint64(o.position)), uint64(p.v.Journal().Last())
+	for after < end && !p.ask.Preview && typ != "" {
+		found := looked{number: r.number, through: end}
+		query, selects, err := found.searchFor(typ, &a, event.Position(after))
+		if err == nil {
+			err = found.find(p.v, query, selects)
+		}
+		if err != nil {
+			return keptWork{}, err
+		}
+		if len(found.data)+len(found.failed) > 0 {
+			var data jsonwrite.Object
+			data.Number("seq", o.seq).Number("position", found.position).Text("stream", found.stream).JSON("event", found.data).JSON("error", found.failed)
+			open.settle(o, found.stamp, workflows.KindEvent, data.Done())
+			break
+		}
+		after = found.through
+	}
+	return keptWork{mode: keptWait, value: after}, nil
+}
