@@ -62,6 +62,8 @@ type preview struct {
 	v      *core.View
 	now    int64
 	answer edriv1.DeletionPreview
+
+	dependents []event.Position
 }
 
 func (p *preview) purge(r *edriv1.PurgeStreamRequest) error {
@@ -69,13 +71,37 @@ func (p *preview) purge(r *edriv1.PurgeStreamRequest) error {
 	if err != nil {
 		return err
 	}
+	if err := p.findDependents(d, d.Stream, d.To); err != nil {
+		return err
+	}
 	return p.add(d)
+}
+
+// findDependents notes the events outside a purge that go with one of its streams.
+func (p *preview) findDependents(purge core.Deletion, stream string, through event.Position) error {
+	if through == 0 {
+		return nil
+	}
+	operations, err := p.v.Dependents(stream, through)
+	for _, o := range operations {
+		for _, position := range o.Purges {
+			record, err := p.v.Journal().Get(position)
+			if err != nil && event.CodeOf(err) != event.CodeCompacted {
+				return err
+			}
+			if err == nil && !purge.Query().Matches(record) {
+				p.dependents = append(p.dependents, position)
+			}
+		}
+	}
+	return err
 }
 
 func (p *preview) purgePrefix(prefix string) error {
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return err
 	}
+	d := core.Deletion{By: core.ByPurge, StreamPrefix: prefix, To: p.v.Mark.Last}
 	for after := ""; ; {
 		heads, more, err := p.v.Streams(prefix, after, maxListed)
 		if err != nil {
@@ -85,10 +111,13 @@ func (p *preview) purgePrefix(prefix string) error {
 			if err := p.v.CheckPurge(head.Name, head.Revision+1); err != nil {
 				return err
 			}
+			if err := p.findDependents(d, head.Name, head.Position); err != nil {
+				return err
+			}
 			after = head.Name
 		}
 		if !more {
-			return p.add(core.Deletion{By: core.ByPurge, StreamPrefix: prefix, To: p.v.Mark.Last})
+			return p.add(d)
 		}
 	}
 }
@@ -138,7 +167,12 @@ func (p *preview) add(d core.Deletion) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, l := range losses {
+	further, err := p.v.Losses(core.SingleEvents(p.dependents))
+	if err != nil {
+		return err
+	}
+	p.answer.Events += uint64(len(p.dependents))
+	for _, l := range append(losses, further...) {
 		if l.Events == 0 {
 			continue
 		}

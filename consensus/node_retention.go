@@ -106,30 +106,30 @@ func (n *Node) PurgeStream(ctx context.Context, stream string, before event.Revi
 	if err := n.reads.Await(ctx, true, 0); err != nil { // the caller may know more than this node
 		return err
 	}
-	plan, through, err := n.planPurge(stream, before)
+	err := n.purge(ctx, stream, before)
 	if event.CodeOf(err) == event.CodeCompacted {
 		return event.Errorf(event.CodeUnavailable, "retention deleted a file while it was read; try again")
 	}
-	if err != nil || through == 0 {
+	return err
+}
+
+func (n *Node) purge(ctx context.Context, stream string, before event.Revision) error {
+	v := n.View()
+	d, err := v.PurgeOf(stream, before)
+	v.Close()
+	if err != nil || d.To == 0 {
 		return err
 	}
-	if err := n.purgeDependents(ctx, stream, through); err != nil {
+	if err := n.purgeDependents(ctx, stream, d.To); err != nil {
+		return err
+	}
+	v = n.View() // without the dependents, whose losses are told
+	plan, err := v.PlanPurge(stream, before, d.To)
+	v.Close()
+	if err != nil {
 		return err
 	}
 	return n.writes.execute(ctx, plan.Commit)
-}
-
-// planPurge returns the purge of a stream before a revision, and the position of its last event.
-// That is 0 if these events are gone already.
-func (n *Node) planPurge(stream string, before event.Revision) (core.Plan, event.Position, error) {
-	v := n.View()
-	defer v.Close()
-	d, err := v.PurgeOf(stream, before)
-	if err != nil || d.To == 0 {
-		return core.Plan{}, 0, err
-	}
-	plan, err := v.PlanPurge(stream, before, d.To)
-	return plan, d.To, err
 }
 
 // Erase removes purged and expired events from the disks of all nodes. It also removes the state's

@@ -46,6 +46,8 @@ type Leftover struct {
 	// Op is 0 if the rows go by themselves.
 	Op   uint32
 	Body []byte
+	// Purges are the positions of the events that an operation of StateMachine.Dependents purges.
+	Purges []event.Position
 }
 
 // Leftovers returns what the rows of all machines still have of data that was deleted before an

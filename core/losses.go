@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -38,9 +39,20 @@ type Deletion struct {
 	Stream, StreamPrefix, TypePrefix string
 	// From and To are both included.
 	From, To event.Position
+	// Only has the ascending positions of single events that go with a purge (purge_events.go); nil: the whole range.
+	Only []event.Position
 }
 
-// Query selects the events.
+// SingleEvents returns the deletion of events that go with a purge.
+func SingleEvents(positions []event.Position) Deletion {
+	d := Deletion{By: ByPurge, Only: slices.Sorted(slices.Values(positions))}
+	if len(d.Only) > 0 {
+		d.From, d.To = d.Only[0], d.Only[len(d.Only)-1]
+	}
+	return d
+}
+
+// Query selects the events, or with Only their range.
 func (d Deletion) Query() log.Query {
 	return log.Query{Stream: d.Stream, StreamPrefix: d.StreamPrefix, TypePrefix: d.TypePrefix, From: d.From, To: d.To}
 }
@@ -125,6 +137,9 @@ func (s *Search) Deletes(p event.Position) (bool, error) {
 		_, found := slices.BinarySearch(s.listed, p)
 		return found, nil
 	}
+	if _, found := slices.BinarySearch(s.Only, p); s.Only != nil && !found {
+		return false, nil
+	}
 	s.looked++
 	record, err := s.View.journal.Get(p)
 	if event.CodeOf(err) == event.CodeCompacted {
@@ -152,11 +167,11 @@ func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, erro
 	if !overlap || q.From > q.To {
 		return nil
 	}
-	r := s.View.journal.Read(q)
-	defer r.Close()
-	for r.Next() && !s.enough(l) {
+	for record, err := range s.records(q) {
+		if err != nil || s.enough(l) {
+			return err
+		}
 		s.looked++
-		record := r.Record()
 		needed, err := needs(&record)
 		if err != nil {
 			return err
@@ -165,7 +180,41 @@ func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, erro
 			l.add(record.Position)
 		}
 	}
-	return r.Err()
+	return nil
+}
+
+// records yields the records of the deletion that q selects. The sequence ends with an error.
+func (s *Search) records(q log.Query) iter.Seq2[log.Record, error] {
+	if s.Only != nil {
+		return s.singleRecords(q)
+	}
+	return func(yield func(log.Record, error) bool) {
+		r := s.View.journal.Read(q)
+		defer r.Close()
+		for r.Next() {
+			if !yield(r.Record(), nil) {
+				return
+			}
+		}
+		if err := r.Err(); err != nil {
+			yield(log.Record{}, err)
+		}
+	}
+}
+
+func (s *Search) singleRecords(q log.Query) iter.Seq2[log.Record, error] {
+	return func(yield func(log.Record, error) bool) {
+		first, _ := slices.BinarySearch(s.Only, q.From)
+		for _, p := range s.Only[first:] {
+			record, err := s.View.journal.Get(p)
+			if event.CodeOf(err) == event.CodeCompacted || err == nil && !q.Matches(record) {
+				continue
+			}
+			if !yield(record, err) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 // enough ends the count of a loss if the search has become long. It never hides a loss, and never invents one.

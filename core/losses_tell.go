@@ -49,6 +49,12 @@ func (v *View) PlanRules(due []Rule) (Plan, error) {
 	return v.plan(ops.PassRules, passRulesBody(due), deletions...)
 }
 
+// AppendLosses appends the losses of a deletion as field 4 to a machine's operation, for Tx.TellLosses.
+func (v *View) AppendLosses(body []byte, d Deletion) ([]byte, error) {
+	p, err := v.plan(0, body, d)
+	return p.body, err
+}
+
 func (v *View) plan(op uint32, body []byte, deletions ...Deletion) (Plan, error) {
 	p := Plan{op: op, body: body}
 	var list []byte
@@ -86,8 +92,9 @@ func appendLoss(list []byte, d Deletion, l Loss) []byte {
 	return list
 }
 
-// tell gives the machines the losses of a list, as far as the commit has really deleted their events.
-func (c *State) tell(d Deletion, list []byte) error {
+// TellLosses gives the machines the losses of field 4, as far as the commit has really deleted their events.
+func (t *Tx) TellLosses(d Deletion, list []byte) error {
+	c := t.core
 	r := wire.ReadRow(list)
 	for r.More() {
 		streams, types := string(r.Text()), string(r.Text())
@@ -101,17 +108,20 @@ func (c *State) tell(d Deletion, list []byte) error {
 		if !known || c.mux.machines[i].Lose == nil {
 			return fmt.Errorf("%w: a loss of the unknown machine %q", ErrUndecodable, l.machine)
 		}
-		if err := c.mux.machines[i].Lose(c.txOf(l.machine), d, l); err != nil {
+		if err := c.mux.machines[i].Lose(t.In(l.machine), d, l); err != nil {
 			return fmt.Errorf("tell %s of a loss: %w", l.machine, unrefusable{err})
 		}
 	}
 	return r.Done(ErrUndecodable, "losses")
 }
 
-// txOf returns a machine's transaction within one of the cluster's own operations.
-func (c *State) txOf(machine string) *Tx {
+// tell is TellLosses within one of the cluster's own operations.
+func (c *State) tell(d Deletion, list []byte) error {
+	if len(list) == 0 {
+		return nil
+	}
 	if c.overlay == nil {
 		c.overlay = c.tx.Scratch()
 	}
-	return &Tx{core: c, tx: c.overlay, machine: machine, table: c.tables.of(machine)}
+	return (&Tx{core: c, tx: c.overlay}).TellLosses(d, list)
 }

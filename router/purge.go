@@ -51,7 +51,10 @@ func dependents(v *core.View, stream string, through event.Position) (list []cor
 		for _, p := range some {
 			body = wire.AppendUint(body, 1, uint64(p))
 		}
-		list = append(list, core.Leftover{Op: ops.PurgeAnswers, Body: body})
+		if body, err = v.AppendLosses(body, core.SingleEvents(some)); err != nil {
+			return nil, err
+		}
+		list = append(list, core.Leftover{Op: ops.PurgeAnswers, Body: body, Purges: some})
 	}
 	return list, nil
 }
@@ -135,22 +138,30 @@ func (s *answerSearch) addDeadLetter(rec *log.Record, h *event.Header) error {
 	return nil
 }
 
-func decodePurgeAnswers(b []byte) (positions []event.Position, _ error) {
+type purgeAnswersOp struct {
+	positions []event.Position
+	losses    []byte
+}
+
+func decodePurgeAnswers(b []byte) (o purgeAnswersOp, _ error) {
 	f := wire.Walk(b)
 	for f.Next() {
-		if f.Number != 1 {
+		switch {
+		case f.Number == 4:
+			f.SetBytes(&o.losses)
+		case f.Number != 1:
 			f.Unknown()
-		} else if f.WantVarint() {
-			positions = append(positions, event.Position(f.Value))
+		case f.WantVarint():
+			o.positions = append(o.positions, event.Position(f.Value))
 		}
 	}
-	return positions, f.Err()
+	return o, f.Err()
 }
 
 // purgeAnswers executes purge_answers. Some positions are of requests that had no answer yet. It purges
 // the responses that these have got meanwhile, and purgeWith purges later ones.
-func purgeAnswers(tx *core.Tx, positions []event.Position) ([]byte, error) {
-	for _, p := range positions {
+func purgeAnswers(tx *core.Tx, o purgeAnswersOp) ([]byte, error) {
+	for _, p := range o.positions {
 		r, _, err := getRequest(tx, p)
 		if err != nil {
 			return nil, fmt.Errorf("purge the responses of request %d: %w", p, err)
@@ -159,7 +170,7 @@ func purgeAnswers(tx *core.Tx, positions []event.Position) ([]byte, error) {
 			tx.PurgeEvent(p)
 		}
 	}
-	return nil, nil
+	return nil, tx.TellLosses(core.SingleEvents(o.positions), o.losses)
 }
 
 // purgeWith purges a new event if its request is purged. A timer does it, because the commit may still fail.

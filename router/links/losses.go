@@ -15,6 +15,9 @@ import (
 
 // losses implements core.StateMachine.Losses.
 func losses(s *core.Search) (list []core.Loss, _ error) {
+	if s.Only != nil {
+		return nil, nil // no link copies requests or their outcomes
+	}
 	all, err := All(s.View)
 	if err != nil {
 		return nil, err

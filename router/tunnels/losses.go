@@ -14,6 +14,9 @@ import (
 // losses implements core.StateMachine.Losses. A purge may take any number of tunnels, so one loss with the
 // range of their ids stands for all of them in apply.
 func losses(s *core.Search) (list []core.Loss, _ error) {
+	if s.Only != nil {
+		return nil, nil // no tunnel needs requests or their outcomes
+	}
 	after := s.From - 1
 	_, hasFrames := log.Query{StreamPrefix: event.TunnelStreamPrefix, TypePrefix: event.OwnTypePrefix}.Within(s.Query())
 	if hasFrames {

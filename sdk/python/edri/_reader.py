@@ -17,7 +17,7 @@ from ._epochs import stream_name
 from ._errors import Error
 from ._http import Response
 from ._json import from_json
-from ._transport import Attempt, Transport, Tries
+from ._transport import Attempt, Transport, Tries, logger
 from ._values import Batch, Message, Recorded
 
 # A node sends a cursor this often, even without events.
@@ -53,6 +53,8 @@ async def read_batches(
                     if first and "end" not in mark and not query.get("follow"):
                         goal = min(goal, await _last_place(transport, query, tries))
                     first = False
+                    if "warning" in mark:
+                        logger.warning("read of %s: %s", query.get("stream") or "the history", mark["warning"])
                     for event in events:
                         reached = _place(query, event.position)
                         transport.epochs.saw(attempt.epoch, stream_name(event.stream))
