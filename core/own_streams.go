@@ -18,8 +18,8 @@ import (
 // is reached nevertheless, the streams' events stay until that rule comes to them. The rule stands still
 // while a stream has the prefix and no number: that stream is a user's.
 //
-// From feature.SpareOldStreams on, the rule ends only types that are reserved for edri. So it leaves the
-// events that users appended before the prefix was reserved.
+// From feature.SpareOldStreams on, the rule ends only the machine's types, which begin with the prefix with
+// dots for its slashes. So it leaves the events that users appended before the prefix was reserved.
 //
 // It cannot be taken back: call it only from a timer.
 func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...string) error {
@@ -71,7 +71,7 @@ func (t *Tx) endUpTo(prefix string, through event.Position) error {
 	c := t.core
 	rule := Rule{StreamPrefix: prefix}
 	if t.Feature() >= feature.SpareOldStreams {
-		rule.TypePrefix = event.OwnTypePrefix
+		rule.TypePrefix = strings.ReplaceAll(prefix, "/", ".")
 	}
 	row, err := t.tx.Get(c.tables.settings, rule.key())
 	if err == nil && row != nil {

@@ -17,11 +17,11 @@ func (h *hall) planPurge(through event.Position) core.Plan {
 	defer v.Close()
 	last, err := v.Journal().Get(through)
 	if err != nil {
-		h.Fatal(err)
+		h.Fatalf("%v", err)
 	}
 	plan, err := v.PlanPurge(last.Stream, last.Revision+1, through)
 	if err != nil {
-		h.Fatal(err)
+		h.Fatalf("%v", err)
 	}
 	return plan
 }

@@ -43,7 +43,7 @@ func TestAKeptTunnelGoesWithItsOpeningEvent(t *testing.T) {
 				p.Errorf("the purge names the tunnels %v", got)
 			}
 			if !ended {
-				p.ends(p.caller, time.Second, event.CodeCompacted, "purged")
+				p.ends(p.caller, 0, event.CodeCompacted, "purged")
 			}
 			if got := fmt.Sprint(p.frames(event.TunnelStreamPrefix)); got != "[stays]" || p.row(p.id).Problem != "" {
 				p.Errorf("the frames are %s, and the tunnel is %+v", got, p.row(p.id))

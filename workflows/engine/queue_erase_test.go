@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 )
 
 func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
@@ -37,6 +38,7 @@ func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
 	p.mustStep("bob-1", completeRecord("1"))
 	equal(t, "mentions before", inClear(), 2)
 
+	p.raw(core.FeatureCommit(feature.EraseQueueKeys, 0)) // the keys are from before it
 	p.raw(core.EraseCommit("e", 0))
 	for _, l := range append(leftovers(), leftovers()...) { // each node proposes them
 		p.raw(core.InternalCommit(l.Op, l.Body, 0))
@@ -49,6 +51,6 @@ func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
 	equal(t, "leftovers beside new work", len(leftovers()), 0)
 	*now += int64(time.Hour + time.Second)
 	p.ring()
-	p.wantGoing("ann-2 bob-2")
+	p.wantGoing("bob-2 ann-2")
 	equal(t, "rows of keys", p.count(kindQueueKey), 2)
 }
