@@ -108,3 +108,11 @@ func startWarning(v *core.View, c caller, name string, start *edriv1.Start) (str
 func selectsOwn(q log.Query) bool {
 	return strings.HasPrefix(q.TypePrefix, event.OwnTypePrefix) || len(q.Types) > 0 && strings.HasPrefix(q.Types[0], event.OwnTypePrefix)
 }
+
+// hasSubscription reports whether this node knows a subscription. It only decides about a warning.
+func (s *service) hasSubscription(name string) bool {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	_, found, _ := router.SubscriptionOf(v, name)
+	return found
+}

@@ -30,6 +30,9 @@ func (s *service) createSubscription(ctx context.Context, f *wire.Frame[edriv1.C
 	if err != nil {
 		return nil, err
 	}
+	if s.hasSubscription(request.Name) {
+		asked = nil // it stays where it is
+	}
 	answer, err := s.changeSubscription(ctx, ops.CreateSubscription, body, request.Name)
 	s.warnOfStart(ctx, answer, asked)
 	return answer, err

@@ -129,6 +129,8 @@ func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	must(t, os.WriteFile(tokenFile, []byte(edri(t, servers, nil, "--tls", admin, "tokens", "create", "sdk").stdout), 0o600))
 	command(t, c.Nodes()[0], admin, "roles", "bind", "token/sdk", "worker")
 	serveDivide(t, ctx, c)
+	command(t, c.Nodes()[0], admin, "events", "append", "--stream", "purged", "--type", "gone")
+	command(t, c.Nodes()[0], admin, "streams", "purge", "purged", "--before", "2")
 	far := newLinked(t, "far", 1)
 	far.do("events append --source /far --type copied --stream copied")
 	command(t, c.Nodes()[0], admin, "links", "create", "far", "--to", far.address(), "--receive", "copied", "--from", "first")

@@ -76,6 +76,7 @@
 //     and requests pin their own events, until a release: see release.go. Of dead letters
 //     whose events are gone, the oldest go where there are too many: see forget.go.
 //   - A rule of retention passes a pin, up to the first of its events that the pin's owner needs: see needs.go.
+//     The commit that deletes a needed event announces the loss: see losses.go.
 //   - A barrier is a dead letter of its generation. Later events of its key stay pending: the
 //     leader hands none out. Redrive puts it before them, dismiss deletes it, and forget leaves it.
 //   - A request of which it is kept that it was given up is open.

@@ -60,7 +60,7 @@ export async function* readBatches<T>(
           goal = Math.min(goal, last ? place(last) : -Infinity);
         }
         first = false;
-        if (mark.warning) transport.warn(`edri: read of ${stream ?? "the history"}: ${mark.warning}`, "");
+        if (mark.warning) transport.warn(`edri: read of ${stream ?? "the history"}`, new Error(mark.warning));
         for (const event of events) {
           reached = place(event);
           transport.epochs.sawStream(options.tries.epoch, event.edristream);

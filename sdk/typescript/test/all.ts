@@ -5,5 +5,6 @@ import "./consume.js";
 import "./values.js";
 import "./features.js";
 import "./handlers.js";
+import "./missing.js";
 import "./restore.js";
 import "./faults.js";
