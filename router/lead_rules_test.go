@@ -53,7 +53,7 @@ func (h *hall) publishTypes(types ...string) {
 // events of the rule, and no others.
 func TestARuleWaitsForASubscriptionAndSparesItsOtherEvents(t *testing.T) {
 	t.Parallel()
-	h := newHall(t)
+	h := newTellingHall(t)
 	h.publishTypes("order", "log", "order", "log")
 	h.subscribe("s", holding())
 	h.must(pauseOf("s", true, ""))

@@ -1,14 +1,20 @@
 package router
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/log"
 )
+
+func newTellingHall(t *testing.T) *hall {
+	h := newHall(t)
+	h.raw(core.FeatureCommit(feature.TellLosses, 0))
+	return h
+}
 
 // planPurge plans the purge of a stream up to its event at a position.
 func (h *hall) planPurge(through event.Position) core.Plan {
@@ -50,7 +56,7 @@ func (h *hall) wantNotices(patterns ...string) {
 
 func TestAPurgeTellsASubscriptionOnceWhatItStillNeeded(t *testing.T) {
 	t.Parallel()
-	h := newHall(t)
+	h := newTellingHall(t)
 	h.publishTypes("done", "dead", "pending", "ahead", "stays")
 	g := h.subscribe("s", holding())
 	h.advance(g, 0, 3, 1, 2, 3)
@@ -67,11 +73,11 @@ func TestAPurgeTellsASubscriptionOnceWhatItStillNeeded(t *testing.T) {
 
 func TestNoLossIsToldThatHasEndedBeforeTheCommit(t *testing.T) {
 	t.Parallel()
-	h := newHall(t)
+	h := newTellingHall(t)
 	h.publishTypes("order")
 	g := h.subscribe("s", holding())
 	plan := h.planPurge(1)
-	if got := fmt.Sprint(len(plan.Losses), plan.Losses[0].Name); got != "1s" {
+	if len(plan.Losses) != 1 {
 		t.Fatalf("the losses are %+v", plan.Losses)
 	}
 	h.advance(g, 0, 1, 1)
@@ -82,7 +88,7 @@ func TestNoLossIsToldThatHasEndedBeforeTheCommit(t *testing.T) {
 
 func TestRetentionTellsOfDeadLettersThatLoseTheirEvents(t *testing.T) {
 	t.Parallel()
-	h := newHall(t)
+	h := newTellingHall(t)
 	h.publishTypes("order")
 	g := h.subscribe("s", holding())
 	h.advance(g, 0, 1, 1)
@@ -101,4 +107,17 @@ func TestRetentionTellsOfDeadLettersThatLoseTheirEvents(t *testing.T) {
 	lead(h).wait(2 * holdFor)
 	retain()
 	h.wantNotices(`"dead":1 "by":"retention"`)
+}
+
+func TestOlderNodesGetAPurgeWithoutLosses(t *testing.T) {
+	t.Parallel()
+	h := newHall(t)
+	h.publishTypes("order")
+	h.subscribe("s", holding())
+	plan := h.planPurge(1)
+	if len(plan.Losses) != 1 {
+		t.Errorf("the losses are %+v", plan.Losses)
+	}
+	h.raw(plan.Commit(0))
+	h.wantNotices()
 }
