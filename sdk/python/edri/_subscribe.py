@@ -103,7 +103,7 @@ async def subscribe(
             found = await get()
         break
     for warning in found.get("warnings", []):
-        logger.warning("subscription %s may select nothing: %s", name, warning)
+        logger.warning("subscription %s has a warning: %s", name, warning)
 
 
 def _with_types(stored: str, selection: Selection) -> str:

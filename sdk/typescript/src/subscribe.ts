@@ -83,7 +83,7 @@ export async function subscribe(
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));
     }
   }
-  for (const warning of found.warnings ?? []) warn(`may select nothing: ${warning}`);
+  for (const warning of found.warnings ?? []) warn(`has a warning: ${warning}`);
 }
 
 export async function waitHandled(transport: Transport, name: string, position: number, signal?: AbortSignal) {
