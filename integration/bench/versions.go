@@ -18,7 +18,7 @@ import (
 // rates are the results of one round, by names for people.
 type rates map[string]float64
 
-// versions compares the rates of appends, deliveries and runs with those of the binaries in the
+// versions compares the rates of appends, deliveries, requests and runs with those of the binaries in the
 // folder -old. Each version has a node and a command line of its own, and they are measured in turn.
 func (b *bench) versions(ctx context.Context) (err error) {
 	if b.old == "" {
@@ -103,6 +103,7 @@ func (b *bench) ratesOf(ctx context.Context, c contender) (rates, error) {
 	for _, d := range deliveries.Drains {
 		found[fmt.Sprintf("deliveries, %3d credits", d.Credits)] = d.PerSecond
 	}
+	found["requests, 1 caller"] = deliveries.Request.Request.PerSecond
 	for _, l := range runs.Levels {
 		found[fmt.Sprintf("runs of three steps, %2d in flight", l.InFlight)] = l.Run.PerSecond
 	}
