@@ -151,7 +151,7 @@ func (t *targets) serve(ctx context.Context, m *targetMember) error {
 	err := t.as(m.Config.Target.Maker, func(c *client.Client) error {
 		cluster := oneGeneration{c, m.Generation}
 		if m.push == nil {
-			return serveRuns(ctx, cluster, &m.Config, t.server.cfg.NodeID)
+			return t.serveRuns(ctx, cluster, &m.Config)
 		}
 		return m.push.Run(ctx, cluster)
 	})

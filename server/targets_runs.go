@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/hosted"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/pointer"
@@ -20,11 +21,13 @@ import (
 const maxRunDeliveries = 256
 
 // serveRuns is a member that commits a start or a signal with each acknowledgement.
-func serveRuns(ctx context.Context, c managers.Cluster, s *event.Subscription, member string) error {
+func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Subscription) error {
 	return c.Consume(ctx, s.Name, managers.Consumer{
-		Member: member, Concurrency: min(s.MaxInFlight, maxRunDeliveries), Grace: 100 * time.Millisecond,
+		Member: t.server.cfg.NodeID, Concurrency: min(s.MaxInFlight, maxRunDeliveries), Grace: 100 * time.Millisecond,
 		Handle: func(_ context.Context, d managers.Delivery) managers.Settlement {
-			op, err := runOp(s.Target, &d)
+			v := t.server.node.View()
+			defer v.Close()
+			op, err := runOp(s.Target, &d, v.Feature)
 			if err != nil { // another attempt would fail alike
 				return managers.Settlement{Verb: managers.Park, Reason: err.Error()}
 			}
@@ -33,8 +36,8 @@ func serveRuns(ctx context.Context, c managers.Cluster, s *event.Subscription, m
 	})
 }
 
-// runOp returns the encoded start or signal for an event.
-func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
+// runOp returns the encoded start or signal for an event, at a feature level.
+func runOp(t *event.Target, d *managers.Delivery, level uint32) ([]byte, error) {
 	if len(d.Data) > 0 && (!event.IsJSONType(d.DataContentType) || event.CheckData("application/json", d.Data) != nil) {
 		return nil, errors.New("the event's data is not JSON, which the input of a run must be")
 	}
@@ -60,6 +63,7 @@ func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.PassSignal = t.Signal != "" && level >= feature.UnreadSignals
 	return runwire.EncodeOp(ops.StartRun, m)
 }
 

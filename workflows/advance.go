@@ -62,6 +62,9 @@ func (r *live) advance() *Advance {
 	}
 	r.unreceived, r.unreceivedBytes = m.unreceived()
 	a.Unreceived, a.UnreceivedBytes = r.unreceived, r.unreceivedBytes
+	if r.run.Feature >= feature.UnreadSignals {
+		a.Unread = m.unreadByName()
+	}
 	if r.run.Feature >= feature.AwaitedSignals {
 		a.Signals = m.awaitedSignals()
 	}

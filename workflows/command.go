@@ -30,6 +30,8 @@ type Advance struct {
 	// Unreceived counts the signals in the history that the code has not received. UnreceivedBytes
 	// is their approximate size. Both count toward the run's limits.
 	Unreceived, UnreceivedBytes int
+	// Unread has the unreceived signals by name, for at most 100 names. It needs feature level 5.
+	Unread []SignalCount
 	// Signals names the signals that the code waits for, for display. It is empty below feature
 	// level 2.
 	Signals []string

@@ -256,7 +256,21 @@ type EndRecord struct {
 	Compensated bool `json:"compensated,omitempty"`
 }
 
-// Unhandled is an entry that the run had not consumed when it ended.
+// Kinds of Unhandled that stand for several signals. Their data is a SignalCount.
+const (
+	// UnhandledUnread counts the last signals of a name in the history, which the code has not read.
+	UnhandledUnread = "signals.unread"
+	// UnhandledPassed counts the unread signals that have gone to the next run of the id.
+	UnhandledPassed = "signals.passed"
+)
+
+// SignalCount is a number of signals. Without a name, they may have any.
+type SignalCount struct {
+	Name  string `json:"name,omitempty"`
+	Count int    `json:"count"`
+}
+
+// Unhandled is an entry that the run had not consumed when it ended, or a count of unread signals.
 type Unhandled struct {
 	Kind string          `json:"kind"`
 	Data json.RawMessage `json:"data,omitempty"`

@@ -54,6 +54,21 @@ func (m *machine) awaitedSignals() []string {
 	return shownSignals(names)
 }
 
+// maxUnreadNames is how many names of unread signals an advance has.
+const maxUnreadNames = 100
+
+// unreadByName counts the signals that the code has not received.
+func (m *machine) unreadByName() (counts []SignalCount) {
+	for _, s := range m.unread {
+		if i := slices.IndexFunc(counts, func(c SignalCount) bool { return c.Name == s.Name }); i >= 0 {
+			counts[i].Count++
+		} else if len(counts) < maxUnreadNames {
+			counts = append(counts, SignalCount{s.Name, 1})
+		}
+	}
+	return counts
+}
+
 // shownSignals sorts names in place, and returns those that an advance shows.
 func shownSignals(names []string) []string {
 	names = slices.DeleteFunc(names, func(name string) bool { return event.CheckName("signal", name) != nil }) // none can come

@@ -290,7 +290,7 @@ func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartChildRun_OnClose.Descriptor instead.
 func (StartChildRun_OnClose) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24, 0}
 }
 
 // DefineWorkflow makes a workflow known, or a newer version of it. An older version
@@ -537,7 +537,10 @@ type StartRun struct {
 	Tracestate  string `protobuf:"bytes,15,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
 	// Why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same cause, workflow
 	// and input give their steps the same effect ids. Empty: the run is new work. From feature level 5 on.
-	Cause         string `protobuf:"bytes,16,opt,name=cause,proto3" json:"cause,omitempty"`
+	Cause string `protobuf:"bytes,16,opt,name=cause,proto3" json:"cause,omitempty"`
+	// If a run that is under way gets the signal and ends without reading it, this start is executed again.
+	// Subscriptions that start and signal runs set it. From feature level 5 on.
+	PassSignal    bool `protobuf:"varint,30,opt,name=pass_signal,json=passSignal,proto3" json:"pass_signal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -682,6 +685,13 @@ func (x *StartRun) GetCause() string {
 		return x.Cause
 	}
 	return ""
+}
+
+func (x *StartRun) GetPassSignal() bool {
+	if x != nil {
+		return x.PassSignal
+	}
+	return false
 }
 
 type RunSignal struct {
@@ -1555,7 +1565,9 @@ type AdvanceRun struct {
 	Tracestate  string `protobuf:"bytes,17,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
 	// The version of the code, with rules. If the run has moved to another one, the advance is
 	// another worker's.
-	Version       uint32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
+	// The unreceived signals by name, for at most 100 names. From feature level 5 on.
+	Unread        []*UnreadSignals `protobuf:"bytes,31,rep,name=unread,proto3" json:"unread,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1709,6 +1721,65 @@ func (x *AdvanceRun) GetVersion() uint32 {
 	return 0
 }
 
+func (x *AdvanceRun) GetUnread() []*UnreadSignals {
+	if x != nil {
+		return x.Unread
+	}
+	return nil
+}
+
+type UnreadSignals struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Count         uint64                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnreadSignals) Reset() {
+	*x = UnreadSignals{}
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnreadSignals) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnreadSignals) ProtoMessage() {}
+
+func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnreadSignals.ProtoReflect.Descriptor instead.
+func (*UnreadSignals) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *UnreadSignals) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UnreadSignals) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 type RunBlock struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -1719,7 +1790,7 @@ type RunBlock struct {
 
 func (x *RunBlock) Reset() {
 	*x = RunBlock{}
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1802,7 @@ func (x *RunBlock) String() string {
 func (*RunBlock) ProtoMessage() {}
 
 func (x *RunBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1815,7 @@ func (x *RunBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunBlock.ProtoReflect.Descriptor instead.
 func (*RunBlock) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RunBlock) GetReason() string {
@@ -1797,7 +1868,7 @@ type RunRecord struct {
 
 func (x *RunRecord) Reset() {
 	*x = RunRecord{}
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1880,7 @@ func (x *RunRecord) String() string {
 func (*RunRecord) ProtoMessage() {}
 
 func (x *RunRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1893,7 @@ func (x *RunRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRecord.ProtoReflect.Descriptor instead.
 func (*RunRecord) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RunRecord) GetEntry() uint64 {
@@ -2105,7 +2176,7 @@ type AskPermit struct {
 
 func (x *AskPermit) Reset() {
 	*x = AskPermit{}
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2117,7 +2188,7 @@ func (x *AskPermit) String() string {
 func (*AskPermit) ProtoMessage() {}
 
 func (x *AskPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2130,7 +2201,7 @@ func (x *AskPermit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskPermit.ProtoReflect.Descriptor instead.
 func (*AskPermit) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AskPermit) GetSeq() uint64 {
@@ -2177,7 +2248,7 @@ type RunSend struct {
 
 func (x *RunSend) Reset() {
 	*x = RunSend{}
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2260,7 @@ func (x *RunSend) String() string {
 func (*RunSend) ProtoMessage() {}
 
 func (x *RunSend) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2273,7 @@ func (x *RunSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend.ProtoReflect.Descriptor instead.
 func (*RunSend) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RunSend) GetSeq() uint64 {
@@ -2278,7 +2349,7 @@ type SetRunTimer struct {
 
 func (x *SetRunTimer) Reset() {
 	*x = SetRunTimer{}
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2361,7 @@ func (x *SetRunTimer) String() string {
 func (*SetRunTimer) ProtoMessage() {}
 
 func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2374,7 @@ func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRunTimer.ProtoReflect.Descriptor instead.
 func (*SetRunTimer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetRunTimer) GetSeq() uint64 {
@@ -2334,7 +2405,7 @@ type SendRunRequest struct {
 
 func (x *SendRunRequest) Reset() {
 	*x = SendRunRequest{}
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2417,7 @@ func (x *SendRunRequest) String() string {
 func (*SendRunRequest) ProtoMessage() {}
 
 func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2430,7 @@ func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRunRequest.ProtoReflect.Descriptor instead.
 func (*SendRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SendRunRequest) GetSeq() uint64 {
@@ -2416,7 +2487,7 @@ type AwaitRunEvent struct {
 
 func (x *AwaitRunEvent) Reset() {
 	*x = AwaitRunEvent{}
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2428,7 +2499,7 @@ func (x *AwaitRunEvent) String() string {
 func (*AwaitRunEvent) ProtoMessage() {}
 
 func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2441,7 +2512,7 @@ func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRunEvent.ProtoReflect.Descriptor instead.
 func (*AwaitRunEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AwaitRunEvent) GetSeq() uint64 {
@@ -2497,7 +2568,7 @@ type StartChildRun struct {
 
 func (x *StartChildRun) Reset() {
 	*x = StartChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2509,7 +2580,7 @@ func (x *StartChildRun) String() string {
 func (*StartChildRun) ProtoMessage() {}
 
 func (x *StartChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2522,7 +2593,7 @@ func (x *StartChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartChildRun.ProtoReflect.Descriptor instead.
 func (*StartChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StartChildRun) GetSeq() uint64 {
@@ -2556,7 +2627,7 @@ type CancelChildRun struct {
 
 func (x *CancelChildRun) Reset() {
 	*x = CancelChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2639,7 @@ func (x *CancelChildRun) String() string {
 func (*CancelChildRun) ProtoMessage() {}
 
 func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2652,7 @@ func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChildRun.ProtoReflect.Descriptor instead.
 func (*CancelChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CancelChildRun) GetSeq() uint64 {
@@ -2609,7 +2680,7 @@ type FinishUpdate struct {
 
 func (x *FinishUpdate) Reset() {
 	*x = FinishUpdate{}
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2621,7 +2692,7 @@ func (x *FinishUpdate) String() string {
 func (*FinishUpdate) ProtoMessage() {}
 
 func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2634,7 +2705,7 @@ func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpdate.ProtoReflect.Descriptor instead.
 func (*FinishUpdate) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FinishUpdate) GetId() string {
@@ -2676,7 +2747,7 @@ type EndRun struct {
 
 func (x *EndRun) Reset() {
 	*x = EndRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +2759,7 @@ func (x *EndRun) String() string {
 func (*EndRun) ProtoMessage() {}
 
 func (x *EndRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +2772,7 @@ func (x *EndRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRun.ProtoReflect.Descriptor instead.
 func (*EndRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EndRun) GetStatus() RunStatus {
@@ -2764,7 +2835,7 @@ type WorkflowDefined struct {
 
 func (x *WorkflowDefined) Reset() {
 	*x = WorkflowDefined{}
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +2847,7 @@ func (x *WorkflowDefined) String() string {
 func (*WorkflowDefined) ProtoMessage() {}
 
 func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +2860,7 @@ func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDefined.ProtoReflect.Descriptor instead.
 func (*WorkflowDefined) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WorkflowDefined) GetVersion() uint32 {
@@ -2817,7 +2888,7 @@ type RunStarted struct {
 
 func (x *RunStarted) Reset() {
 	*x = RunStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2900,7 @@ func (x *RunStarted) String() string {
 func (*RunStarted) ProtoMessage() {}
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2913,7 @@ func (x *RunStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunStarted.ProtoReflect.Descriptor instead.
 func (*RunStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RunStarted) GetNumber() uint64 {
@@ -2869,7 +2940,7 @@ type RunChanged struct {
 
 func (x *RunChanged) Reset() {
 	*x = RunChanged{}
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +2952,7 @@ func (x *RunChanged) String() string {
 func (*RunChanged) ProtoMessage() {}
 
 func (x *RunChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +2965,7 @@ func (x *RunChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunChanged.ProtoReflect.Descriptor instead.
 func (*RunChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RunChanged) GetNumber() uint64 {
@@ -2917,7 +2988,7 @@ type RunAdvanced struct {
 
 func (x *RunAdvanced) Reset() {
 	*x = RunAdvanced{}
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2929,7 +3000,7 @@ func (x *RunAdvanced) String() string {
 func (*RunAdvanced) ProtoMessage() {}
 
 func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2942,7 +3013,7 @@ func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunAdvanced.ProtoReflect.Descriptor instead.
 func (*RunAdvanced) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RunAdvanced) GetAdvance() uint64 {
@@ -2978,7 +3049,7 @@ type RunSend_Later struct {
 
 func (x *RunSend_Later) Reset() {
 	*x = RunSend_Later{}
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3061,7 @@ func (x *RunSend_Later) String() string {
 func (*RunSend_Later) ProtoMessage() {}
 
 func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3074,7 @@ func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend_Later.ProtoReflect.Descriptor instead.
 func (*RunSend_Later) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20, 0}
 }
 
 func (x *RunSend_Later) GetStream() string {
@@ -3055,7 +3126,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04TIME\x10\x03\"B\n" +
 	"\x12SetWorkflowVersion\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"\xc8\x04\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\"\xe9\x04\n" +
 	"\bStartRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -3077,7 +3148,9 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\n" +
 	"tracestate\x18\x0f \x01(\tR\n" +
 	"tracestate\x12\x14\n" +
-	"\x05cause\x18\x10 \x01(\tR\x05cause\"-\n" +
+	"\x05cause\x18\x10 \x01(\tR\x05cause\x12\x1f\n" +
+	"\vpass_signal\x18\x1e \x01(\bR\n" +
+	"passSignal\"-\n" +
 	"\x05Reuse\x12\n" +
 	"\n" +
 	"\x06ALWAYS\x10\x00\x12\r\n" +
@@ -3153,7 +3226,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\athrough\x18\b \x01(\x04R\athrough\"3\n" +
 	"\tDeleteRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06number\"\x96\x04\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"\xc6\x04\n" +
 	"\n" +
 	"AdvanceRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -3178,7 +3251,11 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\n" +
 	"tracestate\x18\x11 \x01(\tR\n" +
 	"tracestate\x12\x18\n" +
-	"\aversion\x18\x1e \x01(\rR\aversion\"<\n" +
+	"\aversion\x18\x1e \x01(\rR\aversion\x12.\n" +
+	"\x06unread\x18\x1f \x03(\v2\x16.edri.v1.UnreadSignalsR\x06unread\"9\n" +
+	"\rUnreadSignals\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\"<\n" +
 	"\bRunBlock\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\adetails\x18\x02 \x01(\tR\adetails\"\xb4\x06\n" +
@@ -3306,7 +3383,7 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_edriv1_workflow_proto_goTypes = []any{
 	(RunStatus)(0),              // 0: edri.v1.RunStatus
 	(WorkflowAttribute_Type)(0), // 1: edri.v1.WorkflowAttribute.Type
@@ -3329,64 +3406,66 @@ var file_edriv1_workflow_proto_goTypes = []any{
 	(*CompleteStep)(nil),        // 18: edri.v1.CompleteStep
 	(*DeleteRun)(nil),           // 19: edri.v1.DeleteRun
 	(*AdvanceRun)(nil),          // 20: edri.v1.AdvanceRun
-	(*RunBlock)(nil),            // 21: edri.v1.RunBlock
-	(*RunRecord)(nil),           // 22: edri.v1.RunRecord
-	(*AskPermit)(nil),           // 23: edri.v1.AskPermit
-	(*RunSend)(nil),             // 24: edri.v1.RunSend
-	(*SetRunTimer)(nil),         // 25: edri.v1.SetRunTimer
-	(*SendRunRequest)(nil),      // 26: edri.v1.SendRunRequest
-	(*AwaitRunEvent)(nil),       // 27: edri.v1.AwaitRunEvent
-	(*StartChildRun)(nil),       // 28: edri.v1.StartChildRun
-	(*CancelChildRun)(nil),      // 29: edri.v1.CancelChildRun
-	(*FinishUpdate)(nil),        // 30: edri.v1.FinishUpdate
-	(*EndRun)(nil),              // 31: edri.v1.EndRun
-	(*WorkflowDefined)(nil),     // 32: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),          // 33: edri.v1.RunStarted
-	(*RunChanged)(nil),          // 34: edri.v1.RunChanged
-	(*RunAdvanced)(nil),         // 35: edri.v1.RunAdvanced
-	nil,                         // 36: edri.v1.RetryRun.ResultsEntry
-	(*RunSend_Later)(nil),       // 37: edri.v1.RunSend.Later
-	(*DeclaredQueue)(nil),       // 38: edri.v1.DeclaredQueue
-	(*CloudEvent)(nil),          // 39: edri.v1.CloudEvent
+	(*UnreadSignals)(nil),       // 21: edri.v1.UnreadSignals
+	(*RunBlock)(nil),            // 22: edri.v1.RunBlock
+	(*RunRecord)(nil),           // 23: edri.v1.RunRecord
+	(*AskPermit)(nil),           // 24: edri.v1.AskPermit
+	(*RunSend)(nil),             // 25: edri.v1.RunSend
+	(*SetRunTimer)(nil),         // 26: edri.v1.SetRunTimer
+	(*SendRunRequest)(nil),      // 27: edri.v1.SendRunRequest
+	(*AwaitRunEvent)(nil),       // 28: edri.v1.AwaitRunEvent
+	(*StartChildRun)(nil),       // 29: edri.v1.StartChildRun
+	(*CancelChildRun)(nil),      // 30: edri.v1.CancelChildRun
+	(*FinishUpdate)(nil),        // 31: edri.v1.FinishUpdate
+	(*EndRun)(nil),              // 32: edri.v1.EndRun
+	(*WorkflowDefined)(nil),     // 33: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),          // 34: edri.v1.RunStarted
+	(*RunChanged)(nil),          // 35: edri.v1.RunChanged
+	(*RunAdvanced)(nil),         // 36: edri.v1.RunAdvanced
+	nil,                         // 37: edri.v1.RetryRun.ResultsEntry
+	(*RunSend_Later)(nil),       // 38: edri.v1.RunSend.Later
+	(*DeclaredQueue)(nil),       // 39: edri.v1.DeclaredQueue
+	(*CloudEvent)(nil),          // 40: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
 	6,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
-	38, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
+	39, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
 	1,  // 2: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
 	2,  // 3: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
 	3,  // 4: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
 	9,  // 5: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
 	9,  // 6: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
-	36, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
+	37, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
 	9,  // 8: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	22, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	21, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	23, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	22, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
 	9,  // 11: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	25, // 12: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	26, // 13: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	27, // 14: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	28, // 15: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	29, // 16: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	30, // 17: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	31, // 18: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	23, // 19: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
-	24, // 20: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
-	38, // 21: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
-	37, // 22: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
-	8,  // 23: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
-	10, // 24: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
-	39, // 25: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
-	8,  // 26: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
-	4,  // 27: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
-	0,  // 28: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
-	8,  // 29: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
-	9,  // 30: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
-	39, // 31: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	21, // 12: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
+	26, // 13: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	27, // 14: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	28, // 15: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	29, // 16: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	30, // 17: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	31, // 18: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	32, // 19: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	24, // 20: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
+	25, // 21: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
+	39, // 22: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
+	38, // 23: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
+	8,  // 24: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
+	10, // 25: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
+	40, // 26: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	8,  // 27: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
+	4,  // 28: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
+	0,  // 29: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
+	8,  // 30: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
+	9,  // 31: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
+	40, // 32: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflow_proto_init() }
@@ -3396,7 +3475,7 @@ func file_edriv1_workflow_proto_init() {
 	}
 	file_edriv1_cloudevents_proto_init()
 	file_edriv1_queue_proto_init()
-	file_edriv1_workflow_proto_msgTypes[17].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[18].OneofWrappers = []any{
 		(*RunRecord_SetTimer)(nil),
 		(*RunRecord_CancelTimer)(nil),
 		(*RunRecord_SendRequest)(nil),
@@ -3412,7 +3491,7 @@ func file_edriv1_workflow_proto_init() {
 		(*RunRecord_DropPermit)(nil),
 		(*RunRecord_Send)(nil),
 	}
-	file_edriv1_workflow_proto_msgTypes[19].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[20].OneofWrappers = []any{
 		(*RunSend_AppendLater)(nil),
 		(*RunSend_StartRun)(nil),
 		(*RunSend_SignalRun)(nil),
@@ -3423,7 +3502,7 @@ func file_edriv1_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -137,6 +137,9 @@ func (t *Timeline) add(e *event.Recorded) {
 			case workflows.KindSignal:
 				t.signals[d.Name] = e.Revision
 			}
+			if t.unread(kind, &d, at) {
+				return
+			}
 			t.moment(what, momentName(&d), momentStates[kind], at)
 			t.Items[len(t.Items)-1].Input = d.Input
 		}

@@ -83,7 +83,7 @@ type told struct {
 	Failures  []event.Revision      `json:"failures"`
 	Retry     bool                  `json:"retry"`
 	Kept      bool                  `json:"kept"`
-	Data      struct{ Name string } `json:"data"`
+	Data      workflows.SignalCount `json:"data"`
 }
 
 // Failed reports whether the item, or its last attempt, has failed.

@@ -34,6 +34,9 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 	case o.version != 0 && o.rules == 0:
 		return invalid("version: comes with rules")
 	}
+	if err := checkUnread(&o); err != nil {
+		return err
+	}
 	for i := range o.records {
 		if err := m.checkRecord(&o.records[i]); err != nil {
 			return within(fmt.Sprintf("record %d", i), err)

@@ -55,6 +55,8 @@
 //	'o' BE8 number                     outcome of a run: result, error
 //	'b' BE8 number                     run that needs a worker
 //	'e' BE8 number, BE8 n              entry of the inbox
+//	'S' BE8 number                     counts of a run's unread signals, see unread.go
+//	'G' BE8 list, name, 0, BE8 order   a start whose signal is unread, see unread_starts.go
 //	's' BE8 number                     signals that went ahead of a run's end, see carry.go
 //	't' BE8 number, BE8 seq            timer; seq 0: of the run itself
 //	'F' BE8 number, BE8 seq            step that is retried or blocks its run, see failing.go

@@ -45,6 +45,11 @@ func (w *work) end(r *run, c endRun) error {
 			return err
 		}
 	}
+	if c.status != statusContinued && !c.reset {
+		if err := w.nameUnread(r); err != nil {
+			return err
+		}
+	}
 	ahead, err := w.endCarry(r, c.carried)
 	if err != nil {
 		return err
@@ -76,6 +81,9 @@ func (w *work) end(r *run, c endRun) error {
 		}
 	}
 	w.tx.Note(noteEnd{number: r.number, next: r.next})
+	if err := w.passUnread(r, next); err != nil {
+		return err
+	}
 	if err := w.keepEnded(r); err != nil || next == nil || !next.is(flagCanceling) || !w.idle(next) {
 		return err
 	}

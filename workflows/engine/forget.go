@@ -76,6 +76,9 @@ func (w *work) forget(r *run) error {
 	if err := w.releaseCalls(r); err != nil {
 		return err
 	}
+	if err := w.forgetUnread(r); err != nil {
+		return err
+	}
 	lo, hi := pairsOf(kindUpdate, r.number)
 	for r.is(flagUpdated) {
 		keys, err := w.keysIn(lo, hi, maxClosed)

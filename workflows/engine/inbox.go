@@ -41,8 +41,8 @@ func (w *work) enter(r *run, e entry) {
 	w.tx.Put(pairKey(kindEntry, r.number, r.last), e.append(nil))
 }
 
-// sendSignal delivers a signal from others, unless the run has too many already.
-func (w *work) sendSignal(r *run, s *signal) error {
+// sendSignal delivers a signal from others, unless the run has too many already. start is as in keepStart.
+func (w *work) sendSignal(r *run, s *signal, start []byte) error {
 	data := signalData(s)
 	signals, bytes := r.mail+r.unreceived, r.mailBytes+r.unreceivedBytes
 	switch {
@@ -51,7 +51,10 @@ func (w *work) sendSignal(r *run, s *signal) error {
 	case bytes+uint64(len(data)) > maxUnreceivedBytes:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has signals and updates of %d bytes that its code has not received; %d more would be above %d", r.name(), bytes, len(data), maxUnreceivedBytes)
 	}
-	return w.deliverMail(r, workflows.KindSignal, data)
+	if err := w.deliverMail(r, workflows.KindSignal, data); err != nil {
+		return err
+	}
+	return w.keepStart(r, s.name, start)
 }
 
 // deliverMail is deliver for signals and updates, which it refuses from a run with too many.
@@ -106,7 +109,7 @@ func (w *work) signal(o signalOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return changed(r), w.sendSignal(r, o.signal)
+	return changed(r), w.sendSignal(r, o.signal, nil)
 }
 
 // update executes update_run. An update whose id the run or its chain knows is a repeat.

@@ -16,6 +16,8 @@ const (
 	kindOutcome    = 'o'
 	kindReady      = 'b'
 	kindEntry      = 'e'
+	kindUnread     = 'S'
+	kindKeptStart  = 'G'
 	kindCarry      = 's'
 	kindTimer      = 't'
 	kindFailing    = 'F'

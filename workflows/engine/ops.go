@@ -25,6 +25,7 @@ type startOp struct {
 	correlation, cause      []byte
 	signal                  *signal
 	priority                uint32
+	kept                    []byte // the whole message, if it has pass_signal
 	trace                   trace
 }
 
@@ -118,6 +119,13 @@ func decodeStart(b []byte) (startOp, error) {
 			f.SetBytes(&o.trace.state)
 		case 16:
 			f.SetBytes(&o.cause)
+		case 30:
+			var pass bool
+			f.SetBool(&pass)
+			if !pass {
+				f.Failf("pass_signal: is given as false")
+			}
+			o.kept = b
 		default:
 			f.Unknown()
 		}

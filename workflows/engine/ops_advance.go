@@ -23,6 +23,18 @@ type advanceOp struct {
 	version                     uint32   // of the code, with rules
 	strict                      bool     // see strict.go
 	trace                       trace
+	unread                      []unreadName // unreceived, by name
+}
+
+// firstUnconsumed returns the number of the first entry that the advance leaves in a run's inbox.
+func (o *advanceOp) firstUnconsumed(r *run) uint64 {
+	next := r.read + 1
+	for i := range o.records {
+		if o.records[i].entry != 0 {
+			next++
+		}
+	}
+	return next
 }
 
 // block is an edri.v1.RunBlock.
@@ -106,6 +118,10 @@ func decodeAdvance(b []byte) (advanceOp, error) {
 			f.SetBytes(&o.trace.state)
 		case f.Number == 30:
 			f.SetUint32(&o.version)
+		case f.Number == 31 && f.WantBytes():
+			n, err := decodeUnreadName(f.Bytes)
+			f.Fail(err)
+			o.unread = append(o.unread, n)
 		default:
 			f.Unknown()
 		}

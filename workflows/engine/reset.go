@@ -99,6 +99,11 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 		}
 	}
 	r.next, r.dirty = next.number, true
+	if !o.drop {
+		if err := w.moveUnread(r, next); err != nil {
+			return nil, err
+		}
+	}
 	if err := w.beginReset(r, next, &o); err != nil {
 		return nil, err
 	}

@@ -36,10 +36,15 @@ type origin struct {
 	// queued says that its workflow has a queue, and refused why that takes no more work.
 	queued  bool
 	refused error
+	// accepted says that the start was acknowledged earlier, so that a full queue must take it.
+	accepted bool
 }
 
 // startOp executes start_run.
 func (w *work) startOp(o startOp) ([]byte, error) {
+	if err := w.startAfterFailure(&o); err != nil {
+		return nil, err
+	}
 	r, byThis, err := w.start(o, origin{granted: w.tx.Granted()})
 	if err != nil {
 		return nil, err
@@ -61,7 +66,7 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 			return nil, false, err
 		}
 	}
-	if from.queued = len(d.queue.name) > 0; from.queued && from.before == nil {
+	if from.queued = len(d.queue.name) > 0; from.queued && from.before == nil && !from.accepted {
 		from.refused = w.refusal(d.queue.name, from.parent)
 	}
 	last, err := w.latest(o.id)
@@ -146,7 +151,7 @@ func (w *work) meet(o *startOp, from origin, other *run) (use bool, err error) {
 	switch {
 	case o.conflict == conflictUse && from.parent == nil:
 		if o.signal != nil {
-			err = w.sendSignal(other, o.signal)
+			err = w.sendSignal(other, o.signal, o.keptFor(other))
 		}
 		return true, err
 	case o.conflict == conflictTerminate && other != from.parent:

@@ -16,12 +16,7 @@ import (
 // unseen refuses a strict advance where something has come that the code must see before, and any
 // that has the result of a step to which a person has given another one.
 func (w *work) unseen(r *run, o *advanceOp) error {
-	next := r.read + 1
-	for i := range o.records {
-		if o.records[i].entry != 0 {
-			next++
-		}
-	}
+	next := o.firstUnconsumed(r)
 	if next > r.last || !o.strict && !r.marked(markRepaired) {
 		return nil
 	}

@@ -92,6 +92,9 @@ func levelOfDefinition(d definition) uint32 {
 }
 
 func levelOfStart(o startOp) uint32 {
+	if o.kept != nil {
+		return feature.UnreadSignals
+	}
 	if o.cause != nil {
 		return feature.RunKeys
 	}
@@ -107,6 +110,8 @@ func levelOfStart(o startOp) uint32 {
 func levelOfAdvance(o advanceOp) uint32 {
 	level := uint32(feature.First)
 	switch {
+	case len(o.unread) > 0:
+		level = feature.UnreadSignals
 	case o.rules == replayrules.HashedIDs:
 		level = feature.RunKeys
 	case o.trace.given():

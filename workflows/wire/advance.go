@@ -19,6 +19,9 @@ func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
 	if a.Block != nil {
 		m.Block = &edriv1.RunBlock{Reason: a.Block.Reason, Details: string(a.Block.Details)}
 	}
+	for _, c := range a.Unread {
+		m.Unread = append(m.Unread, &edriv1.UnreadSignals{Name: c.Name, Count: uint64(c.Count)})
+	}
 	for i := range a.Carry {
 		m.Carry = append(m.Carry, SignalMessage(&a.Carry[i]))
 	}

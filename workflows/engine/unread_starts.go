@@ -1,0 +1,170 @@
+package engine
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+// A subscription that starts and signals runs acknowledges an event when its signal is in the inbox.
+// If the run ends without reading the signal, the event belongs to the next run. So the state keeps
+// the event's start until the code has read the signal, and the end of the run executes it again.
+//
+// The start that makes a run is not kept, because its data is the run's input too. So each run uses
+// at least one event, even if its code reads no signal.
+
+// keptStart is a row: version | edri.v1.StartRun. A plain signal behind a kept start of the same name
+// has a row without a start, so that the rows stand for the last signals of the name.
+type keptStart struct {
+	order uint64
+	start startOp
+}
+
+func keptPrefix(list uint64, name []byte) []byte {
+	return append(binary.BigEndian.AppendUint64(nil, list), name...)
+}
+
+// keptFor returns the start to keep for a run, or nil. A later start has no rights to another workflow's run.
+func (o *startOp) keptFor(r *run) []byte {
+	if string(o.typ) != string(r.typ) {
+		return nil
+	}
+	return o.kept
+}
+
+// keepStart notes a signal that has entered the inbox. start is nil for a plain signal.
+func (w *work) keepStart(r *run, name, start []byte) error {
+	u, err := w.unreadOf(r)
+	n := u.of(name)
+	if err != nil || start == nil && n.kept == 0 {
+		return err
+	}
+	order := w.tx.Incarnation()
+	u.list = cmp.Or(u.list, order)
+	n.kept++
+	w.tx.Put(textKey(kindKeptStart, keptPrefix(u.list, name), order), append([]byte{rowVersion}, start...))
+	w.putUnread(r, u)
+	return nil
+}
+
+// dropReadStarts deletes the starts whose signals the code has read. The inbox begins at entry from.
+func (w *work) dropReadStarts(r *run, u *unreadCounts, from uint64) error {
+	if u.list == 0 {
+		return nil
+	}
+	inInbox := map[string]uint64{}
+	for number := from; number <= r.last; number++ {
+		e, err := w.entry(pairKey(kindEntry, r.number, number))
+		if err != nil {
+			return err
+		}
+		if string(e.kind) == workflows.KindSignal {
+			inInbox[member(e.data, "name").text()]++
+		}
+	}
+	for i := range u.names {
+		n := &u.names[i]
+		if err := w.trimStarts(u.list, n, n.inHistory+inInbox[string(n.name)]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// trimStarts deletes all but the last rows of a name.
+func (w *work) trimStarts(list uint64, n *unreadName, last uint64) error {
+	if n.kept <= last {
+		return nil
+	}
+	prefix := keptPrefix(list, n.name)
+	keys, err := w.keysIn(textKey(kindKeptStart, prefix, 0), textEnd(kindKeptStart, prefix), int(n.kept-last))
+	for _, key := range keys {
+		w.tx.Delete(key)
+	}
+	n.kept = last
+	return err
+}
+
+// keptStarts returns the starts whose signals a run has not read, in the order of their arrival.
+func (w *work) keptStarts(r *run) (starts []keptStart, err error) {
+	u, err := w.unreadOf(r)
+	if err != nil || u.list == 0 {
+		return nil, err
+	}
+	lo, hi := pairsOf(kindKeptStart, u.list)
+	it := w.tx.Scan(lo, hi, false)
+	defer it.Close()
+	for it.Next() {
+		if len(it.Value()) <= 1 {
+			continue
+		}
+		o, err := decodeStart(clone(it.Value()[1:]))
+		if err != nil {
+			return nil, fmt.Errorf("%w: kept start: %v", errRow, err)
+		}
+		starts = append(starts, keptStart{second(it.Key()), o})
+	}
+	slices.SortFunc(starts, func(a, b keptStart) int { return cmp.Compare(a.order, b.order) })
+	return starts, it.Err()
+}
+
+// passUnread is called at the end of a run. next continues it, or is nil.
+func (w *work) passUnread(r, next *run) error {
+	switch r.status {
+	case statusContinued:
+		return w.moveUnread(r, next)
+	case statusFailed: // a retry reads the signals
+		return nil
+	case statusTerminated: // somebody wants the work to stop
+		return nil
+	}
+	return w.startNext(r)
+}
+
+// startAfterFailure lets the kept starts of a failed run go before a new one. Only the last run of an id
+// can be retried, so nobody else will read their signals.
+func (w *work) startAfterFailure(o *startOp) error {
+	if o.kept == nil {
+		return nil
+	}
+	last, err := w.latest(o.id)
+	if err != nil || last == 0 {
+		return err
+	}
+	r, err := w.run(last)
+	if err != nil || r == nil || r.status != statusFailed || o.keptFor(r) == nil {
+		return err
+	}
+	return w.startNext(r)
+}
+
+// startNext executes the kept starts of a run that has ended.
+func (w *work) startNext(r *run) error {
+	starts, err := w.keptStarts(r)
+	if err != nil || len(starts) == 0 {
+		return err
+	}
+	next, _, err := w.start(starts[0].start, origin{accepted: true})
+	var refused *event.Error
+	if errors.As(err, &refused) {
+		return nil // the history names the signals as unread
+	}
+	if err != nil {
+		return err
+	}
+	for _, s := range starts[1:] {
+		w.carryTo(next, signalData(s.start.signal))
+		if err := w.keepStart(next, s.start.signal.name, s.start.kept); err != nil {
+			return err
+		}
+	}
+	if err := w.recordSignals(r, workflows.UnhandledPassed, nil, uint64(len(starts))); err != nil {
+		return err
+	}
+	return w.forgetUnread(r)
+}
