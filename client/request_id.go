@@ -36,7 +36,7 @@ func ParseRequestID(text string) (RequestID, error) {
 		id.Epoch, err = event.ParseEpoch(epoch)
 	}
 	if err != nil || position == 0 {
-		return RequestID{}, event.Errorf(event.CodeInvalid, "request %q: must be a position from 1 on, or POSITION@EPOCH", text)
+		return RequestID{}, event.Errorf(event.CodeInvalid, "request %q: is not a position, or POSITION@EPOCH", text)
 	}
 	return id, nil
 }

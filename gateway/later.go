@@ -40,10 +40,11 @@ func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
 	}
 	e.Extensions[attrPath] = event.String(x.r.URL.EscapedPath())
 	e.Extensions[attrUser] = event.String(x.userDigest(e.ID))
-	position, err := x.client.Send(x.context(), stream, e, client.CallOptions{Timeout: x.upload.requestTime(), Once: x.once})
+	sent, err := x.client.SendID(x.context(), stream, e, client.CallOptions{Timeout: x.upload.requestTime(), Once: x.once})
 	if err != nil {
 		return err
 	}
+	position := sent.Position
 	x.offerUntilAnswered(position)
 	if x.once != nil { // the request may be an earlier one
 		made, err := x.client.Get(x.context(), position, client.ReadOptions{MinPosition: position})
@@ -64,6 +65,8 @@ func (x *exchange) await(rt *route, position event.Position, id string, wait tim
 	defer cancel()
 	answer, err := x.client.Attach(ctx, position)
 	switch {
+	case answer.Position != 0 && x.isReplaced(position, id):
+		return errNoAnswer
 	case err == nil:
 		return x.answer(rt, &answer)
 	case ctx.Err() == nil || x.context().Err() != nil:
@@ -82,6 +85,12 @@ func (x *exchange) await(rt *route, position event.Position, id string, wait tim
 		_, _ = x.w.Write([]byte("<!doctype html>\n<title>Please wait</title>\n<p>Please wait: this takes a little longer.</p>\n")) // fails only if the client has left
 	}
 	return nil
+}
+
+// isReplaced reports whether a restore has given the position of a request to another event.
+func (x *exchange) isReplaced(position event.Position, id string) bool {
+	e, err := x.client.Get(x.context(), position, client.ReadOptions{MinPosition: position})
+	return err == nil && e.ID != id
 }
 
 var errNoAnswer = event.Errorf(event.CodeNotFound, "there is no such request")

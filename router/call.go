@@ -3,6 +3,7 @@ package router
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -50,13 +51,16 @@ func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
 }
 
 // AdoptIn makes a request that SendIn has sent the first attempt of a call, which the router keeps
-// until ReleaseIn.
-func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
+// until ReleaseIn. It reports false if the request has a call already.
+func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted bool, _ error) {
 	tx = tx.In(machineName)
+	if c, err := getCall(tx, p); c != nil || err != nil {
+		return false, err
+	}
 	r, _, err := getRequest(tx, p)
 	c := &call{first: p, last: p, hash: hash, owner: ownerRun, keep: int64(callKept), until: r.deadline + int64(outcomeKept)}
 	c.noteClaim(tx, p, r.holder)
-	return err
+	return true, err
 }
 
 // ReleaseIn says that no more attempts of a call will come.
@@ -173,7 +177,7 @@ func (m *Machine) forgetCall(tx *core.Tx, first event.Position) error {
 		m.timers.Set(tx, m, c.until, numberKey(timerCall, uint64(first)))
 		return nil
 	}
-	attempts, err := c.attempts(tx)
+	attempts, err := c.attempts(tx.Get, math.MaxInt)
 	for _, p := range attempts {
 		tx.Delete(callKey(p))
 	}

@@ -46,7 +46,7 @@ func checkOnlyAnswer(tx *core.Tx, o *settleOp, generation uint64) error {
 	case !succeeds(response.event):
 		return nil
 	}
-	attempts, err := c.attempts(tx)
+	attempts, err := c.attempts(tx.Get, recentAttempts)
 	tx.Note(noteSuperseded{generation, slices.DeleteFunc(attempts, func(p event.Position) bool { return p == o.position })})
 	return err
 }

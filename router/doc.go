@@ -53,6 +53,8 @@
 //	'o' BE8 generation, BE8 position     recipe of a dead letter that was redriven after a seek
 //	'e'                                  mark of the last deletion of a subscription
 //	'r' BE8 position                     request: state, deadline, gather, responses, claims
+//	'l' BE8 position                     call, at its first attempt; at a later attempt: the way to it
+//	'h' hash of call and stream          position of a call that came over a link
 //	'x' BE8 generation or id             garbage: rows to be swept, see garbage.go
 //	'u' BE8 position                     a request that was given up, its caller not told
 //	'a' BE8 position                     an event that announces a dead letter or lost events
@@ -86,8 +88,11 @@
 // Requests of types that are not recorded have no rows. The leader keeps them in memory (lead_ask.go,
 // lead_asked.go); if it is lost, who asked asks the next one.
 //
+// The attempts of a run's request, or of one with an idempotency key, share one answer (call.go).
+// The purge of a request takes its responses along (purge.go).
+//
 // The subscriptions of links take requests to other clusters. Claims and withdrawals give such a
-// request one effect in all clusters (forward.go, lead_forward.go).
+// request one effect in all clusters (forward.go, lead_forward.go, lead_home.go).
 //
 // Another machine may take a delivery over, as a tunnel does. The event is then done. If that machine hands
 // it back, it is pending again with its failed attempts, outside the order of keys (takeover.go).

@@ -1,6 +1,7 @@
 package router
 
 import (
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -29,7 +30,7 @@ func (d *dispatcher) waitsForHome(v *core.View, rec *log.Record, h *event.Header
 			continue
 		}
 		it := q.open[rec.Position]
-		if it.isBegun() || r.call != nil && q.open[r.call.first].isBegun() {
+		if it.isBegun() || q.hasEarlierAttempt(v, r.call) {
 			return true
 		}
 		owes := it != nil && it.state != stateAside || it == nil && rec.Position > q.position(d.live)
@@ -38,6 +39,18 @@ func (d *dispatcher) waitsForHome(v *core.View, rec *log.Record, h *event.Header
 		}
 	}
 	return false
+}
+
+// hasEarlierAttempt reports whether a member still works on an attempt of a call before the last. c may be nil.
+func (q *queue) hasEarlierAttempt(v *core.View, c *call) bool {
+	if c == nil || c.first == c.last {
+		return false
+	}
+	attempts, err := c.attempts(getterOf(v), recentAttempts)
+	return err != nil || slices.ContainsFunc(attempts[1:], func(p event.Position) bool { // in doubt, wait
+		it := q.open[p]
+		return it != nil && it.state == stateLeased
+	})
 }
 
 // isBegun reports whether a member has the event, or has failed at it. The item may be nil.

@@ -74,8 +74,8 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 		return nil, event.Errorf(event.CodeNoResponder, "the request was withdrawn from this cluster")
 	}
 	if used {
-		tx.Excuse()
 		position, err := m.sendRepeated(tx, o, first)
+		tx.Excuse()
 		return sent(position, true, true), err
 	}
 	position, duplicate, err := m.sendKeyed(tx, o)

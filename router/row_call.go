@@ -71,7 +71,11 @@ func getCall(tx *core.Tx, attempt event.Position) (*call, error) {
 
 // viewCall is getCall outside apply.
 func viewCall(v *core.View, attempt event.Position) (*call, error) {
-	return readCall(func(key []byte) ([]byte, error) { return v.Get(machineName, key) }, attempt)
+	return readCall(getterOf(v), attempt)
+}
+
+func getterOf(v *core.View) func(key []byte) ([]byte, error) {
+	return func(key []byte) ([]byte, error) { return v.Get(machineName, key) }
 }
 
 func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*call, error) {
@@ -98,11 +102,14 @@ func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*ca
 	return c, r.Done(errRow, "call")
 }
 
-// attempts returns the positions of a call's requests, newest first.
-func (c *call) attempts(tx *core.Tx) (list []event.Position, _ error) {
-	for p := c.last; p != c.first; {
+// recentAttempts is how many attempts of a call the leader looks at to find those that members have.
+const recentAttempts = 100
+
+// attempts returns the positions of a call's newest requests, up to a limit, and then that of its first.
+func (c *call) attempts(get func(key []byte) ([]byte, error), limit int) (list []event.Position, _ error) {
+	for p := c.last; p != c.first && len(list) < limit; {
 		list = append(list, p)
-		row, err := tx.Get(callKey(p))
+		row, err := get(callKey(p))
 		if err != nil {
 			return nil, err
 		}

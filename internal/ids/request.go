@@ -8,8 +8,7 @@ func KeyedCall(cluster event.Epoch, key, typ, digest []byte) Hash {
 	return Sum("keyed call", cluster, key, typ, digest)
 }
 
-// CountedCall returns the hash of a run's request if its worker gives none. Two restores of one backup
-// give runs equal numbers, so the stamp of the run's start is a part too.
-func CountedCall(cluster event.Epoch, run uint64, started int64, seq uint64, content Hash) Hash {
-	return Sum("counted call", cluster, Number(run), Number(uint64(started)), Number(seq), content[:])
+// CountedCall returns the hash of a request of a run that has counted ids. run is the run's key.
+func CountedCall(run Hash, cluster event.Epoch, seq uint64, content Hash) Hash {
+	return Sum("counted call", cluster, run[:], Number(seq), content[:])
 }

@@ -15,13 +15,14 @@ import (
 	"github.com/edri-io/edri/router"
 )
 
-// All requests of a run with one sequence number are attempts of one call (router/call.go). The run keeps
-// its calls until it is forgotten, or until a retry passes them on.
+// All requests of a run with one hash are attempts of one call (router/call.go). In a run with counted ids,
+// the sequence number takes the place of the hash. The run keeps its calls
+// until it is forgotten, or until a retry passes them on.
 
 // caller is a Requests that knows calls.
 type caller interface {
 	CallIn(tx *core.Tx, a router.CallAttempt) (event.Position, error)
-	AdoptIn(tx *core.Tx, request event.Position, hash ids.Hash) error
+	AdoptIn(tx *core.Tx, request event.Position, hash ids.Hash) (adopted bool, _ error)
 	ReleaseIn(tx *core.Tx, call event.Position) error
 }
 
@@ -38,17 +39,16 @@ func (w *work) caller() caller {
 
 // runCall is the row of a call:
 //
-//	version | uvarints: first, sender | texts: named, digest
+//	version | uvarints: first, sender | text digest
 type runCall struct {
 	first  event.Position // of the first attempt
 	sender uint64         // number of the run that made the last attempt
-	named  ids.Hash       // the hash that the worker gave; zero: none
-	digest ids.Hash       // of the last attempt's content; zero: not known
+	digest ids.Hash       // of the last attempt's content; zero: not known, or not needed
 }
 
 func (c *runCall) row() []byte {
 	row := binary.AppendUvarint(binary.AppendUvarint([]byte{rowVersion}, uint64(c.first)), c.sender)
-	return wire.AppendText(wire.AppendText(row, c.named[:]), c.digest[:])
+	return wire.AppendText(row, c.digest[:])
 }
 
 // runCall returns the zero value if the key has no row.
@@ -60,21 +60,14 @@ func (w *work) runCall(key []byte) (runCall, error) {
 	r := wire.ReadRow(row)
 	r.Version(rowVersion)
 	c := runCall{first: event.Position(r.Uvarint()), sender: r.Uvarint()}
-	copy(c.named[:], r.Text())
 	copy(c.digest[:], r.Text())
 	return c, r.Done(errRow, "call of a run")
 }
 
-// continues reports whether c is another attempt of an earlier call with its sequence number. A retry may
-// have given the number to other work.
+// continues reports whether c is another attempt of the call with its key. A retry may have given a
+// sequence number to other work.
 func (c *runCall) continues(earlier *runCall) bool {
-	switch {
-	case c.sender == earlier.sender:
-		return true
-	case !c.named.IsZero() && !earlier.named.IsZero():
-		return c.named == earlier.named
-	}
-	return c.digest == earlier.digest || earlier.digest.IsZero()
+	return c.sender == earlier.sender || c.digest == earlier.digest || earlier.digest.IsZero()
 }
 
 // sendAttempt appends a request of a run.
@@ -84,19 +77,22 @@ func (w *work) sendAttempt(r *run, o *sendRequest) (event.Position, error) {
 	if calls == nil {
 		return w.m.requests.SendIn(w.tx, a.Stream, a.Event, a.Timeout)
 	}
-	h, err := event.ScanHeader(o.event)
-	if err != nil {
-		return 0, fmt.Errorf("%w: event: %v", core.ErrUndecodable, err)
-	}
-	c := runCall{sender: r.number, named: o.call, digest: ids.Sum("content of a request", event.Epoch{}, h.Type, o.stream, h.Subject, h.Data)}
-	key := pairKey(kindCall, r.number, o.seq)
-	if a.Call, err = w.earlierCall(key, &c); err != nil {
-		return 0, err
-	}
-	if a.Hash.IsZero() {
+	c := runCall{sender: r.number}
+	key := append(numberKey(kindCall, r.number), o.call[:]...)
+	if o.call.IsZero() {
+		h, err := event.ScanHeader(o.event)
+		if err != nil {
+			return 0, fmt.Errorf("%w: event: %v", core.ErrUndecodable, err)
+		}
+		key = pairKey(kindCall, r.number, o.seq)
+		c.digest = ids.Sum("content of a request", event.Epoch{}, h.Type, o.stream, h.Subject, h.Data)
 		if a.Hash, err = w.countedCall(r, o.seq, c.digest); err != nil {
 			return 0, err
 		}
+	}
+	var err error
+	if a.Call, err = w.earlierCall(key, &c); err != nil {
+		return 0, err
 	}
 	position, err := calls.CallIn(w.tx, a)
 	if err != nil {
@@ -110,7 +106,7 @@ func (w *work) sendAttempt(r *run, o *sendRequest) (event.Position, error) {
 // countedCall returns the hash of a call whose worker gives none.
 func (w *work) countedCall(r *run, seq uint64, digest ids.Hash) (ids.Hash, error) {
 	cluster, err := w.tx.Cluster()
-	return ids.CountedCall(cluster, r.number, r.started, seq, digest), err
+	return ids.CountedCall(r.passedKey(), cluster, seq, digest), err
 }
 
 // earlierCall returns the call at a key if c continues it. Otherwise it releases that call and returns 0.
@@ -128,34 +124,33 @@ func (w *work) adoptRequest(r *run, seq uint64, request event.Position) error {
 	if calls == nil {
 		return nil
 	}
-	key := pairKey(kindCall, r.number, seq)
-	if row, err := w.tx.Get(key); row != nil || err != nil {
-		return err
-	}
 	hash, err := w.countedCall(r, seq, ids.Hash{})
 	if err != nil {
 		return err
 	}
-	c := runCall{first: request, sender: r.number}
-	w.tx.Put(key, c.row())
-	return calls.AdoptIn(w.tx, request, hash)
+	adopted, err := calls.AdoptIn(w.tx, request, hash)
+	if adopted {
+		c := runCall{first: request, sender: r.number}
+		w.tx.Put(pairKey(kindCall, r.number, seq), c.row())
+	}
+	return err
 }
 
 // passCalls gives the calls of a run to the run that retries it.
 func (w *work) passCalls(r, next *run) error {
-	return w.takeCalls(r, func(seq uint64, c *runCall) error {
-		w.tx.Put(pairKey(kindCall, next.number, seq), c.row())
+	return w.takeCalls(r, func(name []byte, c *runCall) error {
+		w.tx.Put(append(numberKey(kindCall, next.number), name...), c.row())
 		return nil
 	})
 }
 
 // releaseCalls lets the router forget the calls of a run.
 func (w *work) releaseCalls(r *run) error {
-	return w.takeCalls(r, func(_ uint64, c *runCall) error { return w.caller().ReleaseIn(w.tx, c.first) })
+	return w.takeCalls(r, func(_ []byte, c *runCall) error { return w.caller().ReleaseIn(w.tx, c.first) })
 }
 
-// takeCalls deletes the rows of a run's calls, and gives each call to f.
-func (w *work) takeCalls(r *run, f func(seq uint64, c *runCall) error) error {
+// takeCalls deletes the rows of a run's calls, and gives each call to f with the end of its key.
+func (w *work) takeCalls(r *run, f func(name []byte, c *runCall) error) error {
 	if w.caller() == nil {
 		return nil
 	}
@@ -170,7 +165,7 @@ func (w *work) takeCalls(r *run, f func(seq uint64, c *runCall) error) error {
 			return err
 		}
 		w.tx.Delete(key)
-		if err := f(second(key), &c); err != nil {
+		if err := f(key[len(lo):], &c); err != nil {
 			return err
 		}
 	}

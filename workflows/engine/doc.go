@@ -61,6 +61,7 @@
 //	't' BE8 number, BE8 seq            timer; seq 0: of the run itself
 //	'F' BE8 number, BE8 seq            step that is retried or blocks its run, see failing.go
 //	'q' BE8 number, BE8 seq            open request: BE8 position
+//	'C' BE8 number, hash or BE8 seq    call: position of its first request, see call.go
 //	'p' BE8 position                   the same by its position: BE8 number, BE8 seq
 //	'c' BE8 number, BE8 seq            child: BE8 number, BE8 close policy
 //	'u' BE8 number, update id          update and its answer
