@@ -113,6 +113,20 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 	}
 }
 
+func TestAMemberThatComputesIDsGetsOneAttemptAtATime(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t)
+	s.subscribe("clerks", patientClerks())
+	c := s.join("clerks", "c", 10)
+	first := s.attempt(ids.Hash{1})
+	c.m.computesIDs = true
+	s.attempt(ids.Hash{1})
+	c.gets("1")
+	c.says(first, edriv1.Settle_NAK)
+	s.wait(asideTime + leaseTick)
+	c.gets("2")
+}
+
 func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 	t.Parallel()
 	s := newCallStage(t)

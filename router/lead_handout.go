@@ -55,7 +55,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			d.skip(q, it) // another cluster began it before this handler came
 			return nil
 		}
-		if !q.Linked && d.waitsForLinks(v, rec, h, &request) {
+		if !q.Linked && (d.waitsForLinks(v, rec, h, &request) || q.waitsForEarlierAttempt(v, request.call)) {
 			d.setAside(q, it, asideTime)
 			return nil
 		}

@@ -53,6 +53,12 @@ func (q *queue) hasEarlierAttempt(v *core.View, c *call) bool {
 	})
 }
 
+// waitsForEarlierAttempt reports whether an attempt must not begin yet. Members that compute effect ids get
+// another id for each attempt, so an outside system would do the work of both.
+func (q *queue) waitsForEarlierAttempt(v *core.View, c *call) bool {
+	return q.hasEarlierAttempt(v, c) && slices.ContainsFunc(q.members, func(m *Member) bool { return m.computesIDs })
+}
+
 // isBegun reports whether a member has the event, or has failed at it. The item may be nil.
 func (it *item) isBegun() bool {
 	return it != nil && it.state != stateAside && (it.state == stateLeased || it.state == stateFailing || it.attempts > 0)

@@ -74,7 +74,7 @@ func TestALateAnswerToARunsRequestHasOneEffect(t *testing.T) {
 		begun, goOn := bank.handlesLate()
 		shop.reserves(workflows.Retry{Attempts: 100, Initial: time.Millisecond})
 		first, second := <-begun, <-begun
-		if first.Position == second.Position {
+		if first.Position == second.Position || first.EffectID() != second.EffectID() {
 			t.Errorf("the attempts are %+v and %+v", first, second)
 		}
 		goOn()
@@ -83,6 +83,33 @@ func TestALateAnswerToARunsRequestHasOneEffect(t *testing.T) {
 			s := must[client.SubscriptionInfo](t)(bank.Subscription(bank.ctx, reserve, client.Linearizable))
 			return s.Pending+s.Dead == 0
 		})
+		haveEffects(t, []*linked{bank}, "ann")
+	})
+}
+
+func TestARetriedRunGetsTheLateAnswerToItsRequest(t *testing.T) {
+	t.Parallel()
+	atHomeAndOverALink(t, func(t *testing.T, shop, bank *linked) {
+		begun, goOn := bank.handlesLate()
+		retry := func() {
+			must[client.RunID](t)(shop.RetryFailedRun(shop.ctx, client.RunID{ID: "r"}, "", ""))
+		}
+		shop.reserves(workflows.Retry{Attempts: 1})
+		shop.runIs(workflows.Failed)
+		for len(begun) == 0 { // a slow machine has missed the deadline
+			retry()
+			shop.runIs(workflows.Failed)
+		}
+		goOn()
+		await(bank.ctx, t, "the late answer", func() bool { return len(effects(bank)) > 0 })
+		delivered := len(begun)
+		await(shop.ctx, t, "a retry that completes", func() bool {
+			retry()
+			return must[client.RunOutcome](t)(shop.WaitRun(shop.ctx, client.RunID{ID: "r"})).Status == workflows.Completed
+		})
+		if len(begun) != delivered {
+			t.Error("the handler got the request again")
+		}
 		haveEffects(t, []*linked{bank}, "ann")
 	})
 }
@@ -151,6 +178,8 @@ func TestPurgingARequestTakesItsResponseAndReason(t *testing.T) {
 		}
 		return nil
 	})
+	responses := event.Filter{Exact: map[string]string{"type": reserve + ".response"}}
+	must[client.SubscriptionInfo](t)(n.CreateSubscription(n.ctx, event.Subscription{Name: "slow", Filter: responses}, managers.Start{}))
 	call := func(stream string) error {
 		_, err := n.CallOutcome(n.ctx, stream, requestOf(reserve, stream), client.CallOptions{Once: &client.Once{Key: stream}})
 		return err
@@ -167,6 +196,9 @@ func TestPurgingARequestTakesItsResponseAndReason(t *testing.T) {
 	must[int](t)(n.PurgeStreams(n.ctx, "ann/"))
 	if after := secrets(); before != 6 || after != 3 {
 		t.Errorf("%d of %d responses and reasons are left, want 3 of 6", after, before)
+	}
+	if told := n.events(client.Query{Stream: "dead/slow"}); len(told) != 1 || !strings.Contains(string(told[0].Data), `"events":1`) {
+		t.Errorf("the subscription that has lost a response is told %+v", told)
 	}
 	n.ok(errors.Join(call("bob/works"), call("bob/fails")))
 	codeIs(t, "the repeat of an answered request", call("ann/works"), event.CodeCompacted)

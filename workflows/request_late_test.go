@@ -43,3 +43,26 @@ func TestTheNextAttemptOfARequestGetsALateResponse(t *testing.T) {
 		}
 	}, charging(workflows.Retry{Initial: 5 * time.Hour, Max: 5 * time.Hour, Jitter: workflows.NoJitter}))
 }
+
+func TestARetryKeepsTheCallOfARequestAndAResetMakesANewOne(t *testing.T) {
+	for want, again := range map[int]func(*world) error{
+		1 + 2: func(w *world) error { return w.Retry("a") },
+		2 + 3: func(w *world) error {
+			_, err := w.Reset("a", 2)
+			return err
+		},
+	} {
+		inWorld(t, func(w *world) {
+			chargesLate(w)
+			w.start("charging", "a", 70)
+			w.wait("a")
+			time.Sleep(5 * time.Hour)
+			if err := again(w); err != nil {
+				t.Error(err)
+			}
+			if got := completed[int](w, "a"); got != want {
+				t.Errorf("the responses add up to %d, want %d", got, want)
+			}
+		}, charging(workflows.Retry{Attempts: 1}))
+	}
+}
