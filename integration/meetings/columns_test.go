@@ -1,0 +1,127 @@
+package meetings
+
+import (
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/feature"
+)
+
+const (
+	day = 24 * time.Hour
+	// holdAge is how long subscriptions and links keep events from retention.
+	holdAge = 10 * day
+	// releasedLevel is the feature level of the last release.
+	releasedLevel = 4
+)
+
+// column is an event in a cluster's life. It gets a site whose program runs and has finished its work,
+// and leaves such a site. So columns can follow each other.
+type column struct {
+	name   string
+	happen func(*site)
+}
+
+// upgrade can only come first, since a feature level never goes down.
+var upgrade = column{"upgrade", func(s *site) {
+	s.interrupt()
+	s.stopNode()
+	s.level = feature.Newest
+	s.startNode()
+	s.goOn("new")
+}}
+
+var columns = []column{
+	{"restore", func(s *site) {
+		s.interrupt()
+		restore := s.save()
+		s.goOn("lost")
+		s.stopProgram()
+		s.stopNode()
+		*s = *restore()
+		s.goOn("new")
+	}},
+	{"copy", func(s *site) {
+		s.interrupt()
+		other := s.save()()
+		s.goOn("original")
+		other.goOn("copy")
+		p := s.order("original")
+		s.await("a receipt, or an alarm that the copy has taken the link", func() bool {
+			return s.receiptsOf(p) > 0 || len(must(s.Status(s.ctx)).Alarms) > 0
+		})
+		other.stopProgram()
+		other.stopNode()
+		s.stopProgram()
+		s.goOn("new")
+	}},
+	{"second site", func(s *site) {
+		other := s.newSite(s.level)
+		other.work("there")
+		s.work("here")
+		other.work("there")
+		other.stopProgram()
+		other.stopNode()
+	}},
+	{"made again", func(s *site) {
+		s.stopProgram()
+		s.row.remove(s)
+		s.row.define(s)
+		s.goOn("new")
+	}},
+	{"retry", func(s *site) { // or redrive
+		p := s.order("failed", s.bank.fail)
+		s.row.retry(s, p)
+		s.work("new")
+	}},
+	{"reset", func(s *site) { // or seek: a person asks for the work a second time
+		p := s.order("repeated")
+		s.finish()
+		p.want++
+		s.open = append(s.open, p)
+		s.row.repeat(s, p)
+		s.work("new")
+	}},
+	{"deploy", func(s *site) {
+		s.interrupt()
+		s.version++
+		s.goOn("new")
+	}},
+	{"erasure", func(s *site) {
+		s.interrupt()
+		s.risk()
+		must(s.PurgeStreams(s.ctx, orders))
+		check(s.WaitErased(s.ctx, must(s.Erase(s.ctx)), func([]string) {}))
+		s.goOn("new")
+	}},
+	{"retention", func(s *site) {
+		s.interrupt()
+		s.risk()
+		must(s.SetRetentionRule(s.ctx, client.RetentionRule{StreamPrefix: orders, Age: day}))
+		s.outage(2 * holdAge)
+		s.await("the end of the orders, or their holder", func() bool {
+			old := s.events(client.Query{StreamPrefix: orders, Until: s.now().Add(-day)})
+			return len(old) == 0 || slices.ContainsFunc(must(s.RetentionHolders(s.ctx, client.Linearizable)), holdsForEver)
+		})
+		must(s.SetRetentionRule(s.ctx, client.RetentionRule{StreamPrefix: orders}))
+		s.goOn("new")
+	}},
+	{"outage", func(s *site) {
+		s.interrupt()
+		if s.row.expires {
+			s.risk()
+		}
+		s.outage(7 * day)
+		s.goOn("new")
+	}},
+}
+
+// outage stops the node, lets virtual time pass, and starts the node.
+func (s *site) outage(d time.Duration) {
+	s.stopNode()
+	s.ahead.Add(int64(d))
+	s.startNode()
+}
+
+func holdsForEver(h client.RetentionHolder) bool { return h.Kind != "subscription" && h.Kind != "link" }
