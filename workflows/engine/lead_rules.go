@@ -6,55 +6,11 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/replayrules"
-	"github.com/edri-io/edri/internal/wire"
 )
 
 // A run's first steps begin before its first advance says its rules. A worker of an earlier release gives them
 // counted ids, and a newer one hashed ids. The run's next worker must give the same ids. So the leader commits
 // the rules before an older worker gets the run, and when a newer worker is lost with it.
-
-// setRulesOp is the leader's operation that sets the rules of runs that have none yet.
-type setRulesOp struct {
-	runs  []uint64
-	rules uint32
-}
-
-func (o *setRulesOp) encode() []byte {
-	var b []byte
-	for _, number := range o.runs {
-		b = wire.AppendUint(b, 1, number)
-	}
-	return wire.AppendUint(b, 2, uint64(o.rules))
-}
-
-func decodeSetRules(b []byte) (setRulesOp, error) {
-	var o setRulesOp
-	f := wire.Walk(b)
-	for f.Next() {
-		switch {
-		case f.Number == 1 && f.WantVarint():
-			o.runs = append(o.runs, f.Value)
-		case f.Number == 2:
-			f.SetUint32(&o.rules)
-		default:
-			f.Unknown()
-		}
-	}
-	return o, f.Err()
-}
-
-func (w *work) setRules(o setRulesOp) ([]byte, error) {
-	for _, number := range o.runs {
-		r, err := w.run(number)
-		if err != nil {
-			return nil, err
-		}
-		if r != nil && r.undecided() {
-			r.setRules(o.rules)
-		}
-	}
-	return nil, nil
-}
 
 // firstRules returns the rules by which a worker begins a run that has a key.
 func (s *Session) firstRules() uint32 {
