@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -30,11 +32,11 @@ func (s *service) retryRun(ctx context.Context, f *wire.Frame[edriv1.RetryRun]) 
 		switch {
 		case err != nil:
 			return nil, err
-		case !failed && (m.Step != "" || len(m.Repeat)+len(m.Results) > 0):
+		case !failed && (m.Step != "" || len(m.Results) > 0):
 			return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed; to retry a paused run, leave the step out", m.Id, number)
 		case !failed:
-			r, err := s.executeOp(ctx, ops.RetryRun, f.Bytes)
-			return r.GetRunChanged(), err
+			m.Number = number
+			return s.retryPaused(ctx, m)
 		}
 		m.Number = number
 		plan, err := s.planRetry(ctx, m, false)
@@ -50,6 +52,25 @@ func (s *service) retryRun(ctx context.Context, f *wire.Frame[edriv1.RetryRun]) 
 			return &edriv1.RunChanged{Number: r.GetRunStarted().GetNumber()}, err
 		}
 	}
+}
+
+// retryPaused lets a paused run go on, unless that would repeat a step that must be named.
+func (s *service) retryPaused(ctx context.Context, m *edriv1.RetryRun) (*edriv1.RunChanged, error) {
+	plan, err := s.planRetry(ctx, m, true)
+	if event.CodeOf(err) == event.CodeCheckFailed { // no failure has paused it, as the operation will say
+		err = nil
+	} else if err == nil {
+		_, err = plan.Op()
+	}
+	if err != nil {
+		return nil, err
+	}
+	body, err := proto.Marshal(&edriv1.RetryRun{Id: m.Id, Number: m.Number, Note: m.Note})
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.executeOp(ctx, ops.RetryRun, body)
+	return r.GetRunChanged(), err
 }
 
 // runToRepair finds a run that the caller may control, and reports whether it has failed.

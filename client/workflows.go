@@ -109,7 +109,7 @@ func (c *Client) ResumeRun(ctx context.Context, run RunID, note string) error {
 
 // RetryRun resumes a run that was paused by its code or by a step. The step gets new attempts. The
 // error is check_failed if the run is not paused, or was paused by PauseRun. For a failed run, use
-// RetryFailedRun.
+// RetryFailedRun. Like ResumeRun, it also repeats an at-most-once step that has timed out: PreviewRetry tells.
 func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.RetryRun, &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: note}))
 	return err

@@ -127,13 +127,15 @@ var queuedScript = workflows.Define("import", 1, workflows.NewStep("load", func(
 
 // workflowWorker has this process be a worker of the scripts' workflow from here on.
 //
-//	workflows [patient|queued]
+//	workflows [patient|queued|wire]
 func workflowWorker(ts *testscript.TestScript, neg bool, args []string) {
 	var code workflows.Defined = fulfilScript
 	if slices.Equal(args, []string{"patient"}) {
 		code = patientScript
 	} else if slices.Equal(args, []string{"queued"}) {
 		code = queuedScript
+	} else if slices.Equal(args, []string{"wire"}) {
+		code = wireScript
 	} else if neg || len(args) != 0 {
 		ts.Fatalf("usage: workflows [patient|queued]")
 	}

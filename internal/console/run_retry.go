@@ -17,20 +17,26 @@ const (
 	resultField = "result:"
 )
 
-// previewRetry adds to the dialog of a failed run what the retry repeats, and asks about undecided work.
+// previewRetry adds to the dialog of a run what the retry repeats, and asks about undecided work.
 func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	r, err := v.client.Run(v.ctx, run, client.Linearizable)
-	if err != nil || r.Status != workflows.Failed {
+	if err != nil {
 		return err
 	}
-	p, err := explain.OrAllWork(v.client.PreviewRetry(v.ctx, r.RunID, client.RunRetry{}))
-	d.Text += " " + explain.RetryKeepsIDs
+	var p client.RepairPreview
+	if r.Status == workflows.Failed {
+		p, err = explain.OrAllWork(v.client.PreviewRetry(v.ctx, r.RunID, client.RunRetry{}))
+		d.Text += " " + explain.RetryKeepsIDs
+	} else {
+		p, err = explain.PreviewPaused(v.ctx, v.client, r, client.RunRetry{})
+	}
 	d.Repeats = p.Repeats
 	for _, u := range p.Undecided {
 		d.Harmful = true
-		d.Fields = append(d.Fields,
-			field{Name: resultField + u.Name, Label: "Result of " + u.Name, Hint: sentence(u.Why) + ". If it is done, give its result as JSON."},
-			field{Name: repeatField + u.Name, Label: "Or run " + u.Name + " again", Check: true})
+		d.Fields = append(d.Fields, field{Name: repeatField + u.Name, Label: "Run " + u.Name + " again: " + u.Why, Check: true})
+		if r.Status == workflows.Failed {
+			d.Fields = append(d.Fields, field{Name: resultField + u.Name, Label: "Or the result of " + u.Name, Hint: "JSON, if it is done"})
+		}
 	}
 	return err
 }

@@ -79,8 +79,14 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		for _, s := range steps {
 			row("step", strings.TrimSpace(fmt.Sprintf("%d %s", s.Seq, s.Name))+failedBy(s.Error))
 		}
+		repeat := ""
+		for _, s := range steps {
+			if s.Error != nil && s.Error.Type == workflows.ErrorTimeout { // it may run at most once
+				repeat += " --repeat " + ShellWord(s.Name)
+			}
+		}
 		next = []string{
-			"retry the step: edri workflow retry " + id,
+			"retry the step: edri workflow retry " + id + repeat,
 			fmt.Sprintf("or give its result yourself: edri workflow complete %s --step %s --seq %d --result JSON", id, ShellWord(steps[0].Name), steps[0].Seq),
 			fmt.Sprintf("or restart the run from before the step: edri workflow reset %s --seq %d", id, steps[0].Seq),
 		}

@@ -44,3 +44,22 @@ func AdviseRetry(ctx context.Context, c *client.Client, r client.Run) RetryAdvic
 	}
 	return RetryAdvice{}
 }
+
+// PreviewPaused is PreviewRetry for a run that has not failed. It is empty if no failure has paused the run.
+func PreviewPaused(ctx context.Context, c *client.Client, r client.Run, with client.RunRetry) (client.RepairPreview, error) {
+	p, err := c.PreviewRetry(ctx, r.RunID, with)
+	if event.CodeOf(err) == event.CodeCheckFailed || errors.Is(err, errors.ErrUnsupported) {
+		return client.RepairPreview{}, nil
+	}
+	return p, err
+}
+
+// checkDecided refuses the retry of a paused run that would repeat a step which the person must name.
+func checkDecided(ctx context.Context, c *client.Client, r client.Run, with client.RunRetry) error {
+	p, err := PreviewPaused(ctx, c, r, with)
+	if len(p.Undecided) > 0 {
+		u := p.Undecided[0]
+		return event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat '%s', or complete the step", u.Why, u.Name)
+	}
+	return err
+}

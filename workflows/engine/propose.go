@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/replayrules"
-	"github.com/edri-io/edri/workflows"
 )
 
 // Apply cannot read histories. So a node plans a retry or a reset, and proposes the plan as one operation.
@@ -32,10 +31,17 @@ type Undecided struct {
 	Why  string
 }
 
-// Op returns the encoded edri.v1.ResetRun. It is check_failed while work is undecided.
+// Op returns the encoded edri.v1.ResetRun; nil: the run is paused, and needs none. It is check_failed while
+// work is undecided.
 func (p *Plan) Op() ([]byte, error) {
-	if len(p.Undecided) == 0 {
+	done := "or with --result NAME=JSON"
+	switch {
+	case len(p.Undecided) == 0 && p.op == nil:
+		return nil, nil
+	case len(p.Undecided) == 0:
 		return p.op.encode(), nil
+	case p.op == nil:
+		done = "or complete the step"
 	}
 	const most = 5
 	var list []string
@@ -45,8 +51,8 @@ func (p *Plan) Op() ([]byte, error) {
 	if more := len(p.Undecided) - most; more > 0 {
 		list = append(list, fmt.Sprintf("and %d more", more))
 	}
-	return nil, event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat NAME to run it again, or with --result NAME=JSON if it is done",
-		strings.Join(list, "; "))
+	return nil, event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat NAME to run it again, %s if it is done",
+		strings.Join(list, "; "), done)
 }
 
 // Retry asks for the retry of a failed run, as edri.v1.RetryRun does.
@@ -63,7 +69,7 @@ type Retry struct {
 // trialPatience is how long a plan waits for workers to replay histories.
 const trialPatience = 5 * time.Second
 
-// PlanRetry plans the retry of a failed run, on the leader. It is check_failed if the run cannot be retried.
+// PlanRetry plans the retry of a failed or paused run, on the leader. It is check_failed if the run cannot be retried.
 func (e *Engine) PlanRetry(ctx context.Context, view func() *core.View, ask Retry) (Plan, error) {
 	ctx, cancel := context.WithTimeout(ctx, trialPatience)
 	defer cancel()
@@ -205,13 +211,3 @@ func (p *planner) cut(r *run, revision event.Revision, dropSignals bool, forgott
 	}
 	return o, open, err
 }
-
-// ifKnown returns nil for a run that is not found.
-func ifKnown(r *run, err error) (*run, error) {
-	if event.CodeOf(err) == event.CodeNotFound {
-		return nil, nil
-	}
-	return r, err
-}
-
-var closePolicies = map[workflows.ClosePolicy]uint64{workflows.CloseCancel: closeCancel, workflows.CloseAbandon: closeAbandon}

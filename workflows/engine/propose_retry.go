@@ -18,6 +18,9 @@ func (p *planner) planRetry() error {
 	if err != nil {
 		return err
 	}
+	if r.status == statusRunning && r.is(flagBlocked) {
+		return p.planPaused(r)
+	}
 	if err := p.checkRetry(r); err != nil {
 		return err
 	}
@@ -37,6 +40,20 @@ func (p *planner) planRetry() error {
 		return notRetried(r.name(), p.ask.Step, n.more)
 	}
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
+	return err
+}
+
+// planPaused lists the steps that begin anew in a run that they have paused. The plan has no operation.
+func (p *planner) planPaused(r *run) error {
+	if len(p.ask.Results) > 0 {
+		return event.Errorf(event.CodeCheckFailed, "run %s has not failed; give its step a result with 'edri workflow complete'", r.name())
+	}
+	open, err := readOpenWork(p.v, r, r.history[len(r.history)-1].To, nil)
+	for _, o := range open.open() {
+		if o.sort == sortStep && !o.running {
+			p.continueStep(r, open, o)
+		}
+	}
 	return err
 }
 

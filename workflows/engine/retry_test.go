@@ -1,0 +1,112 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/workflows"
+)
+
+// failByStep ends a run by the failure of its step number 2.
+func (p *plant) failByStep(id string) {
+	p.Helper()
+	p.mustStep(id, ownRecord(workflows.KindStepFailed, `{"seq":2,"name":"mail","asked":2,"error":{"type":"down"}}`), failRecord(`{"type":"down"}`))
+}
+
+// plannedRetry returns the operation that a node would propose.
+func (p *plant) plannedRetry(id string) *edriv1.Op {
+	p.Helper()
+	plan, err := new(Engine).PlanRetry(context.Background(), p.core.View, Retry{Run: id})
+	if err != nil {
+		p.Fatalf("plan the retry: %v", err)
+	}
+	body, err := plan.Op()
+	m := new(edriv1.ResetRun)
+	if err := cmp.Or(err, proto.Unmarshal(body, m)); err != nil {
+		p.Fatalf("plan the retry: %v", err)
+	}
+	return resetRunOp(m)
+}
+
+func plantAtLevel(t *testing.T, level uint32) *plant {
+	t.Parallel()
+	p := newPlant(t, new(int64))
+	p.raw(core.FeatureCommit(level, 0))
+	p.define("report", 1)
+	return p
+}
+
+func TestARetriedRunCountsForItsSchedule(t *testing.T) {
+	t.Parallel()
+	for name, id := range map[string]string{"ids of their own": "", "one id": "report"} {
+		t.Run(name, func(t *testing.T) {
+			p := plantAtLevel(t, feature.RetryContinues)
+			trigger := p.scheduled(edriv1.ScheduleSpec_SKIP, &edriv1.StartRun{Type: "report", Id: id})
+			trigger()
+			run := cmp.Or(id, p.onlyRun())
+			p.failByStep(run)
+			p.must(p.plannedRetry(run))
+			equal(t, "while it is open", trigger().Reason, "overlap")
+			p.mustStep(run, completeRecord("1"))
+			equal(t, "after its end", trigger().Reason, "")
+		})
+	}
+}
+
+func (p *plant) onlyRun() string {
+	v := p.core.View()
+	defer v.Close()
+	it := v.Scan(machineName, []byte{kindID}, []byte{kindID + 1}, false)
+	defer it.Close()
+	it.Next()
+	return string(it.Key()[1:])
+}
+
+// A run that failed before the upgrade has all that its retry needs.
+func TestARunThatFailedAtLevel4IsRetried(t *testing.T) {
+	p := plantAtLevel(t, 4)
+	p.must(&edriv1.Op{Op: &edriv1.Op_StartRun{StartRun: &edriv1.StartRun{Id: "r", Type: "report"}}})
+	child := childRecord(1, &edriv1.StartRun{Id: "c", Type: "report"}, edriv1.StartChildRun_ABANDON)
+	child.Data = `{"seq":1,"id":"c","type":"report","on_close":"abandon"}`
+	p.mustStep("r", child)
+	p.failByStep("r")
+	equal(t, "plan below the level", len(p.plannedRetry("r").GetResetRun().Retry), 0)
+	p.raw(core.FeatureCommit(feature.RetryContinues, 0))
+
+	stale := p.plannedRetry("r")
+	p.mustStep("c", completeRecord("7"))
+	if p.do(stale).GetError() == nil {
+		t.Fatal("a plan was executed although its child has ended since")
+	}
+	first := p.run("c").Number
+	p.must(p.plannedRetry("r"))
+	p.reopen()
+	p.mustStep("r", child, timerRecord(3, time.Hour))
+	equal(t, "inbox", p.inbox("r"), `1 child.completed {"seq":1,"status":"completed","result":7}`)
+	equal(t, "the child's run", p.run("c").Number, first)
+}
+
+func FuzzRetryPlansAreDecodedOrRefused(f *testing.F) {
+	child := &resetOp{target: target{[]byte("c"), 2}, revision: 1, through: 2, retry: new(retryPlan)}
+	f.Add((&resetOp{target: target{[]byte("r"), 1}, revision: 1, through: 2, retry: &retryPlan{
+		work:    []keptWork{{seq: 1, mode: keptAsIs, child: 2, retry: child}},
+		entries: []entry{{kind: []byte(workflows.KindTimerFired), data: seqData(2)}},
+	}}).encode())
+	f.Fuzz(func(t *testing.T, b []byte) {
+		o, err := decodeReset(b)
+		if err != nil || checkReset(o) != nil {
+			return
+		}
+		again, err := decodeReset(o.encode())
+		if err != nil || string(again.encode()) != string(o.encode()) {
+			t.Errorf("%x does not survive encoding: %v", b, err)
+		}
+	})
+}
