@@ -64,6 +64,8 @@
 //	'C' BE8 number, hash or BE8 seq    call: position of its first request, see call.go
 //	'p' BE8 position                   the same by its position: BE8 number, BE8 seq
 //	'c' BE8 number, BE8 seq            child: BE8 number, BE8 close policy
+//	'g' BE8 number, BE8 seq            work that a retry has kept: BE8 mode, BE8 value; see retry.go
+//	'a' BE8 number, BE8 seq            start of a child that waits for another's end, see child_again.go
 //	'u' BE8 number, update id          update and its answer
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
 //	                                   that of the first of its chain; see carry_updates.go
@@ -82,8 +84,11 @@
 //
 // # Repairs
 //
-// A retry of a failed run is a reset to its last call whose event names the failures that count no
-// more (failures.go). The result that a person gives a step is an entry (complete.go), before which
+// A retry of a failed run is a reset whose event names the failures that count no more, with a plan
+// by which the open work goes on. A node makes the plan from the histories (propose.go). Apply executes
+// it for the run and its children at once, or refuses it if a child has changed since (retry.go).
+//
+// The result that a person gives a step is an entry (complete.go), before which
 // the worker's own result is refused (strict.go). Only workers that know rules 3 replay either, and
 // get the run (markRepaired). One that has the run already and does not know them loses it
 // (lead_repaired.go).
