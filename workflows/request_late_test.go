@@ -1,6 +1,7 @@
 package workflows_test
 
 import (
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -52,17 +53,19 @@ func TestARetryKeepsTheCallOfARequestAndAResetMakesANewOne(t *testing.T) {
 			return err
 		},
 	} {
-		inWorld(t, func(w *world) {
-			chargesLate(w)
-			w.start("charging", "a", 70)
-			w.wait("a")
-			time.Sleep(5 * time.Hour)
-			if err := again(w); err != nil {
-				t.Error(err)
-			}
-			if got := completed[int](w, "a"); got != want {
-				t.Errorf("the responses add up to %d, want %d", got, want)
-			}
-		}, charging(workflows.Retry{Attempts: 1}))
+		t.Run(strconv.Itoa(want), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				chargesLate(w)
+				w.start("charging", "a", 70)
+				w.wait("a")
+				time.Sleep(5 * time.Hour)
+				if err := again(w); err != nil {
+					t.Error(err)
+				}
+				if got := completed[int](w, "a"); got != want {
+					t.Errorf("the responses add up to %d, want %d", got, want)
+				}
+			}, charging(workflows.Retry{Attempts: 1}))
+		})
 	}
 }
