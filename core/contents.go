@@ -7,7 +7,7 @@ import (
 )
 
 // contentsAhead is how many fingerprints Contents reads at a time.
-const contentsAhead = 64
+const contentsAhead = 256
 
 // Contents finds the content halves of stored events' fingerprints. The window has those of recent events,
 // so their data need not be hashed again. The zero Contents is ready for use by one goroutine.

@@ -93,8 +93,11 @@ func Maker(v *core.View, list []Subscription, cause event.Position, id string) (
 		return nil, nil
 	}
 	rec, err := v.Journal().Get(cause)
+	if event.CodeOf(err) == event.CodeCompacted {
+		return nil, nil
+	}
 	if err != nil {
-		return nil, passing(err)
+		return nil, err
 	}
 	h, err := event.ScanHeader(rec.Event)
 	if err != nil {
