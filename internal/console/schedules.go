@@ -92,6 +92,9 @@ type schedulePage struct {
 	Reports  []fireRow
 }
 
+// scheduleAttribute names the schedule in the event of a fire.
+const scheduleAttribute = "edrischedule"
+
 // fireRow is a fire, or a report of fires that did not happen.
 type fireRow struct {
 	At         time.Time
@@ -138,7 +141,8 @@ func (p *schedulePage) loadFires(v *visit) error {
 		if err != nil || len(p.Fires) == want {
 			return unlessHidden(err)
 		}
-		if rest, ok := strings.CutPrefix(e.ID, fmt.Sprint(p.Incarnation, "/")); ok {
+		if e.Origin == "" && e.Extensions[scheduleAttribute].String() == p.Name {
+			_, rest, _ := strings.Cut(e.ID, "/")
 			kind, _, _ := strings.Cut(rest, "/")
 			p.Fires = append(p.Fires, fireRow{e.Time, status{kind, "good"}, "event", link("event", "position", e.Position)})
 		}
