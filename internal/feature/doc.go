@@ -188,4 +188,10 @@ const (
 	EraseQueueKeys = 5
 	// SpareOldStreams makes a forgotten tunnel leave users' events in streams whose names are now reserved.
 	SpareOldStreams = 5
+	// RetryContinues makes a retry continue the open work of a run. It makes a reset restore attributes and
+	// wait for children that clean up, and tells a schedule that its run is under way again.
+	RetryContinues = 5
+	// RunKeys adds the causes of starts, the keys of runs, hashed ids of their calls, and the operation
+	// that sets a run's replay rules.
+	RunKeys = 5
 )
