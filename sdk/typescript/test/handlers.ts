@@ -47,7 +47,7 @@ test("members get hashed ids, and name their effects after them", async (t) => {
   for (const made of await take(t.client.follow({ stream: t.out }), 2)) {
     match(made.id, /^[0-9a-f]{32}\/0$/);
     deepEqual(made.id, `${made.data}/0`);
-    const [started] = await take(t.client.read({ after: made.position }), 1);
+    const [started] = await take(t.client.read({ start: made.position + 1 }), 1);
     match(started.stream, new RegExp(`^run/effect/\\d+/${position}/1$`));
   }
 });
