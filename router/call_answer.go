@@ -145,3 +145,25 @@ func GoneProblem(detail string) []byte {
 	data := []byte(`{"type":"` + event.ProblemGone + `","title":"the request's outcome is gone","status":410,"detail":`)
 	return append(event.AppendQuoted(data, detail), '}')
 }
+
+// answerID is the id of the response to a request that was given up.
+func answerID(id, generation uint64, p event.Position) string {
+	return fmt.Sprintf("%d/%d/%d", id, generation, p)
+}
+
+// responseTo makes a response of the router, whose data is a problem.
+func responseTo(h *event.Header, id, typ string, data []byte) event.Event {
+	correlation := h.Correlation
+	if correlation == nil {
+		correlation = h.ID
+	}
+	return event.Event{
+		ID: id, Source: deadSource, Type: typ,
+		DataContentType: "application/problem+json", Data: data,
+		Extensions: map[string]event.Value{
+			event.AttrKind:        event.String(event.KindResponse),
+			event.AttrCorrelation: event.String(string(correlation)),
+			event.AttrCausation:   event.String(string(h.ID)),
+		},
+	}
+}

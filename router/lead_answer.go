@@ -154,11 +154,6 @@ func (d *dispatcher) supersede(n noteSuperseded) {
 	}
 }
 
-// answerID is the id of the response to a request that was given up.
-func answerID(id, generation uint64, p event.Position) string {
-	return fmt.Sprintf("%d/%d/%d", id, generation, p)
-}
-
 // givenUpEvent makes the response to a request that a subscription gave up.
 func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *event.Header) (event.Event, error) {
 	row, err := v.Get(machineName, eventKey(kindDead, id, p))
@@ -189,21 +184,4 @@ func problemOf(h *event.Header, answerID, subscription, detail string) event.Eve
 	data = append(event.AppendQuoted(data, detail), `,"subscription":`...)
 	data = append(event.AppendQuoted(data, subscription), '}')
 	return responseTo(h, answerID, answerType, data)
-}
-
-// responseTo makes a response of the router, whose data is a problem.
-func responseTo(h *event.Header, id, typ string, data []byte) event.Event {
-	correlation := h.Correlation
-	if correlation == nil {
-		correlation = h.ID
-	}
-	return event.Event{
-		ID: id, Source: deadSource, Type: typ,
-		DataContentType: "application/problem+json", Data: data,
-		Extensions: map[string]event.Value{
-			event.AttrKind:        event.String(event.KindResponse),
-			event.AttrCorrelation: event.String(string(correlation)),
-			event.AttrCausation:   event.String(string(h.ID)),
-		},
-	}
 }

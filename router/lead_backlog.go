@@ -3,7 +3,6 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/log"
 )
 
 const (
@@ -77,11 +76,6 @@ func countMatching(v *core.View, s *Subscription, most, look int) (count int, mo
 		}
 	}
 	return count, false, passing(r.Err())
-}
-
-func selects(s *Subscription, rec log.Record) (bool, error) {
-	h, err := event.ScanHeader(rec.Event)
-	return err == nil && matches(&s.Config, &h, rec.Stream), err
 }
 
 // firstPending returns the first pending events of a generation.

@@ -55,3 +55,8 @@ func narrow(q *log.Query, f *event.Filter) {
 		narrow(q, &f.All[i])
 	}
 }
+
+func selects(s *Subscription, rec log.Record) (bool, error) {
+	h, err := event.ScanHeader(rec.Event)
+	return err == nil && matches(&s.Config, &h, rec.Stream), err
+}

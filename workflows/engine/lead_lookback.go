@@ -4,22 +4,12 @@ import (
 	"context"
 	"time"
 
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/jsonwrite"
 	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 )
 
-const (
-	// The leader looks through so many events, or bytes of them, for a wait before it proposes
-	// how far it has come and others have their turn.
-	maxLookEvents = 10_000
-	maxLookBytes  = 16 << 20
-	// maxLooks is how many waits it looks for at a time.
-	maxLooks = 100
-)
+// maxLooks is how many waits it looks for at a time.
+const maxLooks = 100
 
 // lookBack looks for the events from before that runs wait for, until ctx ends. It does so at
 // most half of the time: the journal may be long, and others need the leader too.
@@ -113,116 +103,4 @@ func (d *dispatcher) look(from []byte) (found []looked, last []byte, err error) 
 		found = append(found, o)
 	}
 	return found, nil, it.Err()
-}
-
-// search returns a query for the events behind a position that the wait may be for, and the test of each.
-func (o *looked) search(v *core.View, after event.Position) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
-	waiter, err := v.Get(machineName, pairKey(kindAwait, o.number, o.seq))
-	if err != nil {
-		return query, nil, err
-	}
-	typ, _, _, ok := splitWaiter(waiter)
-	if !ok {
-		return query, nil, errRow
-	}
-	row, err := v.Get(machineName, clone(waiter))
-	if err != nil {
-		return query, nil, err
-	}
-	a, err := parseAwaited(clone(row))
-	if err != nil {
-		return query, nil, err
-	}
-	return o.searchFor(typ, &a, after)
-}
-
-// searchFor is search for a wait that has no row.
-func (o *looked) searchFor(typ string, a *awaited, after event.Position) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
-	match, _, _, err := parseMatch(a.match)
-	if err != nil {
-		return query, nil, errRow
-	}
-	query = log.Query{
-		Types: []string{typ}, Stream: match["stream"], StreamPrefix: string(a.prefix), Subject: match["subject"], Source: match["source"],
-		Correlation: match[event.AttrCorrelation], From: after + 1, To: event.Position(o.through),
-	}
-	return query, func(rec *log.Record) (bool, error) {
-		h, err := event.ScanHeader(rec.Event)
-		if err != nil {
-			return false, err
-		}
-		return a.selects(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
-	}, nil
-}
-
-// lookIn looks for the first event behind a position that the wait is for.
-func (o *looked) lookIn(v *core.View, after event.Position) error {
-	query, selects, err := o.search(v, after)
-	if err != nil {
-		return err
-	}
-	return o.find(v, query, selects)
-}
-
-// find executes a search. If events are missing, the wait fails.
-func (o *looked) find(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
-	err := v.Journal().CheckFrom(query, query.From)
-	if err == nil {
-		err = o.findFirst(v, query, selects)
-	}
-	if event.CodeOf(err) == event.CodeCompacted {
-		o.failed = compactedEvents(err, max(v.Journal().Begin(query), event.AsError(err).First))
-		return nil
-	}
-	return err
-}
-
-// findFirst takes the first event that is selected. The error is compacted if that event came after the run
-// began, and was purged.
-func (o *looked) findFirst(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
-	r, err := viewRun(v, o.number)
-	if err != nil {
-		return err
-	}
-	records := v.Journal().WithPurged().Read(query)
-	defer records.Close()
-	for n, bytes := 0, 0; records.Next(); n++ {
-		rec := records.Record()
-		bytes += len(rec.Event)
-		if n == maxLookEvents || bytes > maxLookBytes && n > 0 {
-			o.through = uint64(rec.Position - 1)
-			return nil
-		}
-		selected, err := selects(&rec)
-		if err != nil {
-			return err
-		}
-		gone := v.Journal().CheckShown(&rec)
-		switch {
-		case selected && gone == nil:
-			return o.take(&rec)
-		case selected && rec.Position > r.pin:
-			return gone
-		}
-	}
-	return records.Err()
-}
-
-func (o *looked) take(rec *log.Record) error {
-	h, err := event.ScanHeader(rec.Event)
-	if err != nil {
-		return err
-	}
-	o.position, o.stream, o.stamp = uint64(rec.Position), []byte(rec.Stream), rec.Stamp
-	o.data, o.failed, err = receivedEvent(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
-	return err
-}
-
-// compactedEvents is the error of a wait for events that are gone, in the JSON of an entry.
-func compactedEvents(err error, first event.Position) []byte {
-	var details, failure jsonwrite.Object
-	details.Number("first", uint64(first))
-	failure.Text("type", []byte(workflows.ErrorCompacted))
-	failure.Text("message", []byte("events that the run waits for may be gone: "+err.Error()))
-	return failure.JSON("details", details.Done()).JSON("final", []byte("true")).Done()
 }
