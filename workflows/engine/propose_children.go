@@ -42,14 +42,20 @@ func (p *planner) continueChild(parent *run, open *openWork, o *operation) (kept
 		kind, data := childEnd(o.seq, child.status, end)
 		open.settle(o, child.ended, kind, data)
 		return k, nil
-	case undone && !closed:
-		return p.afresh(o, "was canceled"), nil
 	}
-	return p.retryChild(parent, open, o, child, k, undone)
+	n, err := p.ending(child, 0)
+	if err != nil {
+		return k, err
+	}
+	n.uncanceled = undone && n.cancel.onlyStopped(child)
+	if undone && !closed && !n.uncanceled {
+		return p.restartChild(parent, open, o, child, "was canceled")
+	}
+	return p.retryChild(parent, open, o, child, n, k, undone)
 }
 
-// retryChild plans how a child goes on that has failed, timed out or was terminated.
-func (p *planner) retryChild(parent *run, open *openWork, o *operation, child *run, k keptWork, undone bool) (keptWork, error) {
+// retryChild plans how a child goes on that has failed, timed out or was stopped.
+func (p *planner) retryChild(parent *run, open *openWork, o *operation, child *run, n *ending, k keptWork, undone bool) (keptWork, error) {
 	last, err := findRun(p.v, target{id: child.id})
 	if err != nil {
 		return k, err
@@ -57,18 +63,17 @@ func (p *planner) retryChild(parent *run, open *openWork, o *operation, child *r
 	if last.number != child.number {
 		return p.decideChild(parent, open, o, "has not finished, and another run has taken its id"), nil
 	}
-	n, err := p.ending(child, 0)
-	if err != nil {
-		return k, err
-	}
 	var causes []failedWork
 	cut := n.last
-	if child.status == statusFailed {
+	if n.uncanceled {
+		cut = n.cancel.before
+		causes = slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision <= cut })
+	} else if child.status == statusFailed {
 		causes, cut = p.choose(child, n, "")
 		switch doubtful, _ := n.causes(""); {
 		case cut != 0:
 		case n.compensated:
-			return p.afresh(o, "has compensated"), nil
+			return p.restartChild(parent, open, o, child, "has compensated")
 		case len(doubtful) > 0:
 			return p.decideChild(parent, open, o, "did more work after its failure, and can only start again from its beginning"), nil
 		default: // by its own code, which may be mended by now
@@ -82,7 +87,11 @@ func (p *planner) retryChild(parent *run, open *openWork, o *operation, child *r
 	switch {
 	case err != nil:
 	case undone && k.retry.retry.flags&planCanceling != 0:
-		k.mode = p.afresh(o, "was canceled").mode
+		again, err := p.restartChild(parent, open, o, child, "was canceled")
+		if again.mode != keptAfresh || err != nil {
+			return again, err
+		}
+		k.mode = keptAfresh
 	case !n.begun:
 		k.mode, k.value = keptUnbegun, uint64(o.time.UnixNano())
 	}
@@ -137,9 +146,8 @@ func (p *planner) childOf(parent *run, o *operation) (*run, error) {
 	}
 }
 
-// checkStillWanted refuses the retry of a child whose parent was reset to before its start: the parent has
-// done that work again.
-func (p *planner) checkStillWanted(child *run) error {
+// checkStillWanted refuses the retry of r if an ancestor does its work again. child is r or one of its ancestors.
+func (p *planner) checkStillWanted(r, child *run) error {
 	var parent *run
 	for number := child.parent; number != 0; number = parent.next {
 		row, err := p.v.Get(machineName, numberKey(kindRun, number))
@@ -151,11 +159,22 @@ func (p *planner) checkStillWanted(child *run) error {
 			return err
 		}
 		if parent != nil && next.pin != parent.pin {
-			break // it has continued as new
+			break // it has continued as new, or started afresh
 		}
 		parent = next
 	}
-	if parent == nil || parent.number == child.parent {
+	if parent == nil {
+		return nil
+	}
+	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent)); err != nil {
+		return err
+	}
+	return p.checkStillWanted(r, parent)
+}
+
+// checkNotCutOff refuses the retry of r if parent was reset to before the start of child.
+func (p *planner) checkNotCutOff(r, child, parent *run) error {
+	if parent.number == child.parent {
 		return nil
 	}
 	wanted := false
@@ -164,7 +183,7 @@ func (p *planner) checkStillWanted(child *run) error {
 		return nil
 	})
 	if err == nil && !wanted {
-		err = event.Errorf(event.CodeCheckFailed, "run %s is not needed any more: its parent was reset, and %s repeats its work", child.name(), parent.name())
+		err = event.Errorf(event.CodeCheckFailed, "run %s is not needed any more: its parent was reset, and %s repeats its work", r.name(), parent.name())
 	}
 	return err
 }

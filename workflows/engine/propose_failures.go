@@ -32,6 +32,9 @@ type ending struct {
 	err         string         // the type of the run's error
 
 	begun, compensated bool
+
+	cancel     cancellation
+	uncanceled bool // the retry takes the cancel back
 }
 
 // failedWork is the last attempt at an operation.
@@ -53,6 +56,7 @@ func (f *failedWork) wasCanceled() bool {
 }
 
 func (n *ending) add(revision event.Revision, e *event.Event) error {
+	n.cancel.add(n.last, e)
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	switch kind {
 	case workflows.KindStarted:

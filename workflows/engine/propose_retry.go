@@ -74,7 +74,7 @@ func (p *planner) checkRetry(r *run) error {
 	if r.next != 0 || last.number != r.number {
 		return event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.name())
 	}
-	return p.checkStillWanted(r)
+	return p.checkStillWanted(r, r)
 }
 
 // planRestart plans a retry in a cluster that cannot continue open work yet.
@@ -138,6 +138,9 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 	o, open, err := p.cut(r, cut, false, n.forgotten)
 	if err != nil {
 		return nil, err
+	}
+	if n.uncanceled {
+		n.cancel.takeBack(open)
 	}
 	o.retry, o.failures, o.children = plan, revisions(causes, cut), nil
 	for _, work := range open.open() {
