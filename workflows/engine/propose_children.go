@@ -34,11 +34,13 @@ func (p *planner) continueChild(parent *run, open *openWork, o *operation) (kept
 	// undone: the failure has made it clean up.
 	undone := child.is(flagCanceling) && !o.canceled && (o.givenUp || o.failed || k.onClose == closeCancel)
 	closed := child.status == statusTerminated && textIn(end.failure, "message") == parentEnded
+	// One outage fails many children, but the parent ends at the first. Each other one would fail it again.
+	retried := o.failed || child.status == statusFailed && !o.canceled && p.ask.Step == "" && open.forgets(textIn(end.failure, "type"))
 	switch {
 	case child.status == statusRunning && !undone:
 		k.child = child.first
 		return k, nil
-	case child.status == statusCompleted, child.status != statusRunning && !closed && !undone && !o.failed:
+	case child.status == statusCompleted, child.status != statusRunning && !closed && !undone && !retried:
 		kind, data := childEnd(o.seq, child.status, end)
 		open.settle(o, child.ended, kind, data)
 		return k, nil
@@ -47,7 +49,7 @@ func (p *planner) continueChild(parent *run, open *openWork, o *operation) (kept
 	if err != nil {
 		return k, err
 	}
-	n.uncanceled = undone && n.cancel.onlyStopped(child)
+	n.uncanceled = undone && !n.compensated && n.cancel.onlyStopped(child)
 	if undone && !closed && !n.uncanceled {
 		return p.restartChild(parent, open, o, child, "was canceled")
 	}

@@ -83,6 +83,16 @@ func (w *openWork) open() []*operation {
 	return slices.DeleteFunc(list, func(o *operation) bool { return o.closed })
 }
 
+// forgets reports whether the retry forgets a child's failure with this type of error.
+func (w *openWork) forgets(errorType string) bool {
+	for _, o := range w.ops {
+		if o.sort == sortChild && o.failed && o.err == errorType {
+			return true
+		}
+	}
+	return false
+}
+
 func (w *openWork) add(at *log.Record, kind string, data []byte) {
 	kept := at.Revision <= w.cut
 	switch kind {

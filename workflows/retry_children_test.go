@@ -59,3 +59,19 @@ func TestARunBelowACompensatedChildIsNotRetriedAlone(t *testing.T) {
 		wantRefusal(w, w.Retry(first), "not needed any more")
 	}, parentOf("trip"), trip, letter)
 }
+
+func TestOneRetryMendsAllChildrenThatFailedAlike(t *testing.T) {
+	s := newMendable()
+	letter := flowOf("letter", func(ctx workflows.Context) (string, error) { return "", s.mail(ctx) })
+	order := flowOf("order", func(ctx workflows.Context) (string, error) {
+		later := workflows.StartChildNamed[string](ctx, "letter", "", workflows.ChildOptions{Delay: 30 * time.Second, OnClose: workflows.CloseAbandon})
+		if _, err := letter.RunChild(ctx, ""); err != nil {
+			return "", err
+		}
+		return later.Get(ctx)
+	})
+	inWorld(t, func(w *world) {
+		s.fail(w)
+		s.ends(w, w.Retry("o"), map[string]int{"mail": 2})
+	}, order, letter)
+}
