@@ -88,7 +88,7 @@ func (m *jobMaker) job(depth int, withRoot bool) *job {
 			if i == 0 && withRoot && depth == 0 && j.Join != "wait" {
 				kinds = append(kinds, "alarm", "alarm")
 			}
-			if depth < 2 && j.Join != "cancel" { // only a trip undoes all its work when it is canceled
+			if depth < 2 {
 				kinds = append(kinds, "child", "child", "child")
 			}
 			d := m.deed(oneOf(m, kinds...))
