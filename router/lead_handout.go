@@ -78,7 +78,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 		Record: rec, Attempt: it.attempts + 1, Generation: q.Generation, Lease: wait, RequestDeadline: request.Deadline,
 		Token: d.encodeToken(q.tokenOf(it)), Last: it.attempts+1 >= q.Config.MaxDeliver,
 	}
-	if err := d.identify(v, m, out, h, request.Call); err != nil {
+	if err := d.identify(v, m, out, h, request.call); err != nil {
 		return err
 	}
 	m.deliver(out)

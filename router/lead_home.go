@@ -53,10 +53,14 @@ func (q *queue) hasEarlierAttempt(v *core.View, c *call) bool {
 	})
 }
 
-// waitsForEarlierAttempt reports whether an attempt must not begin yet. Members that compute effect ids get
-// another id for each attempt, so an outside system would do the work of both.
+// waitsForEarlierAttempt reports whether an attempt must not begin yet. Unless its id is hashed, each
+// attempt has another effect id, so an outside system would do the work of both.
 func (q *queue) waitsForEarlierAttempt(v *core.View, c *call) bool {
-	return q.hasEarlierAttempt(v, c) && slices.ContainsFunc(q.members, func(m *Member) bool { return m.computesIDs })
+	if !q.hasEarlierAttempt(v, c) {
+		return false
+	}
+	counted := q.hasForms() && q.ids.forms.at(q.Generation, c.last).form != formHashed
+	return counted || slices.ContainsFunc(q.members, func(m *Member) bool { return m.computesIDs })
 }
 
 // isBegun reports whether a member has the event, or has failed at it. The item may be nil.

@@ -111,8 +111,8 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 	})
 }
 
-// identify gives the delivery of a stored event its effect id. call is Request.Call.
-func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, call ids.Hash) (err error) {
+// identify gives the delivery of a stored event its effect id. c is its call, or nil.
+func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *call) (err error) {
 	q, p := m.queue, out.Record.Position
 	if !q.hasForms() {
 		return nil
@@ -132,11 +132,15 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		return nil
 	}
 	out.EffectKey, err = d.effectKeys.of(v, r, out.Record, h)
-	if r.form == formHashed && !call.IsZero() {
-		out.EventKey = out.EffectKey
-		out.EffectKey = ids.DeliveryOfCall(d.effectKeys.lineage.Cluster(), r.key, call).String()
+	if err != nil || c == nil || r.form != formHashed {
+		return err
 	}
-	return err
+	out.EventKey = out.EffectKey
+	out.EffectKey = ids.DeliveryOfCall(d.effectKeys.lineage.Cluster(), r.key, c.hash).String()
+	if first := q.ids.forms.at(q.Generation, c.first); p != c.first && first.form != formHashed {
+		out.EffectKey = d.effectKeys.at(first, c.first) // the call began before ids were hashed
+	}
+	return nil
 }
 
 // identifyUnrecorded is identify for a request that is not recorded. Such a request waits for no commit.
