@@ -96,6 +96,9 @@ func (a *requestAction) do(m *Machine, tx *core.Tx, s *schedule, f fire) (done, 
 		return done{}, err
 	}
 	position, err := m.requests.SendIn(tx, a.stream, encoded, time.Duration(a.timeout))
+	if err == nil {
+		err = m.nameRequest(tx, f, position)
+	}
 	return done{position: position, number: uint64(position)}, err
 }
 

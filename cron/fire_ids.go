@@ -59,3 +59,18 @@ func (t *template) numberOf(cluster event.Epoch, fire ids.Hash) uint64 {
 	e, _ := t.parse() // the action reports the error
 	return ids.FireEvent(cluster, fire, t.stream, e.Fingerprint().Content)
 }
+
+// namer is a Requests that can make a request known to linked clusters.
+type namer interface {
+	NameIn(tx *core.Tx, request event.Position, hash ids.Hash) error
+}
+
+// nameRequest lets linked clusters answer a scheduled request only once. A restored cluster may fire again
+// long after they have forgotten the outcome of a plain request.
+func (m *Machine) nameRequest(tx *core.Tx, f fire, request event.Position) error {
+	n, ok := m.requests.(namer)
+	if !ok || f.hash.IsZero() {
+		return nil
+	}
+	return n.NameIn(tx, request, ids.Sum("call of a fire", event.Epoch{}, f.hash[:], ids.Number(f.number)))
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/router"
 )
 
 // causeRuns starts no runs, and keeps their causes.
@@ -27,8 +28,8 @@ func (r *causeRuns) StartIn(_ *core.Tx, body []byte, _ string, _ int64) (uint64,
 	return 0, 0, err
 }
 
-// threeFires returns the ids of the events, or the causes of the runs, of a scheduled fire, a trigger and a
-// backfill. restored is the number of the epoch; 0: the first.
+// threeFires returns the ids of the events, the calls of the requests or the causes of the runs, of a scheduled
+// fire, a trigger and a backfill. restored is the number of the epoch; 0: the first.
 func threeFires(t *testing.T, site, restored byte, level uint32, action *edriv1.ScheduleAction) (list []string) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openShopIn(t, t.TempDir(), func() int64 { return time.Now().UnixNano() }, event.Epoch{site}, level)
@@ -53,7 +54,9 @@ func threeFires(t *testing.T, site, restored byte, level uint32, action *edriv1.
 		defer v.Close()
 		for p := event.Position(1); p <= v.Mark.Last; p++ {
 			r, _ := v.Journal().Get(p)
-			if h, _ := event.ScanHeader(r.Event); string(h.Type) == "tick" {
+			if request, known, _ := router.RequestOf(v, p); known {
+				list = append(list, request.Call.String())
+			} else if h, _ := event.ScanHeader(r.Event); string(h.Type) == "tick" {
 				list = append(list, string(h.ID))
 			}
 		}
@@ -66,7 +69,7 @@ func threeFires(t *testing.T, site, restored byte, level uint32, action *edriv1.
 
 func TestOnlyAScheduledFireKeepsItsIDAcrossARestore(t *testing.T) {
 	start := &edriv1.ScheduleAction{Action: &edriv1.ScheduleAction_Start{Start: &edriv1.StartRun{Type: "bill"}}}
-	for _, action := range []*edriv1.ScheduleAction{appendTo("ticks"), start} {
+	for _, action := range []*edriv1.ScheduleAction{appendTo("ticks"), ask("ticks", time.Millisecond), start} {
 		first := threeFires(t, 1, 0, feature.EventIDs, action)
 		all := slices.Concat(first, threeFires(t, 2, 0, feature.EventIDs, action))
 		for epoch := range byte(2) {
@@ -96,4 +99,21 @@ func TestFiresAreCountedBelowTheLevel(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestTheRequestOfAFireTakesNoLateResponse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := openShopIn(t, t.TempDir(), func() int64 { return time.Now().UnixNano() }, event.Epoch{1}, feature.Calls)
+		defer func() { _ = s.core.Close() }()
+		spec := every(24 * time.Hour)
+		spec.Action = ask("ticks", time.Second)
+		s.run(func() {
+			s.must(create("a", spec))
+			request := s.must(trigger("a")).GetScheduleFired().GetPosition()
+			time.Sleep(2 * time.Second)
+			if got := s.must(respond(event.Position(request))).GetResponded(); got.GetCode() != string(event.CodeDeadlineExceeded) {
+				t.Errorf("the late response: %v", got)
+			}
+		})
+	})
 }

@@ -63,6 +63,18 @@ func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted
 	return true, err
 }
 
+// NameIn gives a hash to a request that SendIn has just sent. Here the request has no other attempt, and takes
+// no late response. Linked clusters take it for a call, so they know it if a restored cluster sends it again.
+func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
+	tx = tx.In(machineName)
+	r, _, err := getRequest(tx, p)
+	if err != nil {
+		return err
+	}
+	putCall(tx, &call{first: p, last: p, hash: hash, owner: ownerSingle, keep: int64(callKept), until: r.deadline + int64(outcomeKept)})
+	return m.forgetCall(tx, p)
+}
+
 // ReleaseIn says that no more attempts of a call will come.
 func (m *Machine) ReleaseIn(tx *core.Tx, first event.Position) error {
 	tx = tx.In(machineName)

@@ -101,7 +101,7 @@ func indexedCall(tx *core.Tx, index []byte) (*call, error) {
 // while another cluster had it, only that cluster knows its outcome. So a new attempt asks there.
 func (m *Machine) sendRepeated(tx *core.Tx, o sendOp, first event.Position) (event.Position, error) {
 	c, err := getCall(tx, first)
-	if c == nil || err != nil || o.once.forwarded || c.owner == ownerRun {
+	if c == nil || err != nil || o.once.forwarded || c.owner != ownerTimer {
 		return first, err
 	}
 	r, known, err := getRequest(tx, c.last)

@@ -57,7 +57,7 @@ func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	switch c, err := getCall(tx, o.request); {
 	case err != nil:
 		return nil, err
-	case c == nil:
+	case c == nil || c.owner == ownerSingle:
 	case c.response != 0:
 		return responded(0, event.CodeAlreadyAnswered), nil
 	case succeeds(o.event):
