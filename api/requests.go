@@ -246,7 +246,7 @@ func (s *service) outcome(ctx context.Context, p event.Position, sent bool) (*wi
 	}
 	if q.State == router.RequestExpired && len(q.Responses) == 0 {
 		if _, err := v.Journal().Get(p); event.CodeOf(err) == event.CodeCompacted {
-			return nil, event.Errorf(event.CodeCompacted, "a purge or retention has deleted request %d, and no handler has answered it", p)
+			return nil, event.Errorf(event.CodeCompacted, "a purge or retention has deleted request %d, which had no response by its deadline; a handler may still have done its work", p)
 		}
 	}
 	return m, nil
