@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
 )
 
 // maxLossesListed is how many readers a preview names.
@@ -36,7 +37,7 @@ func (s *service) previewDeletion(ctx context.Context, f *wire.Frame[edriv1.Prev
 	case *edriv1.PreviewDeletionRequest_Purge:
 		err = p.purge(r.Purge)
 	case *edriv1.PreviewDeletionRequest_PurgePrefix:
-		err = p.purgePrefix(r.PurgePrefix)
+		err = p.purgePrefix(callerOf(ctx), r.PurgePrefix)
 	case *edriv1.PreviewDeletionRequest_Retention:
 		err = p.retention(r.Retention)
 	case *edriv1.PreviewDeletionRequest_Rule:
@@ -97,11 +98,13 @@ func (p *preview) findDependents(purge core.Deletion, stream string, through eve
 	return err
 }
 
-func (p *preview) purgePrefix(prefix string) error {
+// purgePrefix also counts the streams that the caller cannot purge by their prefix, because it cannot list them.
+func (p *preview) purgePrefix(c caller, prefix string) error {
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return err
 	}
 	d := core.Deletion{By: core.ByPurge, StreamPrefix: prefix, To: p.v.Mark.Last}
+	hidden := &edriv1.Unreached{Kind: "hidden"}
 	for after := ""; ; {
 		heads, more, err := p.v.Streams(prefix, after, maxListed)
 		if err != nil {
@@ -114,12 +117,19 @@ func (p *preview) purgePrefix(prefix string) error {
 			if err := p.findDependents(d, head.Name, head.Position); err != nil {
 				return err
 			}
+			if !c.may(core.Read, core.Streams, head.Name) && head.Position >= p.v.Journal().Begin(log.Query{Stream: head.Name}) {
+				hidden.Count++
+			}
 			after = head.Name
 		}
 		if !more {
-			return p.add(d)
+			break
 		}
 	}
+	if hidden.Count > 0 {
+		p.answer.Unreached = append(p.answer.Unreached, hidden)
+	}
+	return p.add(d)
 }
 
 func (p *preview) retention(r *edriv1.SetRetentionRequest) error {

@@ -46,12 +46,12 @@ type Loss struct {
 
 // Unreached is a place that a purge or an erasure does not reach.
 type Unreached struct {
-	// Kind is "link" for the other side of a link, "delayed" for delayed events of purged streams, or "queue"
-	// for keys with limits of their own.
+	// Kind is "link" for the other side of a link, "delayed" for delayed events of purged streams, "queue" for
+	// keys with limits of their own, or "hidden" for streams of a prefix that the caller may not read.
 	Kind string `json:"kind"`
 	// Name is that of the link or queue.
 	Name string `json:"name,omitempty"`
-	// Count is the number of delayed events or keys.
+	// Count is the number of delayed events, keys or streams.
 	Count uint64 `json:"count,omitempty"`
 }
 

@@ -63,6 +63,8 @@ func unreachedText(u client.Unreached) string {
 	case "delayed":
 		return fmt.Sprintf("not reached: %s for purged streams; see 'edri events delayed ls' and 'edri events delayed cancel'",
 			event.FormatCount(int(u.Count), "delayed event"))
+	case "hidden":
+		return fmt.Sprintf("not reached: %s that you may not read", event.FormatCount(int(u.Count), "stream"))
 	case "queue":
 		return fmt.Sprintf("not reached: queue %s has limits for %s; to erase a key, first set its limits to 0", u.Name, event.FormatCount(int(u.Count), "key"))
 	}
