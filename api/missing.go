@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -13,7 +14,7 @@ import (
 )
 
 // A read from a deleted position fails with compacted. A caller who names no position, but a stream or a
-// time, gets the events that are left and a warning.
+// time, gets the events that are left and a warning. So does a cursor after which only some events are deleted.
 
 // warningHeader has that warning in an answer over plain HTTP.
 const warningHeader = "Edri-Warning"
@@ -36,6 +37,29 @@ func readWarning(v *core.View, q log.Query) (string, error) {
 		return warnSince(journal, q.Since, deleted)
 	}
 	return fmt.Sprintf("events are missing: retention or a purge has deleted the stream's events before revision %d", first), nil
+}
+
+// warnOfGaps warns a read that continues at a cursor if a purge or a rule may have deleted some of its next events.
+func (s *scan) warnOfGaps() error {
+	v := s.node.View()
+	defer v.Close()
+	q := s.query
+	if q.Reverse || s.over() || s.lo > v.Journal().Last() {
+		return nil
+	}
+	rules, err := v.Rules()
+	if err != nil {
+		return err
+	}
+	ofUsers := q.Stream == "" && q.StreamPrefix == "" && !selectsOwn(q)
+	deleted := v.Journal().Deleted(q, func(streams string) bool {
+		isPrefix := slices.ContainsFunc(rules, func(r core.Rule) bool { return r.StreamPrefix == streams })
+		return ofUsers && event.CheckUnreserved(streams, "") != nil || !isPrefix && !s.reader.may(core.Read, core.Streams, streams)
+	})
+	if deleted >= s.lo {
+		s.warning = mayBeMissing("position "+s.lo.String(), deleted)
+	}
+	return nil
 }
 
 // firstRevision returns the first revision of a stream that is left, or the next one; 0 if there is no such stream.

@@ -97,6 +97,9 @@ func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.
 	if err == nil {
 		begun.reader = reader
 	}
+	if err == nil && request.Cursor != "" {
+		err = begun.warnOfGaps()
+	}
 	return begun, err
 }
 

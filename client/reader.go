@@ -114,8 +114,8 @@ func (r *Reader) fill() bool {
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 
 // OnWarning has Next call f before the first event if retention or a purge has deleted the beginning of the
-// query's Stream, or may have deleted events after its Since. Without it, Config.Logger gets the warning. To
-// get an error instead, set From. Call OnWarning before Next.
+// query's Stream, or may have deleted events after its Since or Cursor. A read that reconnects may warn again.
+// Without f, Config.Logger gets the warning. To get an error for a Stream instead, set From. Call OnWarning before Next.
 func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
 
 // Event returns the current event.
@@ -234,10 +234,8 @@ func (r *Reader) accept(b []byte) bool {
 		r.batch = r.batch[:0]
 		return r.again(event.Errorf(event.CodeUnavailable, "decode answer: %v", err), false)
 	}
-	if r.query.Cursor == "" {
-		if warning := wire.ResponseWarning(b); warning != "" {
-			r.warn(warning)
-		}
+	if warning := wire.ResponseWarning(b); warning != "" {
+		r.warn(warning)
 	}
 	r.pause.succeeded()
 	r.tried = tries{}

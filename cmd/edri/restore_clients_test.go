@@ -135,3 +135,27 @@ func TestDeletingASubscriptionUnderAMemberWarnsBothSides(t *testing.T) {
 		t.Errorf("the member ends with %v", err)
 	}
 }
+
+func TestACursorIsToldOfPurgedEventsAfterIt(t *testing.T) {
+	r := newRestorable(t)
+	for _, stream := range []string{"order/1", "order/2", "other", "order/3"} {
+		r.says(exitOK, "events append --type placed --stream "+stream)
+	}
+	var log transcript
+	c := r.client(&log)
+	next := func(cursor string) string {
+		reader := c.OpenRead(t.Context(), client.Query{StreamPrefix: "order/", Cursor: cursor, Limit: 1})
+		defer reader.Close()
+		for reader.Next() {
+		}
+		return sure(reader.Cursor(), reader.Err())
+	}
+	cursor := next("")
+	for _, stream := range []string{"order/1", "other", "order/2"} {
+		r.says(exitOK, "streams purge --before 2 "+stream)
+		next(cursor)
+		if warned := strings.Contains(log.String(), "may be missing"); warned != (stream == "order/2") {
+			t.Errorf("after the purge of %s, the log is %q", stream, &log)
+		}
+	}
+}
