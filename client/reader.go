@@ -241,6 +241,7 @@ func (r *Reader) accept(b []byte) bool {
 	r.tried = tries{}
 	if r.epoch.IsZero() {
 		r.epoch = r.client.epochs.of(r.server)
+		r.client.epochs.sawRead(r.epoch, r.query.Stream)
 	}
 	r.batch, r.at, r.looked = batch, 0, event.Position(looked)
 	r.before, r.query.Cursor = r.query.Cursor, cursor

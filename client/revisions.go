@@ -12,11 +12,17 @@ import (
 )
 
 // revised names something that has revisions: a key, or a stream if bucket is empty.
-type revised struct{ bucket, name string }
+type revised struct {
+	bucket, name string
+	// refused stands for the refusal of its revision, see sawRead.
+	refused bool
+}
 
 func revisedStream(name string) revised { return revised{name: name} }
 
-func revisedKey(bucket, key string) revised { return revised{cmp.Or(bucket, "default"), key} }
+func revisedKey(bucket, key string) revised {
+	return revised{bucket: cmp.Or(bucket, "default"), name: key}
+}
 
 // String names the stream or key in an error.
 func (r revised) String() string {
@@ -33,19 +39,29 @@ type expectation struct {
 }
 
 // checkRevisions refuses operations for an epoch if they expect a revision that may be from another.
-func (e *epochs) checkRevisions(epoch event.Epoch, encoded []byte) error {
+func (e *epochs) checkRevisions(epoch event.Epoch, encoded []byte) (err error) {
 	if !e.moved() {
 		return nil
 	}
 	for _, op := range decodeOps(encoded) {
 		for _, x := range expectationsOf(op) {
 			if x.revision > 0 && !e.hasSeen(epoch, x.of) {
-				return event.Errorf(event.CodeEpochChanged,
+				x.of.refused = true
+				e.saw(epoch, x.of)
+				err = event.Errorf(event.CodeEpochChanged,
 					"the cluster was restored or replaced, so revision %d of %s may mean another state; read it again with this client", x.revision, x.of)
 			}
 		}
 	}
-	return nil
+	return err
+}
+
+// sawRead notes a read of a stream, which may find nothing, as after a snapshot. That counts only after a
+// refusal: the snapshot may be from the old epoch, so the program must hear of the restore once.
+func (e *epochs) sawRead(epoch event.Epoch, stream string) {
+	if e.moved() && e.hasSeen(epoch, revised{name: stream, refused: true}) {
+		e.saw(epoch, revisedStream(stream))
+	}
 }
 
 // sawResult notes the revisions that the result of a commit tells.

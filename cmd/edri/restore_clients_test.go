@@ -24,6 +24,11 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 	writer := r.client(&log)
 	lock := write(writer)
 	holds := client.CompareKeyOp(client.KeyAt("default", "lock", lock))
+	readNothing := func(c *client.Client) {
+		for e, err := range c.Read(ctx, client.Query{Stream: "account", From: lock}) {
+			t.Errorf("got %v and %v, want no event", e, err)
+		}
+	}
 	cases := map[string]struct {
 		see func(*client.Client)
 		op  client.Op
@@ -40,7 +45,8 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 			for w.Next() && len(w.Changes()) == 0 {
 			}
 		}, holds},
-		"stream": {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 7, booked)},
+		"stream":     {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 7, booked)},
+		"empty read": {readNothing, client.AppendOp("account", 7, booked)},
 		"read": {func(c *client.Client) {
 			for e, err := range c.Read(ctx, client.Query{Stream: "account"}) {
 				sure(e, err)
@@ -57,6 +63,7 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 		t.Fatalf("the lock has revision %d, want %d again", again, lock)
 	}
 
+	readNothing(clients["empty read"]) // counts only after a refusal
 	for i, op := range []client.Op{
 		client.AppendOp("account", 1, booked), holds,
 		client.PutKeyOp("default", "lock", nil, client.PutOptions{Expected: &lock}),

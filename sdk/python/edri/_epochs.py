@@ -18,6 +18,8 @@ logger = logging.getLogger("edri")
 
 # Bounds each half of the remembered names. A forgotten name must be read again.
 _MAX_SEEN = 50_000
+# Before a remembered name, it stands for the refusal of its revision.
+_REFUSED = "refused "
 
 
 @dataclass
@@ -66,6 +68,14 @@ class Epochs:
                 visit.older, visit.seen = visit.seen, set()
             visit.seen.add(name)
 
+    def saw_read(self, epoch: str, stream: str) -> None:
+        """Notes a read that may find nothing, as after a snapshot.
+
+        That counts only after a refusal: the snapshot may be from the old epoch, so the program must hear of it once.
+        """
+        if self._has_seen(epoch, _REFUSED + stream_name(stream)):
+            self.saw(epoch, stream_name(stream))
+
     def saw_answer(self, epoch: str, procedure: str, request: bytes, answer: Message) -> None:
         if self.moves:
             for name in _names_in(procedure, json.loads(request), answer):
@@ -79,17 +89,22 @@ class Epochs:
 
     def refusal(self, epoch: str, ops: list[bytes]) -> Error | None:
         """Returns an error if a commit for an epoch expects a revision that may be from another."""
-        visit = self._visit
-        if not visit.moves:
+        if not self.moves:
             return None
+        error = None
         for name, revision in map(_expectation, ops):
-            if revision and not (visit.epoch == epoch and (name in visit.seen or name in visit.older)):
-                return Error(
+            if revision and not self._has_seen(epoch, name):
+                self.saw(epoch, _REFUSED + name)
+                error = Error(
                     "epoch_changed",
                     f"the cluster was restored or replaced, so revision {revision} of {name} may mean another state; "
                     "read it again with this client",
                 )
-        return None
+        return error
+
+    def _has_seen(self, epoch: str, name: str) -> bool:
+        visit = self._visit
+        return visit.epoch == epoch and (name in visit.seen or name in visit.older)
 
 
 def stream_name(stream: str) -> str:

@@ -52,6 +52,8 @@ async def read_batches(
                 async for events, mark in _batches(await attempt.send(path, None, _LINES, _PROGRESS_SECONDS)):
                     if first and "end" not in mark and not query.get("follow"):
                         goal = min(goal, await _last_place(transport, query, tries))
+                    if first:
+                        transport.epochs.saw_read(attempt.epoch, query.get("stream", ""))
                     first = False
                     if "warning" in mark:
                         logger.warning("read of %s: %s", query.get("stream") or "the history", mark["warning"])

@@ -71,6 +71,12 @@ class Restore(AsyncCase):
             waiter.put("lock", 3, expected=next(changes).revision)
         writer.append("account", self.event(), expected=list(writer.read("account"))[-1].revision)
 
+        self.assertEqual(list(waiter.read("account", start=1000)), [])
+        with self.fails("epoch_changed"):  # an empty read counts only after a refusal
+            waiter.append("account", self.event(), expected=2)
+        self.assertEqual(list(waiter.read("account", start=1000)), [])
+        waiter.append("account", self.event(), expected=2)
+
     async def test_deleting_a_subscription_under_a_member_warns(self):
         await self.aio.subscribe(self.name, types=self.name)
         member = asyncio.ensure_future(self.aio.consume(self.name, lambda _: None))

@@ -8,6 +8,8 @@ import type { Message } from "./wire.js";
 
 // Bounds each half of the remembered names. A forgotten name must be read again.
 const maxSeen = 50_000;
+// Before a remembered name, it stands for the refusal of its revision.
+const refused = "refused ";
 
 /** Epochs are in hex. */
 export class Epochs {
@@ -37,6 +39,14 @@ export class Epochs {
     if (this.moves) this.#saw(epoch, streamName(stream));
   }
 
+  /**
+   * Notes a read that may find nothing, as after a snapshot. That counts only after a refusal: the snapshot may be
+   * from the old epoch, so the program must hear of it once.
+   */
+  sawRead(epoch: string, stream: string): void {
+    if (this.#hasSeen(refused + streamName(stream))) this.sawStream(epoch, stream);
+  }
+
   sawKey(epoch: string, bucket: string, key: string): void {
     if (this.moves) this.#saw(epoch, keyName(bucket, key));
   }
@@ -62,14 +72,18 @@ export class Epochs {
   /** Returns an error if a commit expects a revision that may be from another epoch. */
   refusal(ops: Message[]): EdriError | undefined {
     if (!this.moves) return undefined;
-    const seen = (name: string) => this.#seen.has(name) || this.#older.has(name);
-    const stale = ops.map(expectation).find(({ name, revision }) => revision > 0 && !seen(name));
-    if (!stale) return undefined;
-    const doubt = `revision ${stale.revision} of ${stale.name} may mean another state`;
+    const stale = ops.map(expectation).filter(({ name, revision }) => revision > 0 && !this.#hasSeen(name));
+    if (!stale.length) return undefined;
+    for (const { name } of stale) this.#saw(this.current, refused + name);
+    const doubt = `revision ${stale[0].revision} of ${stale[0].name} may mean another state`;
     return new EdriError(
       "epoch_changed",
       `the cluster was restored or replaced, so ${doubt}; read it again with this client`,
     );
+  }
+
+  #hasSeen(name: string): boolean {
+    return this.#seen.has(name) || this.#older.has(name);
   }
 
   #saw(epoch: string, name: string): void {

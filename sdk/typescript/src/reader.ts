@@ -59,6 +59,7 @@ export async function* readBatches<T>(
           const last = await lastEvent(transport, parameters, tries, signal);
           goal = Math.min(goal, last ? place(last) : -Infinity);
         }
+        if (first && stream) transport.epochs.sawRead(options.tries.epoch, stream);
         first = false;
         if (mark.warning) transport.warn(`edri: read of ${stream ?? "the history"}`, new Error(mark.warning));
         for (const event of events) {

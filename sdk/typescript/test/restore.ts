@@ -63,6 +63,14 @@ test("numbers from before a restore are refused", async (t) => {
   await waiter.put("lock", 3, { expected: watched.revision });
   const [read] = await take(writer.read({ stream: "account" }));
   await writer.append("account", t.event(), { expected: read.revision });
+
+  // An empty read counts only after a refusal.
+  const afterSnapshot = async () => {
+    deepEqual(await take(waiter.read({ stream: "account", start: 1000 })), []);
+    await waiter.append("account", t.event(), { expected: 2 });
+  };
+  await rejects(afterSnapshot(), changed);
+  await afterSnapshot();
 });
 
 test("deleting a subscription under a member warns", async (t) => {
