@@ -54,6 +54,9 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 	if reset != "" {
 		first = sse.AppendReset(nil, at(scan.looked), reset) // before any message that moves the id past the gap
 	}
+	if scan.warning != "" {
+		first = sse.AppendWarning(first, scan.warning)
+	}
 	sse.SetHeader(w.Header())
 	first = sse.AppendGreeting(first, at(scan.looked))
 	format := textFormat{
@@ -100,6 +103,9 @@ func (s *service) tailAfter(ctx context.Context, request *edriv1.ReadRequest, la
 		reset = event.CodeInvalid
 	default:
 		if tail, err = after(max(id.Position, skipped)); event.CodeOf(err) != event.CodeCompacted {
+			if err == nil {
+				err = tail.warnOfGaps()
+			}
 			return tail, "", err
 		}
 		reset = event.CodeCompacted

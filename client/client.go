@@ -1,9 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"net/http"
 	"os"
 	"sync"
@@ -28,6 +30,7 @@ type Client struct {
 	// checking: the program only replays histories, and reaches no cluster: see noCluster.
 	checking bool
 	servers  *servers
+	urgent   *slog.Logger // for warnings of wrong results, which show even without Config.Logger
 	epochs   epochs
 	pool     pool
 	reads    keyReads
@@ -48,7 +51,7 @@ type Client struct {
 
 // New returns a client. It connects when it is first used.
 func New(cfg Config) (*Client, error) {
-	ownHTTP := cfg.HTTPClient == nil
+	ownHTTP, urgent := cfg.HTTPClient == nil, cmp.Or(cfg.Logger, slog.Default())
 	cfg, err := cfg.normalised()
 	if err != nil {
 		return nil, err
@@ -60,7 +63,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, lookoutPatience: leastPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
-	c.epochs.logger = cfg.Logger
+	c.urgent, c.epochs.logger = urgent, urgent
 	c.pool.client, c.servers.client = c, c
 	c.reads.client, c.reads.wake, c.reads.first = c, make(chan struct{}, 1), &c.silenceAfter
 	return c, nil

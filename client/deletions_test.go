@@ -1,7 +1,10 @@
 package client_test
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"log"
 	"testing"
 	"time"
 
@@ -28,5 +31,22 @@ func TestDelayedEventsAreListedOverSeveralPages(t *testing.T) {
 	}
 	if len(seen) != count {
 		t.Errorf("listed %v, want %d", seen, count)
+	}
+}
+
+func TestAClientWithoutALoggerWarnsOfMissingEvents(t *testing.T) { // not parallel: it takes the default log
+	var logged bytes.Buffer
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	ctx, c := emptyNode(t)
+	_, err := c.Append(ctx, "s", 0, event.Event{Source: "/s", Type: "t"})
+	if err := errors.Join(err, c.PurgeStream(ctx, "s", 2)); err != nil {
+		t.Fatal(err)
+	}
+	for e, err := range c.Read(ctx, client.Query{Stream: "s"}) {
+		t.Errorf("got %v and %v, want no event", e, err)
+	}
+	if !bytes.Contains(logged.Bytes(), []byte("events are missing")) {
+		t.Errorf("the log is %q", &logged)
 	}
 }

@@ -81,7 +81,7 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 		pause: c.newBackoff(maxReadWait),
 	}
 	r.warn = func(warning string) {
-		c.cfg.Logger.Warn("a read lacks deleted events", "stream", q.Stream, "warning", warning)
+		c.urgent.Warn("a read lacks deleted events", "stream", q.Stream, "warning", warning)
 	}
 	r.ctx, r.cancel = c.until(ctx)
 	return r

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -164,5 +166,15 @@ func TestACursorIsToldOfPurgedEventsAfterIt(t *testing.T) {
 		if warned := strings.Contains(log.String(), "may be missing"); warned != (stream == "order/2") {
 			t.Errorf("after the purge of %s, the log is %q", stream, &log)
 		}
+	}
+
+	for query, last := range map[string]string{"stream=order/2": "", "stream_prefix=order/": sure(c.Epoch(t.Context())).String() + "-1"} {
+		request := sure(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.address+"/v1/events?follow=true&"+query, nil))
+		request.Header = http.Header{"Accept": {"text/event-stream"}, "Last-Event-Id": {last}}
+		body := sure(http.DefaultClient.Do(request)).Body
+		if line := sure(bufio.NewReader(body).ReadString('\n')); line != "event: warning\n" {
+			t.Errorf("server-sent events of %s begin with %q", query, line)
+		}
+		body.Close()
 	}
 }

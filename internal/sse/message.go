@@ -62,3 +62,8 @@ func AppendReset(b []byte, at ID, why event.Code) []byte {
 	b = at.append(append(b, "event: reset\nid: "...))
 	return append(append(append(b, "\ndata: "...), why...), "\n\n"...)
 }
+
+// AppendWarning appends a line of text for people. The stream goes on.
+func AppendWarning(b []byte, warning string) []byte {
+	return append(append(append(b, "event: warning\ndata: "...), warning...), "\n\n"...)
+}
