@@ -42,6 +42,9 @@ func threeFires(t *testing.T, site, restored byte, level uint32, action *edriv1.
 		}
 		runs, spec := new(causeRuns), every(10*time.Second)
 		s.scheduler.Runs, spec.Action = runs, action
+		if action.GetRequest() != nil {
+			spec.Overlap = edriv1.ScheduleSpec_ALLOW // nobody answers
+		}
 		s.run(func() {
 			s.must(create("a", spec))
 			time.Sleep(11 * time.Second)
