@@ -326,7 +326,11 @@ func TestAnEndWithUnreadSignalsLooksAgain(t *testing.T) {
 				if got := completed[string](w, "r"); got != want || calls != 1 {
 					t.Errorf("got %q after %d calls", got, calls)
 				}
-				if got := w.kinds("r"); !slices.Equal(got, []string{"started", "signal.received", "code.called", "step.completed", "completed"}) {
+				history := []string{"started", "signal.received", "code.called", "step.completed", "completed"}
+				if want == "" {
+					history = append(history, "unhandled") // names the unread signal
+				}
+				if got := w.kinds("r"); !slices.Equal(got, history) {
 					t.Errorf("history %q", got)
 				}
 			}, flow)
@@ -351,7 +355,7 @@ func TestARunEndsWithSignalsThatItsCodeDoesNotWant(t *testing.T) {
 		if got := completed[int](w, "r"); got != 2 {
 			t.Errorf("%d signals were left, want 2", got)
 		}
-		if got := strings.Join(w.kinds("r"), " "); got != "started signal.received signal.received signal.received code.called completed" {
+		if got := strings.Join(w.kinds("r"), " "); got != "started signal.received signal.received signal.received code.called completed unhandled" {
 			t.Errorf("history %s", got)
 		}
 		if sent != 1 {

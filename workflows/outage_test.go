@@ -281,7 +281,7 @@ func TestMendedCodeIsCalledAnew(t *testing.T) {
 		if got := completed[int](w, "r"); got != 1 {
 			t.Errorf("%d signals are left, want 1", got)
 		}
-		if got := strings.Join(w.kinds("r"), " "); got != "started signal.received code.called paused resumed signal.received retry.requested code.called step.completed completed" {
+		if got := strings.Join(w.kinds("r"), " "); got != "started signal.received code.called paused resumed signal.received retry.requested code.called step.completed completed unhandled" {
 			t.Errorf("history %s", got)
 		}
 	}, flow)

@@ -19,7 +19,6 @@ func asLevelOne(c workflows.Cluster) workflows.Cluster { return levelOne{c} }
 type levelOneSession struct{ workflows.Session }
 
 func (c levelOne) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
-	w.Rules = 0 // so that the leader offers no hashed ids
 	s, err := c.Cluster.Work(ctx, w)
 	return levelOneSession{s}, err
 }
@@ -29,6 +28,7 @@ func (s levelOneSession) Receive() ([]workflows.Message, error) {
 	for _, m := range messages {
 		if m.Assign != nil {
 			m.Assign.Run.Feature = 1
+			m.Assign.Run.Rules = min(m.Assign.Run.Rules, 1) // such a cluster offers no others
 		}
 	}
 	return messages, err
@@ -71,7 +71,11 @@ func TestByRules1AnEndWithUnreadEntriesLooksAgain(t *testing.T) {
 				if got := completed[string](w, "r"); got != c.want || calls != 1 {
 					t.Errorf("got %q after %d calls", got, calls)
 				}
-				if got := w.kinds("r"); !slices.Equal(got, []string{"started", "signal.received", "step.completed", "completed"}) {
+				history := []string{"started", "signal.received", "step.completed", "completed"}
+				if !c.take {
+					history = append(history, "unhandled") // names the unread signal
+				}
+				if got := w.kinds("r"); !slices.Equal(got, history) {
 					t.Errorf("history %q", got)
 				}
 			}, flow)

@@ -7,7 +7,7 @@
     - {signal: other, input: 0}
     - {signal: item, input: {two: 2}}
   result: [1, {two: 2}]
-  history: [signal.received item, signal.received other, signal.received item, completed]
+  history: [signal.received item, signal.received other, signal.received item, completed, unhandled]
 
 - name: signals-with-the-start
   workflow: signals
