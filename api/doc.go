@@ -11,12 +11,15 @@
 //	Files          files that a gateway holds for the handlers of requests
 //	Keys           buckets, keys, transactions and watches
 //	Schedules      schedules and delayed events
+//	Delayed        lists of delayed events
 //	Workflows      definitions, versions, runs, and the workers' stream
+//	Repairs        the work that a retry or a reset would repeat
 //	Queues         limits of runs and steps
 //	Types          event types and their schemas
 //	Links          links to other clusters, and the calls of their connectors
 //	Access         roles, tokens and revoked keys
 //	Cluster        status, members, retention and erasure
+//	Deletions      the readers that a deletion would take events from
 //	Failover       tells clients that a node is lost
 //	Admin          backups
 //	Inspect        the caller's identity, rates, counts of runs, and stories of events
