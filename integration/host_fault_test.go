@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -224,7 +225,7 @@ func (r *faultRig) check(id string) {
 	}
 	trace, err := os.ReadFile(filepath.Join(r.dir, "trace"))
 	must(t, err)
-	began := strings.Count("\n"+string(trace), fmt.Sprintf("\n%s/%d/1 once ", id, o.Run.Number))
+	began := len(regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(id)+`/\S+ once `).FindAll(trace, -1))
 	got := fmt.Sprintf("result %s, effects %s, %d begun", o.Result, ledger, began)
 	t.Logf("%s: %s", id, got)
 	if !slices.Contains([]string{

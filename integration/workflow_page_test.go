@@ -25,7 +25,7 @@ func TestCommandsThatRepairARunWork(t *testing.T) {
 			commands = append(commands, b.Lines...)
 		}
 	}
-	outcomes := []string{"paid", "paid", "receipt 4711", "the card was stolen"}
+	outcomes := []string{"paid", "paid", "wired", "receipt 4711", "receipt 4711", "the card was stolen"}
 	if len(commands) != len(outcomes) {
 		t.Fatalf("the page has the commands %q, want %d", commands, len(outcomes))
 	}
@@ -45,7 +45,15 @@ func TestCommandsThatRepairARunWork(t *testing.T) {
 	})
 	code := func(ctx workflows.Context, hang bool) (string, error) { return charge.Do(ctx, hang) }
 	orders, imports := workflows.Define("fulfil", 1, code), workflows.Define("import", 1, code)
-	runner, err := workflows.NewRunner(workflows.Config{}, orders, imports)
+	wire := workflows.NewStep("wire", func(ctx context.Context, _ bool) (string, error) {
+		if bankIsDown.Load() {
+			<-ctx.Done() // so nobody knows its outcome
+			return "", ctx.Err()
+		}
+		return "wired", nil
+	}, workflows.StepOptions{StartToClose: time.Second, Retry: workflows.Retry{Attempts: 1}})
+	transfers := workflows.Define("transfer", 1, wire.Do)
+	runner, err := workflows.NewRunner(workflows.Config{}, orders, imports, transfers)
 	must(t, err)
 	s, url := newShell(t), start(t, 1).URLs()[0]
 	s.setenv("EDRI_URL", url)
@@ -63,6 +71,9 @@ func TestCommandsThatRepairARunWork(t *testing.T) {
 		flow, id := orders, "order-7"
 		if !strings.Contains(command, id) {
 			flow, id = imports, "nightly"
+		}
+		if strings.Contains(command, "wire") {
+			flow = transfers
 		}
 		bankIsDown.Store(true)
 		run, err := flow.Start(ctx, c, hang, workflows.StartOptions{ID: id})
