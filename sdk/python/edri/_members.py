@@ -20,12 +20,12 @@ from ._consumer import Consumer
 from ._effects import Delivery, Reject, encode_failure
 from ._errors import Error, NoToken, OutcomeUnknown, Problem
 from ._handlers import Declared
+from ._ids import Keys
 from ._io import Blocking, finish
 from ._ops import Op, worker_effects
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
 from ._processes import InProcesses
 from ._reader import decode_structured
-from ._ids import Keys
 from ._runners import Code, Runner, runner_for
 from ._served import HandlerTunnel
 from ._servers import Server

@@ -3,9 +3,8 @@
 import asyncio
 from contextlib import closing
 
-from harness import AsyncCase, Case, control
-
 import edri
+from harness import AsyncCase, Case, control
 
 
 class Batches(Case):

@@ -1,6 +1,5 @@
-from harness import Case
-
 from edri._plain import to_plain
+from harness import Case
 
 
 class RunKeys(Case):
