@@ -103,9 +103,11 @@ func TestConversationOfTheGuideIsTrue(t *testing.T) {
 	}
 	d := *anOrigin.delivery
 	d.Subscription, d.Attempt, d.Type = "billing", 1, "order.placed"
+	d.EffectKey = "9f2c41d7a0b35e68c1d24f7790ab3e56"
 	d.Data, d.DataContentType = []byte(`{"total":7}`), "application/json"
 	sent := []hostMessage{{Hello: &hostHello{1, "billing", 0, 1, 0}}, newDeliver(1, &d, 30*time.Second), {Stop: &struct{}{}}}
 	d.Subscription = "chat"
+	d.EffectKey = "41d7c08e5b2a96f3d17e40c8a5b9f203"
 	tunnel := newDeliver(7, &d, 0)
 	tunnel.Deliver.Tunnel = &tunnelMessage{Kept: true, Next: 1}
 	sent = append(sent, hostMessage{Hello: &hostHello{1, "chat", 0, 1, 10}}, tunnel,
