@@ -50,7 +50,9 @@ func runOp(t *event.Target, d *managers.Delivery, level uint32) ([]byte, error) 
 		return runwire.EncodeOp(ops.SignalRun, &edriv1.SignalRun{Id: id, Signal: runwire.SignalMessage(signal)})
 	}
 	start := workflows.Start{ID: id, Type: t.StartWorkflow, Input: d.Data, Cause: d.EffectKey}
-	if start.Cause != "" && t.RunID != "" {
+	if t.RunID == "" {
+		start.Correlation = d.EffectKey // the id has a position, which differs if the event comes again after a restore
+	} else if start.Cause != "" {
 		start.Cause += "/id/" + id
 	}
 	if t.Signal != "" {

@@ -21,5 +21,8 @@ func TestTheDeliveryIsTheCauseOfATargetsRun(t *testing.T) {
 		if got := commit.Ops[0].GetStartRun().Cause; got != c.want {
 			t.Errorf("%+v: got the cause %q", c, got)
 		}
+		if got := commit.Ops[0].GetStartRun().Correlation; (got == "k") != (c.runID == "") {
+			t.Errorf("%+v: got the correlation %q, want the key only beside a default id", c, got)
+		}
 	}
 }
