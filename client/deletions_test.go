@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"log"
+	"log/slog"
+	"os"
 	"testing"
 	"time"
 
@@ -36,8 +37,8 @@ func TestDelayedEventsAreListedOverSeveralPages(t *testing.T) {
 
 func TestAClientWithoutALoggerWarnsOfMissingEvents(t *testing.T) { // not parallel: it takes the default log
 	var logged bytes.Buffer
-	defer log.SetOutput(log.Writer())
-	log.SetOutput(&logged)
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
+	defer slog.SetDefault(slog.New(slog.NewTextHandler(os.Stderr, nil))) // the first default would go on writing to the buffer
 	ctx, c := emptyNode(t)
 	_, err := c.Append(ctx, "s", 0, event.Event{Source: "/s", Type: "t"})
 	if err := errors.Join(err, c.PurgeStream(ctx, "s", 2)); err != nil {

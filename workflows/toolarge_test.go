@@ -128,7 +128,7 @@ func TestARunWhoseAdvanceIsRefusedIsBlockedOnce(t *testing.T) {
 		w.start("takes", "r", nil)
 		var want []string
 		for i := range 3 {
-			time.Sleep(time.Second)
+			time.Sleep(100 * time.Millisecond) // before the step's id gets a commit of its own
 			want = append(want, fmt.Sprint(i))
 			if err := w.Signal("r", "s", fmt.Sprint(i)); err != nil {
 				t.Fatal(err)
