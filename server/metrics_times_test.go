@@ -48,7 +48,7 @@ func TestMetricsTellOfSchedulesTimersAndKeys(t *testing.T) {
 			`schedule_fired_total{action="start"} 0`, `schedule_failed_total{action="start"} 1`,
 			`schedule_skipped_total{action="request"} 2`, `schedule_missed_total{action="append"} 0`, `schedule_late_total{action="append"} 0`,
 			"kv_buckets 1", "kv_keys 1", "kv_value_bytes 3",
-			"timers_pending 3", "timers_overdue 0", // the third is the request's deadline
+			"timers_pending 4", "timers_overdue 0", // with the request's deadline, and the end of its call
 		} {
 			if !strings.Contains(body, "\nedri_"+line+"\n") {
 				return false
