@@ -65,7 +65,7 @@ type openWork struct {
 	ops       map[uint64]*operation
 	later     []entry // outcomes, updates and a cancel after the cut
 	canceling bool
-	// attributes are those at the cut, and changed the ones that were set after it, with their values at the cut.
+	// attributes has all values at the cut. changed has these values only for the attributes that were set later.
 	attributes, changed map[string][]byte
 }
 
