@@ -59,7 +59,8 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 		return err
 	}
 	d := &deliverStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, subscription: first.Subscription, inFlight: newInFlight(maxSettlements)}
-	if d.member, err = s.cfg.Router.Join(joinOf(first, stream.RequestHeader())); err != nil {
+	d.member, err = ofSubscription(ctx, s, func() (*router.Member, error) { return s.cfg.Router.Join(joinOf(first, stream.RequestHeader())) })
+	if err != nil {
 		return err
 	}
 	defer func() { d.member.Leave(err == nil) }()

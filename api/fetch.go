@@ -51,10 +51,11 @@ func (s *service) fetch(ctx context.Context, f *wire.Frame[edriv1.FetchRequest])
 	}
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	deliveries, err := s.cfg.Router.Fetch(ctx, router.Fetch{
+	fetch := router.Fetch{
 		Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait,
 		ComputesIDs: computesIDs(requestHeader(ctx)), Encode: appendDelivery,
-	})
+	}
+	deliveries, err := ofSubscription(ctx, s, func() ([]byte, error) { return s.cfg.Router.Fetch(ctx, fetch) })
 	if err != nil {
 		return nil, s.whyEnded(err)
 	}

@@ -39,6 +39,19 @@ func (s *service) await(ctx context.Context, f freshness) error {
 	})
 }
 
+// ofSubscription calls find, which needs a subscription at the leader. If there is none, it catches up
+// and calls find again, because a follower may acknowledge a commit before the leader has applied it.
+func ofSubscription[T any](ctx context.Context, s *service, find func() (T, error)) (T, error) {
+	found, err := find()
+	if event.CodeOf(err) != event.CodeNotFound {
+		return found, err
+	}
+	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
+		return found, err
+	}
+	return find()
+}
+
 // awaitFresh waits until the node is as fresh as a request asks for.
 func (s *service) awaitFresh(ctx context.Context, c edriv1.Consistency, min uint64) error {
 	fresh, err := newFreshness(c, min)

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router"
 )
 
 func init() {
@@ -41,7 +42,7 @@ func (s *service) waitSubscription(ctx context.Context, f *wire.Frame[edriv1.Wai
 		wait, cancel = context.WithTimeout(wait, max(time.Duration(request.Wait), 0))
 		defer cancel()
 	}
-	h, err := s.cfg.Router.AwaitHandled(wait, s.cfg.Node, request.Name, to)
+	h, err := ofSubscription(ctx, s, func() (router.Handled, error) { return s.cfg.Router.AwaitHandled(wait, s.cfg.Node, request.Name, to) })
 	switch {
 	case err != nil:
 		return nil, err

@@ -71,6 +71,7 @@ func newNode(cfg Config) *Node {
 	files := newFiles(s, cfg, peers, writes.waiters, succession)
 	reads := newReads(s, cfg, peers, files, succession)
 	writes.catchUp = func(ctx context.Context) error { return reads.Await(ctx, true, 0) }
+	writes.whenApplied = reads.WhenApplied
 	members := newMembers(s, cfg, peers, files, writes, succession)
 	health := newHealth(s, cfg, peers, files, reads, writes, succession)
 	writes.comingLevel = health.comingLevel

@@ -22,6 +22,8 @@ type writes struct {
 	waiters  *waiters
 	proposer *proposer                   // set before raft
 	catchUp  func(context.Context) error // applies all that was acknowledged before the call
+	// whenApplied is Node.WhenApplied.
+	whenApplied func(do func())
 	// comingLevel is the feature level that the cluster is likely to have within seconds.
 	comingLevel func() uint32
 

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/edri-io/edri/event"
@@ -20,13 +21,33 @@ func (w *writes) withAdmission(items []queued) []queued {
 	for _, q := range items {
 		if q.held {
 			if err := w.machines.Admit(q.commit, refusal); err != nil {
-				q.from.refused(q.index, err)
+				w.refuseAdmission(q, err)
 				continue
 			}
 		}
 		admitted = append(admitted, q)
 	}
 	return admitted
+}
+
+// refuseAdmission passes on a machine's refusal. A follower may acknowledge a new subscription before
+// the leader has applied it, so no_responder counts only if it still holds after that. Otherwise the
+// caller must ask again: proposing the commit that late would change the order of its session.
+func (w *writes) refuseAdmission(q queued, err *event.Error) {
+	if !lacksResponder(err) {
+		q.from.refused(q.index, err)
+		return
+	}
+	commit := slices.Clone(q.commit)
+	w.whenApplied(func() {
+		behind := event.Errorf(event.CodeUnavailable, "the leader had not applied the last change of a subscription yet; ask it again")
+		q.from.refused(q.index, cmp.Or(w.machines.Admit(commit, nil), behind))
+	})
+}
+
+func lacksResponder(err *event.Error) bool {
+	return err.Code == event.CodeNoResponder ||
+		slices.ContainsFunc(err.Violations, func(v event.Violation) bool { return v.Err.Code == event.CodeNoResponder })
 }
 
 // withSpace refuses the items that need space if there is too little, before they are

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
@@ -17,8 +18,10 @@ import (
 
 // doorkeeper is the state machine of one node whose operation 40 is held: "no" is not
 // admitted, all else only after operation 41 with the same text, which it enqueues.
+// "call" has no responder until operation 42 "subscribe" is observed.
 type doorkeeper struct {
 	node func() *consensus.Node
+	slow chan struct{} // if not nil, Observe waits for it
 
 	mu       sync.Mutex
 	asked    []string
@@ -38,6 +41,9 @@ func (d *doorkeeper) Admit(op uint32, body []byte) *event.Error {
 	if string(body) == "no" {
 		return event.Errorf(event.CodeStaleToken, "told to refuse")
 	}
+	if string(body) == "call" && !slices.Contains(d.observed, "42 subscribe") {
+		return event.Errorf(event.CodeNoResponder, "nobody has subscribed")
+	}
 	d.node().Enqueue(41, body, func(*event.Error) {})
 	return nil
 }
@@ -53,6 +59,9 @@ func (d *doorkeeper) Observe(_ uint64, notes []any) {
 	node := d.node()
 	if node == nil {
 		return // it is being ended
+	}
+	if len(notes) > 0 && d.slow != nil {
+		<-d.slow
 	}
 	view := node.View()
 	defer view.Close()
@@ -130,6 +139,37 @@ func TestLeaderAloneAdmits(t *testing.T) {
 			if got := k.list(&k.asked); got != asked {
 				t.Errorf("%s was asked %q, want %q", name, got, asked)
 			}
+		}
+	})
+}
+
+func TestASlowLeaderDoesNotMissAnAcknowledgedResponder(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		keepers := c.doorkeepers()
+		defer c.endAll()
+		c.startAll()
+		c.eventually("all are ready", c.allReady)
+		leader := c.leader()
+		follower := c.node(c.names[(slices.Index(c.names, leader)+1)%len(c.names)])
+		call := alone(register(40, "call"))
+		if _, err := submit(follower, call); err == nil || err.Code != event.CodeNoResponder {
+			t.Errorf("before the subscription: %v, want no_responder", err)
+		}
+
+		slow := make(chan struct{})
+		keepers[leader].slow = slow
+		if _, err := submit(follower, alone(register(42, "subscribe"))); err != nil {
+			t.Error(err)
+		}
+		time.AfterFunc(50*time.Millisecond, func() { close(slow) })
+		if _, err := submit(follower, call); err == nil || err.Code != event.CodeUnavailable {
+			t.Errorf("while the leader is behind: %v, want unavailable", err)
+		}
+		<-slow
+		if _, err := submit(follower, call); err != nil {
+			t.Errorf("asked again: %v", err)
 		}
 	})
 }
