@@ -144,6 +144,7 @@ func (s *coroutines) run(co *coroutine) {
 }
 
 func (co *coroutine) main() {
+	growStack()
 	co.set.running.Store(co)
 	defer func() {
 		if p := recover(); p != nil {

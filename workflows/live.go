@@ -120,6 +120,7 @@ func (r *live) postOr(f, gone func()) bool {
 
 // turn does the posted work, and goes on, until the mailbox is empty.
 func (r *live) turn() {
+	growStack()
 	for {
 		r.mu.Lock()
 		box := r.box

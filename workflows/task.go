@@ -142,6 +142,7 @@ func (r *live) start(t *task) {
 
 // run is the goroutine of a task.
 func (t *task) run() {
+	growStack()
 	defer t.cancel(nil)
 	if t.after > 0 && !sleep(t.ctx, t.after) {
 		t.began = t.r.h.clock.now()

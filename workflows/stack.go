@@ -1,0 +1,15 @@
+package workflows
+
+// growStack gives a new goroutine the 8 KiB of stack that it is about to need. Go doubles a full
+// stack and adjusts each frame on it, so growing once at the start is cheaper than twice deep down.
+//
+//go:noinline
+func growStack() {
+	var frame [5 << 10]byte
+	keepFrame(frame[:])
+}
+
+// keepFrame stops the compiler from dropping the frame.
+//
+//go:noinline
+func keepFrame([]byte) {}
