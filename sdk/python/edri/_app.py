@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overloa
 from ._async_client import AsyncClient
 from ._attempts import Attempts
 from ._copies import Copies
-from ._define import Queue, RetryPolicy, Step, Workflow, encode_queue, milliseconds, present, step_options
+from ._define import Queue, RetryPolicy, Step, Workflow, either_name, encode_queue, milliseconds, present, step_options
 from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members
@@ -106,6 +106,7 @@ class App(Handlers):
         *,
         timeout: float | None = None,
         total_timeout: float | None = None,
+        slot_timeout: float | None = None,
         queue_timeout: float | None = None,
         heartbeat: float | None = None,
         retry: RetryPolicy | None = None,
@@ -114,12 +115,13 @@ class App(Handlers):
     ) -> _StepDecorator:
         """Makes a step of a function, which is async or runs on a thread. The default name is the function's.
 
-        timeout limits an attempt, total_timeout all attempts, and queue_timeout the wait for a free slot.
+        timeout limits an attempt, total_timeout all attempts and waits, and slot_timeout the wait for a free slot
+        on a worker. queue_timeout is another name of slot_timeout, and has nothing to do with queue.
         heartbeat is the longest time between two heartbeats. By default a step has no limit, and is retried for ever.
         With a queue, each attempt waits for a permit. priority is 1, the highest, to 5; by default the run's.
         """
         _check_name(name, "step")
-        options = step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)
+        options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
         options.update(present(queue=encode_queue(queue), priority=priority))
 
         def declare(function: Callable[..., Any], /) -> Step[..., Any]:

@@ -6,6 +6,7 @@ import inspect
 import random
 import traceback
 from asyncio.events import _set_running_loop
+from bisect import bisect_right
 from collections import deque
 from collections.abc import Callable, Mapping
 from functools import cached_property, partial
@@ -69,9 +70,10 @@ class Copy(Loop):
         try:
             for signal in turn.get("signals", ()):
                 self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
+                self.watches.offer(signal["name"])
             if "start" in turn:
                 self._main = self.create_task(self._run())
-            if self.ready or self.watches:
+            if self.ready or self.watches.due or self.watches.idle:
                 self.run_until_waiting()
             for news in turn.get("news", ()):
                 if not self.ended:
@@ -198,17 +200,19 @@ class Copy(Loop):
 
     def _answer(self, commands: list[bytes]) -> bytes:
         lines, joined = [], b",".join(commands)
-        while len(joined) > _MAX_LINE_BYTES or len(commands) > _MAX_LINE_COMMANDS:
-            sizes = accumulate(map(len, commands[:_MAX_LINE_COMMANDS]))
-            fitting = sum(size <= MAX_VALUE_BYTES for size in sizes)
-            lines.append(b'{"did":{"copy":%d,"more":true,"do":[%b]}}\n' % (self.number, b",".join(commands[:fitting])))
-            commands = commands[fitting:]
-            joined = b",".join(commands)
+        sent = sent_bytes = 0
+        while len(joined) - sent_bytes > _MAX_LINE_BYTES or len(commands) - sent > _MAX_LINE_COMMANDS:
+            sizes = accumulate(map(len, commands[sent : sent + _MAX_LINE_COMMANDS]))
+            fitting = bisect_right(list(sizes), MAX_VALUE_BYTES)
+            part = b",".join(commands[sent : sent + fitting])
+            lines.append(b'{"did":{"copy":%d,"more":true,"do":[%b]}}\n' % (self.number, part))
+            sent += fitting
+            sent_bytes += len(part) + 1
         awaits = b""
-        if self.watches and not self.ended:
-            names = sorted({watch._signal for watch in self.watches.values() if watch._signal})
+        if self.watches.idle and not self.ended:
+            names = sorted(self.watches.idle)
             awaits = b',"awaits":' + to_json([describe(name) for name in names[:20]]).encode()
-        last = b'{"did":{"copy":%d,"do":[%b]%b}}\n' % (self.number, joined, awaits)
+        last = b'{"did":{"copy":%d,"do":[%b]%b}}\n' % (self.number, joined[sent_bytes:], awaits)
         return b"".join([*lines, last]) if lines else last
 
 

@@ -104,10 +104,16 @@ def encode_retry(retry: RetryPolicy | None) -> Message | None:
     )
 
 
+def either_name(slot_timeout: float | None, queue_timeout: float | None) -> float | None:
+    if slot_timeout is not None and queue_timeout is not None:
+        raise TypeError("slot_timeout and queue_timeout are the same option: give only slot_timeout")
+    return queue_timeout if slot_timeout is None else slot_timeout
+
+
 def step_options(
-    timeout: float | None, total: float | None, queue: float | None, heartbeat: float | None, retry: RetryPolicy | None
+    timeout: float | None, total: float | None, slot: float | None, heartbeat: float | None, retry: RetryPolicy | None
 ) -> Message:
-    limits = {"timeoutMs": timeout, "totalMs": total, "waitMs": queue, "heartbeatMs": heartbeat}
+    limits = {"timeoutMs": timeout, "totalMs": total, "waitMs": slot, "heartbeatMs": heartbeat}
     if any(limit is not None and limit <= 0 for limit in limits.values()):
         raise ValueError("a step's timeouts must be above 0, or None for no limit")
     return present(retry=encode_retry(retry), **{name: milliseconds(limit) for name, limit in limits.items()})
@@ -196,6 +202,7 @@ class Step(_Generic[P, Out]):
         *,
         timeout: float | None = None,
         total_timeout: float | None = None,
+        slot_timeout: float | None = None,
         queue_timeout: float | None = None,
         heartbeat: float | None = None,
         retry: RetryPolicy | None = None,
@@ -204,7 +211,8 @@ class Step(_Generic[P, Out]):
         priority: int | None = None,
     ) -> Step[P, Out]:
         """Returns the same step with these options replaced. key is its key in its queue. See App.step."""
-        step, options = copy.copy(self), step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)
+        step = copy.copy(self)
+        options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
         step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
         return step
 

@@ -77,6 +77,7 @@ class Task(asyncio.Task[T]):
 
     def uncancel(self) -> int:
         """A timeout or a group takes its cancel back. Then the next wait is no longer owed that cancel."""
+        self._loop.timing_out = False
         self._cancels = max(0, self._cancels - 1)
         if self._cancels <= self._level[1]:
             self._loop.owing.pop(self, None)
@@ -151,16 +152,29 @@ class Watch(Future[T]):
             self._set_timer()
 
     def add_done_callback(self, fn: Callable[[Any], object], /, *, context: Any = None) -> None:
-        self._loop.watches[self._number] = self
+        if not self.done():
+            self._loop.watches.add(self)
         super().add_done_callback(fn, context=context)
+
+    def remove_done_callback(self, fn: Callable[[Any], object], /) -> int:
+        removed = super().remove_done_callback(fn)
+        if not self._callbacks:
+            self._loop.watches.discard(self)
+        return removed
+
+    def set_result(self, result: T, /) -> None:
+        self._loop.watches.discard(self)
+        super().set_result(result)
+
+    def set_exception(self, exception: type | BaseException, /) -> None:
+        self._loop.watches.discard(self)
+        super().set_exception(exception)
 
     def cancel(self, msg: Any = None) -> bool:
         if self._timer:
             self._timer.cancel()
+        self._loop.watches.discard(self)
         return super().cancel(msg)
-
-    def _is_awaited(self) -> bool:
-        return not self.done() and bool(self._callbacks)
 
     def _test(self) -> bool:
         """Reports whether the wait has ended."""

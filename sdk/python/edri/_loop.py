@@ -17,11 +17,12 @@ from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from ._errors import Failure
 from ._failure import MAX_VALUE_BYTES, decode_failure, describe
-from ._futures import Command, Future, Operation, Task, Watch
+from ._futures import Command, Future, Operation, Task
 from ._json import to_json
 from ._places import place_of_frame
 from ._values import Message
-from ._wait_for import Waiter
+from ._wait_for import Waiter, is_timeout
+from ._watches import Watches
 
 _OLD_WAIT_FOR = sys.version_info < (3, 12)
 # Code that catches Dropped gets it again, this often.
@@ -66,6 +67,7 @@ class _Timer(_Handle):
 
     def settle(self, news: Message) -> None:
         if "error" not in news:
+            self.loop.timing_out = is_timeout(self.callback)
             self.loop.ready.append(self)
         elif self.args and isinstance(self.args[0], Future) and not isinstance(self.args[0], Waiter):  # of sleep, wait or a Watch
             self.args[0].set_exception(decode_failure(news["error"]))
@@ -86,7 +88,9 @@ class Loop(_Base):
         self.commands: list[bytes] | None = None
         """The commands of the turn that is played. None between turns, as in a query."""
         self.operations: dict[int, Callable[[Message], None]] = {}
-        self.watches: dict[int, Watch[Any]] = {}
+        self.watches = Watches()
+        self.timing_out = False
+        """A timeout has canceled its task, and has not raised TimeoutError yet."""
         self.ready: list[_Handle] = []
         self.owing: dict[Task[Any], object] = {}
         """Tasks whose cancel was absorbed by a step that succeeded, with the wait in which that happened."""
@@ -148,7 +152,7 @@ class Loop(_Base):
 
     def cancel_operation(self, seq: int, forget: bool) -> None:
         if not self.dropped:
-            self.do({"op": "cancel", "seq": seq})
+            self.do({"op": "cancel", "seq": seq, **({"timedOut": True} if self.timing_out and not forget else {})})
         if forget:
             del self.operations[seq]
 
@@ -168,11 +172,11 @@ class Loop(_Base):
     def run_until_waiting(self) -> None:
         """Runs the ready callbacks. Then it ends the oldest wait whose condition holds, and begins again."""
         self._drain()
-        while self.watches and not self.ended:
-            self.watches = {n: watch for n, watch in sorted(self.watches.items()) if watch._is_awaited()}
-            if not any(watch._test() for watch in list(self.watches.values())):
-                return
+        if self.watches.idle:
+            self.note("peek")
+        while self.watches.due and self.is_playing() and self.watches.end_oldest():
             self._drain()
+        self.timing_out = False
 
     def _drain(self) -> None:
         """Goes depth first. So the order does not depend on how many callbacks a version of asyncio needs."""
@@ -217,7 +221,8 @@ class Loop(_Base):
         for generator in self.generators:
             with suppress(BaseException):
                 generator.aclose().send(None)
-        for part in (self._tasks, self.operations, self.watches, self.owing, self.ready, self.generators):
+        self.watches.clear()
+        for part in (self._tasks, self.operations, self.owing, self.ready, self.generators):
             part.clear()
 
     # What asyncio needs

@@ -73,7 +73,8 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
-    return this.#operation({ op: "step", name, value, ...encodeOptions({ ...own, ...options }) }, options);
+    const all = { ...own, ...("queueTimeout" in options && { slotTimeout: undefined }), ...options };
+    return this.#operation({ op: "step", name, value, ...encodeOptions(all) }, options);
   }
 
   sleep(time: Duration | Date, options: Cancelable = {}) {
@@ -265,9 +266,9 @@ export class Calls implements Record<keyof Context, unknown> {
     return (settle) => {
       const seq = copy.begin(command);
       copy.operations.set(seq, (news) => (copy.operations.delete(seq), settle(() => read(outcome(news)))));
-      return ({ message }) => {
+      return ({ type, message }) => {
         if (["spawn", "signal", "emit"].includes(command.op)) return false;
-        copy.command({ op: "cancel", seq, message });
+        copy.command({ op: "cancel", seq, message, timedOut: type === timedOut || undefined });
         // A step or child is only asked to end, and the code gets its outcome.
         return command.op !== "step" && command.op !== "child" && copy.operations.delete(seq);
       };

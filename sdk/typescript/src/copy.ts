@@ -221,7 +221,12 @@ export class Copy implements Guarded {
 
   /** Wakes the waits that can end, one at a time, the oldest first. */
   *#rest(): Generator<void, void> {
-    while (this.waiters.size > 0 && !this.#last && [...this.waiters].some((waiter) => waiter.wake())) yield;
+    while (this.waiters.size > 0 && !this.#last && this.#wakeOldest()) yield;
+  }
+
+  #wakeOldest(): boolean {
+    for (const waiter of this.waiters) if (waiter.wake()) return true;
+    return false;
   }
 
   async #update({ id, name, input }: Message): Promise<void> {

@@ -34,7 +34,9 @@ export interface StepOptions {
   timeout?: Duration;
   /** How long all attempts may take together. */
   totalTimeout?: Duration;
-  /** How long an attempt may wait for a free slot. */
+  /** How long an attempt may wait for a free slot on a worker. */
+  slotTimeout?: Duration;
+  /** Another name of slotTimeout. It has nothing to do with queue. */
   queueTimeout?: Duration;
   /** The longest time between two heartbeats. */
   heartbeat?: Duration;
@@ -129,12 +131,13 @@ export function encodeOptions({
   timeout,
   totalTimeout,
   queueTimeout,
+  slotTimeout = queueTimeout,
   heartbeat,
   queue,
   key,
   priority,
 }: StepOptions): Message {
-  const [timeoutMs, totalMs, waitMs, heartbeatMs] = [timeout, totalTimeout, queueTimeout, heartbeat].map((d) =>
+  const [timeoutMs, totalMs, waitMs, heartbeatMs] = [timeout, totalTimeout, slotTimeout, heartbeat].map((d) =>
     milliseconds(d),
   );
   return { retry: encodeRetry(retry), timeoutMs, totalMs, waitMs, heartbeatMs, queue: declared(queue), key, priority };
