@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // Foreign code is a workflow's code in another language, behind a socket (docs/host-protocol.md). Its
@@ -82,6 +83,7 @@ type foreignStart struct {
 	Parent       string          `json:"parent,omitempty"`
 	ScheduledFor int64           `json:"scheduledFor,omitempty"`
 	Trace        bool            `json:"trace,omitempty"`
+	Rules        uint32          `json:"rules,omitempty"`
 }
 
 // news is the end of an op, an update, or the run's cancel.
@@ -135,6 +137,9 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 		}
 		if at := m.begun.ScheduledFor; !at.IsZero() {
 			t.Start.ScheduledFor = at.UnixMilli()
+		}
+		if m.run.Rules >= replayrules.Adopts {
+			t.Start.Rules = m.run.Rules
 		}
 		m.begun.Input = nil // the copy keeps it
 	}

@@ -43,6 +43,7 @@ class Copy(Loop):
     def __init__(self, number: int, workflow: Workflow[Any, Any], start: Message) -> None:
         super().__init__()
         self.number, self.workflow, self.start = number, workflow, start
+        self.rules = start.get("rules", 0)
         self.unwanted = False
         """The host has dropped the copy, so its waiting turns are skipped."""
         self.mailbox: dict[str, deque[Any]] = {}

@@ -27,6 +27,7 @@ from ._watches import Watches
 _OLD_WAIT_FOR = sys.version_info < (3, 12)
 # Code that catches Dropped gets it again, this often.
 _MAX_THROWS = 100
+_RULES_THAT_ADOPT = 5
 
 
 class Dropped(BaseException):
@@ -102,6 +103,8 @@ class Loop(_Base):
         self.trace = ""
         """If set, each command names its line. This line stands for commands that have none."""
         self.hashed = self.watched = self.spawned = 0
+        self.rules = 0
+        self._adopted: dict[str, bool] = {}
         self._seq = 0
         self._last_begun: bytes | None = None
         self._noted: set[str] = set()
@@ -134,6 +137,15 @@ class Loop(_Base):
         if op not in self._noted and self.is_playing():
             self._noted.add(op)
             self.do(f'{{"op":"{op}"}}')
+
+    def adopts(self, change: str) -> bool:
+        """Reports whether the run follows a change of this SDK. Call it only if the behaviour differs here."""
+        if change not in self._adopted and self.is_playing():
+            is_new = self.rules >= _RULES_THAT_ADOPT and not self.turn.get("replay")
+            self._adopted[change] = is_new or change in self.turn.get("marks", ())
+            if self._adopted[change]:
+                self.do({"op": "version", "name": change, "is": 1, "min": 0, "max": 1})
+        return self._adopted.get(change, False)
 
     def end(self, command: Command) -> None:
         self.do(command)

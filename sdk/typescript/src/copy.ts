@@ -12,6 +12,7 @@ import type { Message } from "./wire.js";
 
 const maxCommands = 10_000;
 const maxLineLength = 2 << 20;
+const rulesThatAdopt = 5;
 
 /** A wait for a signal or a condition. */
 export interface Waiter {
@@ -172,6 +173,17 @@ export class Copy implements Guarded {
   begin(command: Message): number {
     this.command(command);
     return ++this.#seq;
+  }
+
+  /** Reports whether the run follows a change of this SDK. Call it only if the behaviour differs here. */
+  adopts(name: string): boolean {
+    if (!this.versions.has(name) && !this.looking) {
+      const isNew = this.start.rules >= rulesThatAdopt && !this.turn.replay;
+      const is = isNew || Object.hasOwn(this.turn.marks ?? {}, name) ? 1 : 0;
+      if (is) this.command({ op: "version", name, is, min: 0, max: 1 });
+      this.versions.set(name, is);
+    }
+    return this.versions.get(name) === 1;
   }
 
   /** Says that the code reads the time or the mailbox. */
