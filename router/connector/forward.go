@@ -47,6 +47,7 @@ type forwarder struct {
 	from, to requestSide
 	// streamPrefix and prefix are the link's settings.
 	streamPrefix, prefix string
+	older                *olderSide
 	// reach returns an error if the link cannot take requests now.
 	reach func(context.Context) error
 	// leave ends the membership, so that the requests go to other members.
@@ -152,6 +153,7 @@ func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.
 // send returns the response to a request. If it returns an error other than compacted before ctx ends,
 // the request has no effect at the other side and never will.
 func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorded, error) {
+	f.older.notice(ctx, r.Key)
 	for renamed := false; ; {
 		response, err := f.to.Forward(ctx, r)
 		switch code := event.CodeOf(err); {
