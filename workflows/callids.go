@@ -48,6 +48,7 @@ var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "chil
 // identify gives a call its hash. chosen has any id, stream or subject that the code chose.
 func (m *machine) identify(o *op, input []byte, chosen ...string) {
 	o.data = &callData{input, chosen}
+	m.findShifted(o)
 	m.ids.give(o)
 }
 

@@ -53,13 +53,3 @@ func PreviewPaused(ctx context.Context, c *client.Client, r client.Run, with cli
 	}
 	return p, err
 }
-
-// checkDecided refuses the retry of a paused run that would repeat a step which the person must name.
-func checkDecided(ctx context.Context, c *client.Client, r client.Run, with client.RunRetry) error {
-	p, err := PreviewPaused(ctx, c, r, with)
-	if len(p.Undecided) > 0 {
-		u := p.Undecided[0]
-		return event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat '%s', or complete the step", u.Why, u.Name)
-	}
-	return err
-}

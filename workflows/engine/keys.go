@@ -26,6 +26,8 @@ const (
 	kindPosition   = 'p'
 	kindChild      = 'c'
 	kindKept       = 'g'
+	kindLateWait   = 'L'
+	kindNextWait   = 'J'
 	kindNextChild  = 'a'
 	kindUpdate     = 'u'
 	kindAnswered   = 'U'

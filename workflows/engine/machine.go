@@ -91,6 +91,8 @@ type work struct {
 	// ended are chains of runs that have, by the numbers of their first.
 	ended []uint64
 	trace trace // of the advance in execution
+	// lateEvent is the position of the last late event that the advance has consumed; see retry_waits.go.
+	lateEvent uint64
 }
 
 // run returns a run, nil if there is none of the number.

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/workflows"
 )
 
 // Apply cannot read histories. So a node plans a retry or a reset, and proposes the plan as one operation.
@@ -109,6 +110,7 @@ type planner struct {
 	trials   []trial            // if there are any, the plan is void
 	counts   map[string]int     // of equal lines of plan.Repeats
 	depth    int
+	wentOn   *run // an ancestor that has gone on without the run; nil: none
 	plan     Plan
 }
 
@@ -166,6 +168,9 @@ func (p *planner) planReset(r *run, revision event.Revision, dropSignals bool, f
 		state := "had not finished"
 		if work.settled || work.failed {
 			state = "had ended"
+		}
+		if work.sort == openings[workflows.KindRunStarted] {
+			state = "is left as it is; if the code chose this id, the new spawn can fail with edri.exists"
 		}
 		if work.once {
 			state += " and is meant to run at most once"

@@ -33,6 +33,7 @@ type ending struct {
 
 	begun, compensated bool
 
+	cleanup    cleanup
 	cancel     cancellation
 	uncanceled bool // the retry takes the cancel back
 }

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
@@ -31,13 +33,21 @@ func (p *planner) planRetry() error {
 	if err != nil {
 		return err
 	}
-	causes, cut := p.choose(r, n, p.ask.Step)
+	causes, cut, err := p.chooseOrCutCleanup(r, n, p.ask.Step)
 	switch {
+	case err != nil:
+		return err
 	case cut == 0 && p.verdicts[r.number].unheard:
 		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
 			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message)
+	case cut == 0 && len(n.cleanup.steps) > 0:
+		return event.Errorf(event.CodeCheckFailed, "%s. If that work only cleaned up, and undid nothing that the run needs, retry with --repeat '%s'",
+			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message, strings.Join(n.cleanup.steps, "' --repeat '"))
 	case cut == 0:
 		return notRetried(r.name(), p.ask.Step, n.more)
+	case p.wentOn != nil && !slices.Contains(p.ask.Repeat, string(r.id)):
+		return event.Errorf(event.CodeCheckFailed, "run %s works for %s, which has gone on after the failure and may do this work another way. If the work is still needed, retry with --repeat '%s'",
+			r.name(), p.wentOn.name(), r.id)
 	}
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
 	return err
@@ -54,6 +64,21 @@ func (p *planner) planPaused(r *run) error {
 			p.continueStep(r, open, o)
 		}
 	}
+	return err
+}
+
+// CheckResume is check_failed if resuming a run would repeat a step that a person must name. It leaves all
+// other refusals to the operation.
+func CheckResume(v *core.View, id string, number uint64) error {
+	r, err := ifKnown(findRun(v, target{[]byte(id), number}))
+	if r == nil || err != nil || r.status != statusRunning || !r.is(flagBlocked) {
+		return err
+	}
+	p := planner{v: v, counts: map[string]int{}}
+	if err := p.planPaused(r); err != nil {
+		return err
+	}
+	_, err = p.plan.Op()
 	return err
 }
 
@@ -142,6 +167,7 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 	if n.uncanceled {
 		n.cancel.takeBack(open)
 	}
+	n.cleanup.leaveOut(open)
 	o.retry, o.failures, o.children = plan, revisions(causes, cut), nil
 	for _, work := range open.open() {
 		k, err := p.continueOperation(r, open, work)
@@ -150,6 +176,9 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 		}
 		if work.settled && work.sort != sortStep {
 			k.mode = keptAsIs
+		}
+		if work.settled && work.sort == sortWait {
+			k.selector = selectorOf(work.data)
 		}
 		if k.mode != 0 {
 			k.seq = work.seq
@@ -170,6 +199,8 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 // continueOperation settles an operation, or says how it goes on. Without either, the code's next ask is executed.
 func (p *planner) continueOperation(r *run, open *openWork, o *operation) (keptWork, error) {
 	switch {
+	case o.settled && o.sort == sortWait:
+		return keptWork{value: cmp.Or(numberOf(o.data, "after"), uint64(o.position))}, nil
 	case o.settled:
 	case o.sort == sortStep:
 		p.continueStep(r, open, o)

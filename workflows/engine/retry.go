@@ -26,6 +26,9 @@ func (w *work) continueWork(next *run, p *retryPlan) error {
 	for i := range p.work {
 		k := &p.work[i]
 		w.tx.Put(pairKey(kindKept, next.number, k.seq), pair(k.mode, k.value))
+		if k.selector != 0 {
+			w.putLateWait(next, k.seq, k.selector, k.value)
+		}
 		if k.child == 0 {
 			continue
 		}
@@ -131,12 +134,12 @@ func (w *work) beginChild(r *run, seq uint64, due int64) error {
 	return w.beginAt(child, max(due, 1))
 }
 
-// clearKept deletes the rows 'g' and 'a' of a run that ends.
+// clearKept deletes the rows that a retry has made for a run that ends.
 func (w *work) clearKept(r *run) error {
 	if !r.marked(markRetried) {
 		return nil
 	}
-	for _, kind := range [...]byte{kindKept, kindNextChild} {
+	for _, kind := range [...]byte{kindKept, kindNextChild, kindLateWait, kindNextWait} {
 		lo, hi := pairsOf(kind, r.number)
 		keys, err := w.keysIn(lo, hi, math.MaxInt)
 		if err != nil {

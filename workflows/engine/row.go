@@ -78,7 +78,7 @@ const (
 	markQueued               // its chain may have a claim of a permit
 	markNewKinds             // only workers that know rules 4 can replay its history
 	markHashed               // its calls have hashed ids, by rules 5
-	markRetried              // it may have rows 'g' and 'a'
+	markRetried              // it may have the rows of clearKept
 	markForgets              // only workers that know replayrules.Forgets can replay its history
 )
 

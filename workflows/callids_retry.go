@@ -1,0 +1,43 @@
+package workflows
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
+)
+
+// findShifted gives a call the hash that the history records for it under a higher number. The code's reaction to a
+// failure took numbers. A retry leaves that reaction out, so the later calls of other branches have lower ones.
+func (m *machine) findShifted(o *op) {
+	if len(m.replay.undone) == 0 {
+		return
+	}
+	c := &m.ids
+	known := c.bySeq[o.seq]
+	if !m.followsRetriedFailure(known.at) {
+		return
+	}
+	digest := ids.CallDigest(callKinds[o.kind], o.name, o.data.input, o.data.chosen...)
+	for count := uint64(0); ; count++ {
+		hash := ids.Call(c.key, digest, count)
+		if !c.taken[hash] {
+			return // new code has changed its input
+		}
+		for seq := o.seq; seq <= c.highest; seq++ {
+			if id := c.bySeq[seq]; id.hash == hash {
+				c.bySeq[seq] = known
+				c.bySeq[o.seq] = id
+				return
+			}
+		}
+	}
+}
+
+// followsRetriedFailure reports whether an event lies between a failure and the retry that forgets it.
+func (m *machine) followsRetriedFailure(at event.Revision) bool {
+	for failure, retry := range m.replay.undone {
+		if failure <= at && at < retry {
+			return true
+		}
+	}
+	return false
+}
