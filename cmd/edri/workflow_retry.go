@@ -25,8 +25,9 @@ func (a *app) workflowRetryCommand() *cobra.Command {
 		about: `The run goes on as if the failed step, request or child had only taken longer. A failed
 run does so as a new run. Children, timers and waits continue, and effect ids stay.
 
-An at-most-once step that may have taken effect needs --repeat or --result. A retry is
-refused if the workflow reacted to the failure with more work, such as compensation.
+An at-most-once step that may have taken effect needs --repeat or --result. Steps that
+cleaned up after the failure need --repeat, and so does a child whose parent has gone on.
+A retry is refused if the workflow reacted with other work, such as compensation.
 Use 'edri workflow reset' then, or to repeat work with new effect ids.
 
 With --now, steps that wait for their next attempt make it at once.`,

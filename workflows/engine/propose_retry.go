@@ -40,17 +40,21 @@ func (p *planner) planRetry() error {
 	case cut == 0 && p.verdicts[r.number].unheard:
 		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
 			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message)
+	case p.wentOn != nil && !slices.Contains(p.ask.Repeat, string(r.id)) && (cut != 0 || len(n.cleanup.steps) > 0):
+		return event.Errorf(event.CodeCheckFailed, "run %s works for %s, which has gone on after the failure and may do this work another way. If the work is still needed, retry with %s",
+			r.name(), p.wentOn.name(), repeatFlags(append(n.cleanup.steps, string(r.id))))
 	case cut == 0 && len(n.cleanup.steps) > 0:
-		return event.Errorf(event.CodeCheckFailed, "%s. If that work only cleaned up, and undid nothing that the run needs, retry with --repeat '%s'",
-			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message, strings.Join(n.cleanup.steps, "' --repeat '"))
+		return event.Errorf(event.CodeCheckFailed, "%s. If that work only cleaned up, and undid nothing that the run needs, retry with %s",
+			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message, repeatFlags(n.cleanup.steps))
 	case cut == 0:
 		return notRetried(r.name(), p.ask.Step, n.more)
-	case p.wentOn != nil && !slices.Contains(p.ask.Repeat, string(r.id)):
-		return event.Errorf(event.CodeCheckFailed, "run %s works for %s, which has gone on after the failure and may do this work another way. If the work is still needed, retry with --repeat '%s'",
-			r.name(), p.wentOn.name(), r.id)
 	}
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
 	return err
+}
+
+func repeatFlags(names []string) string {
+	return "--repeat '" + strings.Join(names, "' --repeat '") + "'"
 }
 
 // planPaused lists the steps that begin anew in a run that they have paused. The plan has no operation.
