@@ -30,6 +30,7 @@ _HOW = "define the handler at the top of a module, and call app.run() only under
 
 class InProcesses(OnThreads):
     interruptible = True
+    shares_client = False
 
     def __init__(self, code: Code, count: int) -> None:
         super().__init__(code, count, daemon=True)
