@@ -20,6 +20,7 @@ from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members
 from ._parts import Part
+from ._raised import checked_classes
 from ._servers import TLS, Server, Token, find_servers
 from ._signals import stopping_on_signals
 from ._transport import logger
@@ -112,6 +113,7 @@ class App(Handlers):
         retry: RetryPolicy | None = None,
         queue: Queue | None = None,
         priority: int | None = None,
+        raises: Sequence[type[Exception]] = (),
     ) -> _StepDecorator:
         """Makes a step of a function, which is async or runs on a thread. The default name is the function's.
 
@@ -119,13 +121,14 @@ class App(Handlers):
         on a worker. queue_timeout is another name of slot_timeout, and has nothing to do with queue.
         heartbeat is the longest time between two heartbeats. By default a step has no limit, and is retried for ever.
         With a queue, each attempt waits for a permit. priority is 1, the highest, to 5; by default the run's.
+        An exception of a class in raises is not retried, and the workflow can catch it by that class.
         """
         _check_name(name, "step")
         options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
         options.update(present(queue=encode_queue(queue), priority=priority))
 
         def declare(function: Callable[..., Any], /) -> Step[..., Any]:
-            step: Step[..., Any] = Step(name or function.__name__, function, options)
+            step: Step[..., Any] = Step(name or function.__name__, function, options, checked_classes(raises))
             if self._steps.setdefault(step.name, step) is not step:
                 raise ValueError(f"the App has a step {step.name!r} already: pass another name")
             return step

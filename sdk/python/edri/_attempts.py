@@ -21,6 +21,7 @@ from ._json import to_json
 from ._link import start_thread
 from ._ops import Append, AppendLater, Delete, Put, Signal, Start, worker_effects
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
+from ._raised import Classes, as_failure
 from ._transport import logger
 from ._values import Message
 
@@ -53,6 +54,7 @@ class Attempt:
         self.canceled = threading.Event()
         """Set when the function should stop. An async function is canceled as a task, too."""
         self._name = step.get("name", "")
+        self._raises: Classes = ()
         self._span = _traces.executing(step)
         self._began, self._ended = time.monotonic(), 0.0
         self._task: asyncio.Task[None] | None = None
@@ -127,6 +129,8 @@ class Attempt:
         self._finish(result)
 
     def _fail(self, error: BaseException) -> None:
+        if isinstance(error, self._raises):
+            error = as_failure(error)
         if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
@@ -197,6 +201,7 @@ class Attempts(Part):
         if held:
             return
         step, arguments = self._steps.get(begun._name), message.get("input") or {}
+        begun._raises = step._origin.raises if step else ()
         if message.get("attach"):
             begun._fail(Failure("edri.outcome_unknown", "the worker no longer has the attempt", final=True))
         elif step is None:

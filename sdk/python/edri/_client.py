@@ -84,6 +84,7 @@ class Client:
     read_batches = _iterator(Calls.read_batches)
     follow_batches = _iterator(Calls.follow_batches)
     call = _call(Calls.call)
+    read_upload = _iterator(Calls.read_upload)
     apply_types = _call(Calls.apply_types)
 
     get = _call(Calls.get)
@@ -110,6 +111,14 @@ class Client:
     terminate = _call(Calls.terminate)
     describe = _call(Calls.describe)
     runs = _iterator(Calls.runs)
+    history = _iterator(Calls.history)
+    pause = _call(Calls.pause)
+    resume = _call(Calls.resume)
+    retry = _call(Calls.retry)
+    retry_now = _call(Calls.retry_now)
+    reset = _call(Calls.reset)
+    preview_retry = _call(Calls.preview_retry)
+    preview_reset = _call(Calls.preview_reset)
 
     set_queue = _call(Calls.set_queue)
     set_queue_key = _call(Calls.set_queue_key)

@@ -116,7 +116,8 @@ class Consumer:
             event = decode_recorded(message["event"])
             key = message.get("effectKey") or f"{message['generation']}/{event.position}"
             keys = Keys(message["generation"], message.get("eventKey", "")) if "effectKey" in message else Keys()
-            delivery = Delivery(event, message["attempt"], f"{self._subscription}/{key}", _keys=keys)
+            effect_id = f"{self._subscription}/{key}"
+            delivery = Delivery(event, message["attempt"], effect_id, _keys=keys, subscription=self._subscription)
             held = {"position": event.position, "token": message["token"]}
             lease = _Lease(held, delivery, time.monotonic() + self._timeout)
             self._leases[asyncio.create_task(self._deliver(lease))] = lease

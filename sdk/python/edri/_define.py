@@ -13,6 +13,7 @@ from ._errors import Failure
 from ._futures import Future, Operation
 from ._json import to_json
 from ._loop import running_loop
+from ._raised import Classes, Origin
 from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
 
@@ -178,9 +179,10 @@ else:
 class Step(_Generic[P, Out]):
     """Work that a workflow starts by calling it. Its arguments and its result travel as JSON."""
 
-    def __init__(self, name: str, function: Callable[P, Any], options: Message) -> None:
+    def __init__(self, name: str, function: Callable[P, Any], options: Message, raises: Classes = ()) -> None:
         functools.update_wrapper(self, function, updated=())
         self.name = name
+        self._origin = Origin("step " + name, raises)
         self.function = function
         """The undecorated function, for calls outside a workflow."""
         self._code = Function(function)
@@ -195,7 +197,7 @@ class Step(_Generic[P, Out]):
             arguments = dict(zip(names, args))
         else:
             arguments = self._code.signature.bind(*args, **kwargs).arguments
-        return Operation(loop, f'{self._command},"value":{to_json(arguments)}}}', self._result, reports=True)
+        return Operation(loop, f'{self._command},"value":{to_json(arguments)}}}', self._result, True, self._origin)
 
     def with_(
         self,

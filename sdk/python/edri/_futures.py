@@ -10,7 +10,7 @@ from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, TypeVar, Union
 
 from ._baton import block_on
-from ._failure import decode_failure
+from ._raised import UNNAMED, Origin
 from ._values import Message
 
 if TYPE_CHECKING:
@@ -95,8 +95,11 @@ class Operation(Future[T]):
 
     _canceler: Task[Any] | None = None
 
-    def __init__(self, loop: Loop, command: Command, decode: Callable[[Any], T], reports: bool = False) -> None:
+    def __init__(
+        self, loop: Loop, command: Command, decode: Callable[[Any], T], reports: bool = False, origin: Origin = UNNAMED
+    ) -> None:
         super().__init__(loop=loop)
+        self._origin = origin
         self._decode, self._reports, self._asked = decode, reports, False
         self._number = loop.begin(command, self._settle)
 
@@ -120,7 +123,7 @@ class Operation(Future[T]):
         self._loop.pass_cancel_on(self)
         try:
             if error:
-                raise decode_failure(error)
+                raise self._origin.exception(error, self._loop)
             self.set_result(self._decode(news.get("value")))
         except Exception as failure:  # noqa: BLE001
             self.set_exception(failure)

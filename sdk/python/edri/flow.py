@@ -25,6 +25,7 @@ from ._failure import InvalidSignal
 from ._futures import Future, Operation, Sending, Task, Watch
 from ._loop import running_loop
 from ._ops import Conflict, Reuse
+from ._raised import Origin
 from ._reader import decode_structured
 from ._types import type_name
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
@@ -265,7 +266,8 @@ def child(
     options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, memo=memo)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
     command = {"op": "child", "name": name, "value": input, **options, **present(priority=priority)}
-    return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), reports=True)
+    origin = Origin("child " + name)
+    return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), True, origin)
 
 
 def spawn(
@@ -321,7 +323,8 @@ def request(
     """
     options = present(value=data, stream=stream, subject=subject, timeoutMs=milliseconds(timeout))
     command = {"op": "request", "name": type, **options, **present(retry=encode_retry(retry))}
-    return Operation(_copy("request"), command, lambda value: decode(value, returns or Any, "response to " + type))
+    origin = Origin("request " + type)
+    return Operation(_copy("request"), command, lambda v: decode(v, returns or Any, "response to " + type), False, origin)
 
 
 def next_event(

@@ -12,11 +12,12 @@ import type {
   SpawnOptions,
   WaitOptions,
 } from "./context.js";
-import { accept, badSignals, type Copy, outcome, Scope, type Waiter } from "./copy.js";
+import { accept, badSignals, type Copy, Scope, type Waiter } from "./copy.js";
 import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { describe, Failure } from "./errors.js";
 import { canceled, encodeValue, timedOut } from "./failures.js";
+import { type ErrorClass, errorOf } from "./thrown.js";
 import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { decode } from "./reader.js";
@@ -74,7 +75,8 @@ export class Calls implements Record<keyof Context, unknown> {
 
   run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
     const all = { ...own, ...("queueTimeout" in options && { slotTimeout: undefined }), ...options };
-    return this.#operation({ op: "step", name, value, ...encodeOptions(all) }, options);
+    const command = { op: "step", name, value, ...encodeOptions(all) };
+    return this.#operation(command, options, undefined, own.throws);
   }
 
   sleep(time: Duration | Date, options: Cancelable = {}) {
@@ -257,12 +259,16 @@ export class Calls implements Record<keyof Context, unknown> {
     return z ^ (z >> 31n);
   }
 
-  #operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value): Promise<unknown> {
-    return this.#wait(signal, undefined, "", this.#begins(command, read));
+  #operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value, throws?: readonly ErrorClass[]) {
+    return this.#wait(signal, undefined, "", this.#begins(command, read, throws));
   }
 
-  #begins(command: Message, read: (value: unknown) => unknown): Begin {
+  #begins(command: Message, read: (value: unknown) => unknown, throws?: readonly ErrorClass[]): Begin {
     const copy = this.#copy;
+    const outcome = ({ value, error }: Message): unknown => {
+      if (error) throw errorOf(copy, command, error, throws);
+      return value;
+    };
     return (settle) => {
       const seq = copy.begin(command);
       copy.operations.set(seq, (news) => (copy.operations.delete(seq), settle(() => read(outcome(news)))));

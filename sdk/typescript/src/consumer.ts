@@ -76,7 +76,7 @@ export class Consumer<T> {
     const lost = new AbortController();
     const effectId = `${this.subscription}/${effectKey ?? `${generation}/${event.position}`}`;
     const keys = effectKey ? { generation, eventKey } : {};
-    const delivery = { event, attempt, effectId, signal: lost.signal };
+    const delivery = { subscription: this.subscription, event, attempt, effectId, signal: lost.signal };
     const held = { position: event.position, token };
     // After the handler, the settlement ends the lease, and reports its own failure.
     let handling = true;

@@ -5,7 +5,7 @@
 
 import { parse } from "./definitions.js";
 import { describe, Failure } from "./errors.js";
-import { canceled, decodeFailure, encodeFailure, encodeValue, shorten } from "./failures.js";
+import { canceled, encodeFailure, encodeValue, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { Message } from "./wire.js";
@@ -254,12 +254,6 @@ export class Copy implements Guarded {
     }
     this.runningUpdates--;
   }
-}
-
-/** Returns the value of an operation's news, or throws its error. */
-export function outcome({ value, error }: Message): unknown {
-  if (error) throw decodeFailure(error);
-  return value;
 }
 
 /** Like parse, for input that somebody else has sent. */

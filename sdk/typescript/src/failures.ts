@@ -10,6 +10,9 @@ export const [canceled, timedOut] = ["edri.canceled", "edri.timeout"];
 const maxLength = 2 << 20;
 const maxMessageLength = 8 << 10;
 
+/** The Failure of each declared error, whose own fields may have the same names. */
+export const recorded = new WeakMap<Error, Failure>();
+
 export function decodeFailure({ type, message = "", details }: Message): Failure {
   return new Failure(type, message, { details });
 }
@@ -19,7 +22,7 @@ export function encodeFailure(error: unknown): Message {
     const type = error instanceof Error ? error.name : "Error";
     return { type, message: shorten(describe(error).replace(type + ": ", "")) };
   }
-  const { type, message, details, final } = error;
+  const { type, message, details, final } = recorded.get(error) ?? error;
   try {
     encodeValue(details ?? null);
   } catch (why) {

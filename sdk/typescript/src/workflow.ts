@@ -7,6 +7,7 @@ import { type Duration, milliseconds } from "./duration.js";
 import { placeOf } from "./guards.js";
 import { declared, type Queue } from "./queues.js";
 import type { Startable, WorkflowOptions } from "./runs.js";
+import { checkClasses, type ErrorClass } from "./thrown.js";
 import type { Op, Start } from "./types.js";
 import type { Message } from "./wire.js";
 
@@ -48,6 +49,12 @@ export interface StepOptions {
   priority?: number;
 }
 
+/** The options of a step's definition. A call cannot replace throws. */
+export interface StepDefinition extends StepOptions {
+  /** An error of one of these classes is not retried, and the workflow gets it as an instance of that class. */
+  throws?: readonly ErrorClass[];
+}
+
 /** An effect of a step, or of a tunnel's commit. */
 export type Write =
   | Extract<Op, { op: "append" | "appendLater" | "put" | "delete" }>
@@ -78,7 +85,7 @@ type StepFunction<In, Out> = (input: In, attempt: Attempt) => Out | Promise<Out>
 
 export interface Step<In = never, Out = unknown> {
   readonly name: string;
-  readonly options: StepOptions;
+  readonly options: StepDefinition;
   readonly run: StepFunction<In, Out>;
 }
 
@@ -94,12 +101,13 @@ export interface Workflow<In = never, Out = unknown> extends Startable<In, Out> 
 export function step<In = void, Out = void>(name: string, run: StepFunction<In, Out>): Step<In, Out>;
 export function step<In = void, Out = void>(
   name: string,
-  options: StepOptions,
+  options: StepDefinition,
   run: StepFunction<In, Out>,
 ): Step<In, Out>;
-export function step(name: string, ...rest: [Step["run"]] | [StepOptions, Step["run"]]): Step {
+export function step(name: string, ...rest: [Step["run"]] | [StepDefinition, Step["run"]]): Step {
   const [options, run] = rest.length === 1 ? [{}, ...rest] : rest;
   encodeOptions(options); // a wrong duration shows at once
+  checkClasses(options.throws);
   return { name, options, run };
 }
 
