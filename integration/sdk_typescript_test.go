@@ -42,6 +42,8 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"reloader":     sdk.bearsReloader,
 		"nginx":        sdk.worksBehindNginx,
 		"gateway":      sdk.guardsSite,
+		"uploads":      sdk.runsPage("sdk-uploads"),
+		"elsewhere":    sdk.runsPage("workflows-elsewhere"),
 		"traces":       sdk.makesSpans,
 	} {
 		t.Run(name, func(t *testing.T) {
