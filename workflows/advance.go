@@ -339,12 +339,12 @@ func (r *live) act() (again bool) {
 		}
 		t := r.tasks[o.seq]
 		if t != nil && t.attempt != o.attempt {
-			t.cancel(errGone) // of an attempt that is over
+			t.drop() // of an attempt that is over
 			t = nil
 		}
 		switch {
 		case t != nil && o.canceled:
-			t.cancel(errStepCanceled)
+			t.interrupt(o)
 		case t != nil, r.attach(o):
 		case o.lost:
 			r.results = append(r.results, r.resultOf(o, outcomeUnknown(o.name)))

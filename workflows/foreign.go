@@ -36,6 +36,9 @@ func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
 	return d
 }
 
+// refusalBytes is about the memory of an op's error, in the news and in the encoded turn.
+const refusalBytes = 1 << 10
+
 // foreignCaller stands for the coroutine that makes the calls of foreign code. It never changes.
 var foreignCaller coroutine
 
@@ -54,8 +57,8 @@ type foreignCode struct {
 	events    int            // of the history, when the call began
 
 	awaits []string // names of signals
-	// opBytes and outBytes are about the memory of the open ops, and of the records in m.out.
-	opBytes, outBytes int
+	// These are about the memory of the open ops, of the records in m.out, and of the news of refused ops.
+	opBytes, outBytes, refusedBytes int
 
 	guesses *guesses // nil: no turns go ahead
 	trace   *trace   // nil: commands do not say their lines
@@ -144,6 +147,7 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 		m.begun.Input = nil // the copy keeps it
 	}
 	c.starts, c.shown, c.news = false, len(m.unread), nil
+	c.refusedBytes = 0
 	return t, t.Start != nil || len(t.Signals)+len(t.News) > 0
 }
 
@@ -180,7 +184,7 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	}
 	c.awaits = slices.Clone(shownSignals(d.Awaits))
 	_, unread := m.unreceived()
-	if !c.copy.Keep(c.opBytes + c.outBytes + unread + len(m.begun.Memo)) {
+	if d.TooLarge || !c.copy.Keep(c.opBytes+c.refusedBytes+c.outBytes+unread+len(m.begun.Memo)) {
 		c.crash(reasonPanic, ErrorTooLarge, "the run's open operations take too much of the host's memory; pass references instead of large values, or start fewer at a time", "")
 	}
 	return d.More
@@ -200,6 +204,7 @@ func (c *foreignCode) watch(o *op, bytes int) {
 		}
 	}
 	if o.done {
+		c.refusedBytes += refusalBytes
 		o.then()
 	}
 }

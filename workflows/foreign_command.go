@@ -166,11 +166,12 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	m := c.m
 	switch do.Op {
 	case "cancel":
-		if o := m.ops[do.Seq]; o != nil && !o.canceled && o.kind != opSend {
+		if o := m.ops[do.Seq]; o != nil && (!o.canceled || o.kind == opStep && do.TimedOut && !o.timedOut) && o.kind != opSend {
 			if do.Message == "" {
 				do.Message = "by the workflow's code"
 			}
 			o.cancel(canceled(note(do.Message)))
+			o.timedOut = do.TimedOut
 		}
 	case "clock":
 		m.time()

@@ -95,7 +95,7 @@ func (r *live) attach(o *op) bool {
 	t.foreign, t.attached, t.age = a, true, age
 	t.state.Store(taskBegun)
 	if o.canceled {
-		t.cancel(errStepCanceled)
+		t.interrupt(o)
 	}
 	r.start(t)
 	return true

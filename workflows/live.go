@@ -337,7 +337,7 @@ func (r *live) end() bool {
 	r.recording.stop()
 	r.endPeriod(nil)
 	for _, t := range r.tasks {
-		t.cancel(errGone)
+		t.drop()
 	}
 	if r.m != nil {
 		r.h.dismiss(r.m)

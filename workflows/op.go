@@ -41,6 +41,7 @@ type op struct {
 
 	done     bool
 	canceled bool
+	timedOut bool // a timeout of the code has canceled it
 	result   json.RawMessage
 	value    any // in the place of the result, of opEvent and opLocal
 	err      error
@@ -97,6 +98,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 // asked to end: how they did is still to be known.
 func (o *op) cancel(why *Error) {
 	o.canceled = true
+	o.timedOut = why.Type == ErrorTimeout
 	m := o.m
 	switch {
 	case o.state == opBackoff:

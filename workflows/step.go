@@ -25,7 +25,7 @@ type StepOptions struct {
 	ScheduleToStart time.Duration
 	// StartToClose is how long an attempt may run. Its context ends then.
 	StartToClose time.Duration
-	// ScheduleToClose is how long all attempts may take together, with the waits between.
+	// ScheduleToClose is how long all attempts may take together, with the waits for retries, permits and slots.
 	ScheduleToClose time.Duration
 	// Heartbeat is the longest time allowed between calls of the function Heartbeat. Heartbeat
 	// details are kept even without this timeout.
@@ -107,7 +107,8 @@ func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 }
 
 // Start starts the step without waiting for it. If ctx is canceled, the context of the step's
-// function is canceled too. The result is still whatever the function returns.
+// function is canceled too. The result is still whatever the function returns. After a timeout
+// of ctx, the function has one second for that. Then the step fails as canceled, and may still take effect.
 func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	m := ctx.s.m
 	m.enterChanging()

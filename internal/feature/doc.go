@@ -186,6 +186,8 @@ const (
 	TellLosses = 5
 	// EraseQueueKeys makes an erasure replace the idle keys of queues by hashes.
 	EraseQueueKeys = 5
+	// PermitTimeouts ends a step's wait for a permit when its total time is over.
+	PermitTimeouts = 5
 	// SpareOldStreams makes a forgotten tunnel leave users' events in streams whose names are now reserved.
 	SpareOldStreams = 5
 	// RetryContinues makes a retry continue the open work of a run. It makes a reset restore attributes and

@@ -81,6 +81,8 @@ type Did struct {
 
 	// Stuck is set instead of the rest if the SDK's watchdog has answered.
 	Stuck *Crash `json:"-"`
+	// TooLarge is set instead of the rest if the answer exceeds the budget of a run.
+	TooLarge bool `json:"-"`
 	// Bytes is about the memory that the commands take.
 	Bytes int `json:"-"`
 }
@@ -94,14 +96,15 @@ type Crash struct {
 
 // Command has the fields of all commands. An option is added here, and where workflows makes the call.
 type Command struct {
-	Op      string          `json:"op"`
-	At      string          `json:"at"`
-	Name    string          `json:"name"`
-	ID      string          `json:"id"`
-	Seq     uint64          `json:"seq"`
-	Value   json.RawMessage `json:"value"`
-	Error   *Error          `json:"error"`
-	Message string          `json:"message"`
+	Op       string          `json:"op"`
+	At       string          `json:"at"`
+	Name     string          `json:"name"`
+	ID       string          `json:"id"`
+	Seq      uint64          `json:"seq"`
+	TimedOut bool            `json:"timedOut"`
+	Value    json.RawMessage `json:"value"`
+	Error    *Error          `json:"error"`
+	Message  string          `json:"message"`
 
 	Ms          Ms    `json:"ms"`
 	TimeoutMs   Ms    `json:"timeoutMs"`

@@ -178,6 +178,7 @@ func (r *run) keepLocked(a *foreign.Attempt, key string) *call {
 	}
 	k := &call{key: key, attempt: a, result: make(chan *foreign.Result, 1)}
 	r.kept[a] = k
+	r.c.attempts++
 	return k
 }
 
@@ -296,6 +297,7 @@ func (r *run) forgetLocked(a *foreign.Attempt) {
 	a.Forgotten = true
 	if k := r.kept[a]; k != nil {
 		delete(r.kept, a)
+		r.c.attempts--
 		k.forgotten = true
 		r.c.keep(-k.resultSize)
 		r.c.forget(k.key, !k.done)

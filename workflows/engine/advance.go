@@ -161,7 +161,7 @@ func (w *work) do(r *run, o *record) error {
 	case doDropPermit:
 		return w.dropPermit(r, o.seq)
 	case doAskPermit:
-		return command(w, r, o, decodeAskPermit, (*work).askPermit)
+		return command(w, r, o, decodeAskPermit, func(w *work, r *run, c askPermit) error { return w.askPermit(r, c, o.data) })
 	case doSend:
 		return command(w, r, o, decodeSending, (*work).send)
 	case doSetAttributes:
