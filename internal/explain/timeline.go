@@ -87,6 +87,9 @@ func (t *Timeline) add(e *event.Recorded) {
 	case workflows.KindPermitRefused:
 		if i, ok := t.bySeq[d.Seq]; ok {
 			t.finish(i, at, failedState(d.Error, "failed"))
+			if d.Blocks {
+				t.Items[i].next, t.Items[i].Blocks = ", blocks the run", true
+			}
 		}
 	case workflows.KindRunStarted:
 		t.ask("start", d.Type+" "+d.ID, &d, at).Child = d.ID

@@ -203,13 +203,12 @@ func (n *ending) canceledBy(failure event.Revision) (list []failedWork) {
 // isFailure reports whether an event ends an operation, or the attempt of a request, by an error.
 func isFailure(kind string, r *historyRecord, data []byte) bool {
 	switch kind {
-	case workflows.KindStepFailed:
+	case workflows.KindStepFailed, workflows.KindPermitRefused:
 		return !r.retries && !r.blocks
 	case workflows.KindStepResolved:
 		return r.errorType != ""
 	case workflows.KindResponse:
 		return strings.HasPrefix(textIn(member(data, "response").raw, "datacontenttype"), "application/problem+json")
 	}
-	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed ||
-		kind == workflows.KindPermitRefused || kind == workflows.KindSendFailed
+	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed || kind == workflows.KindSendFailed
 }

@@ -5,6 +5,7 @@ import os
 import sys
 import time
 
+import conformance_timeouts
 import edri
 from edri import Failure, RetryPolicy, flow
 
@@ -427,6 +428,8 @@ async def _(_):
     await flow.receive("go")
     flow.upsert(stage="shipped")
 
+
+conformance_timeouts.declare(app, begin, note, echo, record)
 
 if __name__ == "__main__":
     app.run()

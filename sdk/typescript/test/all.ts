@@ -3,6 +3,7 @@
 import "./calls.js";
 import "./consume.js";
 import "./values.js";
+import "./waits.js";
 import "./features.js";
 import "./handlers.js";
 import "./missing.js";

@@ -13,6 +13,7 @@ import {
   type Workflow,
   workflow,
 } from "edri";
+import { timeoutFlows } from "./conformance-timeouts.js";
 
 const steps: Step[] = [];
 const workflows: Workflow[] = [];
@@ -222,5 +223,7 @@ workflows.push(
     return null;
   }),
 );
+
+workflows.push(...timeoutFlows(traced, write, echo, record));
 
 await work({ workflows, steps, warn() {} });
