@@ -134,6 +134,7 @@ pictures: build ## Take the pictures of docs/console.md from the demo's cluster 
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
 

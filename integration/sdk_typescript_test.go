@@ -81,6 +81,7 @@ func (sdk typeScriptSDK) runsOnVirtualTime(t *testing.T) {
 		t.Errorf("test/flows.ts lacks the block of docs/queues.md:\n%s", block)
 	}
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/flows.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/cancels.js")
 }
 
 func (sdk typeScriptSDK) conforms(t *testing.T) {

@@ -150,7 +150,7 @@ func (m *machine) turn() {
 		return
 	}
 	if m.halt == nil {
-		m.co.turn(m.halted)
+		m.runCoroutines()
 	}
 	m.checkForeign()
 	if m.co.stuck && m.halt == nil {

@@ -18,7 +18,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 		if co.looks {
 			panic("a query or a validator must not change the run, nor wait")
 		}
-		co.park(func() bool { return o.done || s.err != nil && o.scope.err == nil })
+		co.park(func() bool { return o.done || s.err != nil && o.outlastsWait() })
 	}
 	if !o.done {
 		return result, s.err
@@ -128,7 +128,8 @@ func Await(ctx Context, cond func() bool) error {
 }
 
 // Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time,
-// in the same order on each replay. If the workflow's function returns first, f is abandoned.
+// in the same order on each replay. If the workflow's function succeeds first, f is abandoned. If it fails or
+// the run is canceled, its context is canceled, and the run waits for f's cleanup before it compensates.
 func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	m := ctx.s.m
 	m.enterChanging()

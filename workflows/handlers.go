@@ -175,7 +175,11 @@ func (m *machine) applyUpdate(u UpdateReceived) {
 		if ok {
 			result, err = handler.handle(Context{m.root}, u.Input)
 		}
-		m.answer(u.ID, result, toError(err))
+		failure := toError(err)
+		if failure != nil && failure.Type == ErrorCanceled && m.branches.stopping && !m.cancelled {
+			return // the run's end answers it
+		}
+		m.answer(u.ID, result, failure)
 	})
 }
 

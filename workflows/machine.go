@@ -57,6 +57,7 @@ type machine struct {
 	turns       turns
 	ids         callIDs
 	root        *scope
+	branches    branches
 	unread      []SignalReceived
 	mailed      bool // it has had signals or updates
 	queries     map[string]queryHandler
@@ -228,6 +229,9 @@ func (m *machine) enterChanging() *coroutine {
 	if co.looks {
 		panic("a query or a validator must not change the run, nor wait")
 	}
+	if m.branches.stopping {
+		co.abandonIfLooping()
+	}
 	return co
 }
 
@@ -256,6 +260,8 @@ func (m *machine) main() {
 	if err != nil && next == nil {
 		m.pauseBySignal(err)
 		err = m.compensate(err)
+	} else if m.cancelled {
+		m.stopBranches()
 	}
 	m.answerOpenUpdates()
 	m.finish(result, err, next)
@@ -306,7 +312,7 @@ func longHistory(events int) *Error {
 func (m *machine) cancelOps() {
 	var found []uint64
 	for seq, o := range m.ops {
-		if o.scope.err != nil && !o.canceled {
+		if o.scope.err != nil && !o.canceled && !m.spares(o) {
 			found = append(found, seq)
 		}
 	}

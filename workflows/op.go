@@ -41,6 +41,7 @@ type op struct {
 
 	done     bool
 	canceled bool
+	spared   bool // of a child: see machine.spares
 	timedOut bool // a timeout of the code has canceled it
 	result   json.RawMessage
 	value    any // in the place of the result, of opEvent and opLocal

@@ -193,7 +193,7 @@ const (
 	// RetryContinues makes a retry continue the open work of a run. It makes a reset restore attributes and
 	// wait for children that clean up, and tells a schedule that its run is under way again.
 	RetryContinues = 5
-	// CancelChains hands a cancel to the next run, also if the code has seen it and continues as new.
+	// CancelChains hands a pause, and a cancel that the code has seen, to the run that continues as new.
 	CancelChains = 5
 	// RunKeys adds the causes of starts, the keys of runs, hashed ids of their calls, and the operation
 	// that sets a run's replay rules.

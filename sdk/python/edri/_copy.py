@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import random
 import traceback
@@ -14,10 +15,12 @@ from itertools import accumulate
 from typing import Any
 
 from ._baton import call_on_thread
+from ._branches import Branches
+from ._cleanup import CHANGE
 from ._define import Function, Step, Workflow, present
 from ._errors import Failure
 from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
-from ._futures import Task
+from ._futures import Command, Task
 from ._guard import guard_thread
 from ._json import to_json
 from ._loop import Dropped, Loop
@@ -49,6 +52,7 @@ class Copy(Loop):
         self.mailbox: dict[str, deque[Any]] = {}
         self.versions: dict[str, int] = {}
         self.compensations: list[Callable[[], Any]] = []
+        self._canceled = False
         self.queries: dict[str, Function] = {}
         self.updates: dict[str, tuple[Function, Function | None]] = {}
         self.updating: dict[str, Task[None]] = {}
@@ -115,6 +119,7 @@ class Copy(Loop):
         elif "update" in news:
             self.updating[news["update"]["id"]] = self.create_task(self._update(news["update"]))
         elif "cancel" in news:
+            self._canceled = True
             for task in [self._main, *self.updating.values()]:
                 task.cancel()
 
@@ -122,29 +127,47 @@ class Copy(Loop):
         code = self.workflow._code
         try:
             arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
-            self.end(f'{{"op":"return","value":{to_json(await self.call(code.call, *arguments))}}}')
+            self._finish(f'{{"op":"return","value":{to_json(await self.call(code.call, *arguments))}}}')
         except BaseException as error:
             if self.dropped:
                 raise
             try:
                 if isinstance(first := leaves(error)[0], ContinueAsNew):
-                    self.end({"op": "continue", "value": first.input, **present(version=first.version)})
+                    self._finish({"op": "continue", "value": first.input, **present(version=first.version)})
                 elif self._is_failure(error):
                     self.create_task(self._fail(first))  # a task of its own, which no cancel reaches
             except Exception as unsent:  # noqa: BLE001
                 self._crash_by(unsent)
 
+    def _finish(self, command: Command) -> None:
+        """Ends a run whose function has not failed. If it was canceled, its other tasks clean up first."""
+
+        async def after_cleanup() -> None:
+            await Branches(self, self._canceled).stop()
+            self.end(command)
+
+        if self._canceled and len(self._tasks) > 1 and self.adopts(CHANGE):
+            self.create_task(after_cleanup()).add_done_callback(Task.result)  # an error pauses the run
+        else:
+            self.end(command)
+
     async def _fail(self, failure: BaseException) -> None:
-        error, undo, failed = encode_code_failure(failure), self.compensations[::-1], []
-        if undo:
-            self.do({"op": "undo"})
-        for compensation in undo:
-            try:
-                await compensation()
-            except BaseException as raised:  # noqa: BLE001
-                if not self._is_failure(raised):
-                    return
-                failed.append(describe(leaves(raised)[0]))
+        error, failed = encode_code_failure(failure), []
+        branches, undoing = Branches(self, self._canceled), False
+        await branches.stop()
+        while (self.compensations and (not undoing or self.adopts(CHANGE))) or branches.release():
+            undo, self.compensations = self.compensations[::-1], []
+            if undo and not undoing:
+                self.do({"op": "undo"})
+                undoing = True
+            for compensation in undo:
+                try:
+                    await compensation()
+                except BaseException as raised:  # noqa: BLE001
+                    if not self._is_failure(raised):
+                        return
+                    failed.append(describe(leaves(raised)[0]))
+            await branches.stop()
         if failed:
             error["message"] += "; compensation: " + "\n".join(failed)
         self.end({"op": "fail", "error": error})
@@ -155,6 +178,8 @@ class Copy(Loop):
             arguments = handler.arguments(update.get("input"), "input of update " + update["name"])
             self.do({"op": "answer", "id": update["id"], "value": await self.call(handler.call, *arguments)})
         except BaseException as error:  # noqa: BLE001
+            if self.stopping and not self._canceled and isinstance(error, asyncio.CancelledError):
+                return  # the run's end answers it
             if self._is_failure(error):
                 self.do({"op": "answer", "id": update["id"], "error": encode_code_failure(leaves(error)[0])})
         finally:

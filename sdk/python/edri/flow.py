@@ -59,6 +59,7 @@ __all__ = [
     "until",
     "upsert",
     "version",
+    "without_cancel",
 ]
 
 T = TypeVar("T")
@@ -152,6 +153,21 @@ def unchecked() -> Iterator[None]:
         yield
     finally:
         _guard.unchecked.reset(token)
+
+
+@contextmanager
+def without_cancel() -> Iterator[None]:
+    """Protects the waits of a block from cancels and outer timeouts. These reach the first wait after the block."""
+    copy = _copy("without_cancel")
+    copy.check_playing()
+    task = copy.current_task()
+    if task is None:
+        raise RuntimeError("flow.without_cancel does not work in a callback or a condition")
+    task._blocks += 1
+    try:
+        yield
+    finally:
+        task._blocks -= 1
 
 
 def sleep(seconds: float) -> Future[None]:

@@ -5,6 +5,7 @@ import os
 import sys
 import time
 
+import conformance_cleanup
 import conformance_timeouts
 import edri
 from edri import Failure, RetryPolicy, flow
@@ -129,6 +130,9 @@ async def hang():
 def stubborn():
     begin("stubborn").canceled.wait()
     return note("finished")
+
+
+conformance_cleanup.declare(app, record, stubborn, fail)
 
 
 def workflow(name, **options):

@@ -1,6 +1,7 @@
 // Turns the calls of a workflow's code into commands. context.ts describes each call.
 
 import { setMaxListeners } from "node:events";
+import type { Awaited } from "./branches.js";
 import type {
   Cancelable,
   Checking,
@@ -16,7 +17,7 @@ import { accept, badSignals, type Copy, Scope, type Waiter } from "./copy.js";
 import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { describe, Failure } from "./errors.js";
-import { canceled, encodeValue, timedOut } from "./failures.js";
+import { canceled, encodeValue, failureOf, timedOut } from "./failures.js";
 import { type ErrorClass, errorOf } from "./thrown.js";
 import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
@@ -190,7 +191,8 @@ export class Calls implements Record<keyof Context, unknown> {
     try {
       return await code(new Calls(this.#copy, scope));
     } catch (error) {
-      throw error instanceof Failure && error.type === canceled ? (scope.error ?? error) : error;
+      const stopped = scope.error && failureOf(error)?.type === canceled;
+      throw stopped && (error instanceof Failure || this.#copy.adopts("edri.cleanup")) ? scope.error : error;
     } finally {
       parent.listeners.delete(cancel);
       stopTimer();
@@ -271,12 +273,20 @@ export class Calls implements Record<keyof Context, unknown> {
     };
     return (settle) => {
       const seq = copy.begin(command);
-      copy.operations.set(seq, (news) => (copy.operations.delete(seq), settle(() => read(outcome(news)))));
+      const awaited: Awaited = { op: command.op, onClose: command.onClose };
+      const forget = () => copy.branches.awaited.delete(seq) && copy.operations.delete(seq);
+      copy.branches.awaited.set(seq, awaited);
+      copy.operations.set(seq, (news) => (forget(), settle(() => read(outcome(news)))));
       return ({ type, message }) => {
         if (["spawn", "signal", "emit"].includes(command.op)) return false;
+        if (copy.branches.spares(awaited)) {
+          awaited.release = () => copy.operations.get(seq)?.({ error: { type, message } });
+          return false;
+        }
+        awaited.canceled = true;
         copy.command({ op: "cancel", seq, message, timedOut: type === timedOut || undefined });
         // A step or child is only asked to end, and the code gets its outcome.
-        return command.op !== "step" && command.op !== "child" && copy.operations.delete(seq);
+        return command.op !== "step" && command.op !== "child" && forget();
       };
     };
   }
@@ -324,7 +334,7 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#copy.mayChange();
     return new Promise((resolve, reject) => {
       const early = this.#canceled(signal);
-      if (early) return reject(early);
+      if (early) return this.#copy.branches.abandons() || reject(early);
       let over = false;
       const cleanups: (() => void)[] = [];
       const settle: Settle = (result) => {
@@ -338,6 +348,8 @@ export class Calls implements Record<keyof Context, unknown> {
       };
       const cancel = begin(settle);
       if (over) return;
+      this.#copy.branches.count(1);
+      cleanups.push(() => this.#copy.branches.count(-1));
       const stop = (error: Failure) => cancel(error) && settle(() => Promise.reject(error));
       cleanups.push(this.#onCancel(signal, stop));
       if (timeout !== undefined)

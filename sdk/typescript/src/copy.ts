@@ -3,9 +3,10 @@
 // The code gets one input at a time, and runs until all of it waits. So the history decides each race.
 // Histories depend on the order in which play and #rest wake the code: never change that order.
 
+import { Branches } from "./branches.js";
 import { parse } from "./definitions.js";
 import { describe, Failure } from "./errors.js";
-import { canceled, encodeFailure, encodeValue, shorten } from "./failures.js";
+import { canceled, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { Message } from "./wire.js";
@@ -50,6 +51,7 @@ export const badSignals = new WeakMap<object, string>();
 
 export class Copy implements Guarded {
   readonly root = new Scope();
+  readonly branches = new Branches(this);
   readonly mailbox: { name: string; input?: unknown }[] = [];
   readonly waiters = new Set<Waiter>();
   readonly operations = new Map<number, (news: Message) => void>();
@@ -102,7 +104,7 @@ export class Copy implements Guarded {
     for (const news of turn.news ?? []) {
       if (this.#last) return;
       if (news.update) void this.#update(news.update);
-      else if (news.cancel) this.root.cancel(new Failure(canceled, news.cancel.reason || "the run was canceled"));
+      else if (news.cancel) this.#cancel(news.cancel.reason || "the run was canceled");
       else this.operations.get(news.seq)?.(news);
       yield;
       yield* this.#rest();
@@ -201,7 +203,7 @@ export class Copy implements Guarded {
   }
 
   unhandled(reason: unknown): void {
-    if (!(reason instanceof Failure) && !this.looking) this.#thrown(reason);
+    if (!failureOf(reason) && !this.looking) this.#thrown(reason);
   }
 
   crash(text: string, error?: unknown): void {
@@ -215,6 +217,11 @@ export class Copy implements Guarded {
     // If the host has no use for this message, the next turn pauses the run.
     this.send(toJSON({ crash: { copy: this.id, ...crash } }));
     this.warn(`edri: run ${this.start.id} cannot go on: ${message}`, error ?? new Error(message));
+  }
+
+  #cancel(reason: string): void {
+    this.branches.runCanceled = true;
+    this.root.cancel(new Failure(canceled, reason));
   }
 
   #thrown(error: unknown): void {
@@ -249,8 +256,10 @@ export class Copy implements Guarded {
       const value = await handler.run(input);
       if (this.inTurn()) this.command({ op: "answer", id, value });
     } catch (error) {
-      if (!(error instanceof Failure)) this.crash(describe(error), error);
-      else if (this.inTurn()) this.command({ op: "answer", id, error: encodeFailure(error) });
+      const failure = failureOf(error);
+      const leftToEnd = failure?.type === canceled && this.branches.stopping && !this.branches.runCanceled;
+      if (!failure) this.crash(describe(error), error);
+      else if (!leftToEnd && this.inTurn()) this.command({ op: "answer", id, error: encodeFailure(failure) });
     }
     this.runningUpdates--;
   }

@@ -17,6 +17,13 @@ export function decodeFailure({ type, message = "", details }: Message): Failure
   return new Failure(type, message, { details });
 }
 
+/** Returns the failure that an error stands for, or nothing for a bug. Promise.any throws several: a cancel counts, or else the first. */
+export function failureOf(error: unknown): Failure | undefined {
+  if (!(error instanceof AggregateError)) return error instanceof Failure ? error : undefined;
+  const all = error.errors.map(failureOf);
+  return all.includes(undefined) ? undefined : (all.find((each) => each?.type === canceled) ?? all[0]);
+}
+
 export function encodeFailure(error: unknown): Message {
   if (!(error instanceof Failure)) {
     const type = error instanceof Error ? error.name : "Error";

@@ -13,6 +13,7 @@ import {
   type Workflow,
   workflow,
 } from "edri";
+import { cleanupWorkflows } from "./conformance-cleanup.js";
 import { timeoutFlows } from "./conformance-timeouts.js";
 
 const steps: Step[] = [];
@@ -92,6 +93,7 @@ const stubborn = traced("stubborn", {}, async (_: null, attempt) => {
   return write("finished", attempt);
 });
 
+workflows.push(...cleanupWorkflows(steps));
 flow("echo", async (_, input) => input);
 flow("info", async ({ info }) => ({ id: info.id, workflow: info.workflow, version: info.version }));
 flow("steps", async (ctx, count: number) => {
