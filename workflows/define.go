@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // Function is one version of a workflow's code: a Go function from In to Out. Both are
@@ -73,7 +74,7 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 		if err != nil {
 			return nil, err
 		}
-		return encode("result of workflow "+name, out)
+		return ctx.s.m.encodeSent("result of workflow "+name, out, lossless.OwnType)
 	}
 	return &Function[In, Out]{d}
 }

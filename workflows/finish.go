@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/edri-io/edri/internal/lossless"
 	"github.com/edri-io/edri/internal/replayrules"
 )
 
@@ -113,7 +114,7 @@ func (m *machine) nextInput(next *continued) (json.RawMessage, error) {
 	if got := reflect.TypeOf(next.input); next.version == 0 && got != m.def.input {
 		return nil, &Error{Type: ErrorInvalid, Message: fmt.Sprintf("the input to continue with is a %v and not a %v", got, m.def.input)}
 	}
-	input, err := encode("input to continue with", next.input)
+	input, err := m.encodeSent("input to continue with", next.input, lossless.SameType)
 	if size := len(input) + len(m.begun.Memo); err == nil && size > maxPayload {
 		return nil, tooLarge("input to continue with, and the memo that goes along", size, maxPayload)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // do makes the call that Go code would have made. replay is as in the turn that the command answers,
@@ -207,7 +208,11 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 	if err := event.CheckName("change", do.Name); err != nil {
 		panic(err)
 	}
-	if _, marked := c.marks[do.Name]; marked || !replay {
+	_, marked := c.marks[do.Name]
+	if marked && do.Name == replayrules.ValuesMark { // see skipValuesMark
+		return
+	}
+	if marked || !replay {
 		c.m.emit(KindVersionMarked, mustMarshal(VersionRecord{do.Name, do.Is}), nil)
 	}
 	if c.m.halt == nil {

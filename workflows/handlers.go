@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // queryHandler answers a query.
@@ -33,7 +35,7 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 		if err != nil {
 			return nil, err
 		}
-		return encode("result of query "+name, out)
+		return encodeWhole("result of query "+name, out, lossless.OwnType)
 	}
 }
 
@@ -75,7 +77,7 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 			if err != nil {
 				return nil, err
 			}
-			return encode("result of update "+name, out)
+			return m.encodeSent("result of update "+name, out, lossless.OwnType)
 		},
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
@@ -74,7 +75,7 @@ func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error),
 		if err != nil {
 			return nil, err
 		}
-		return encode("result of step "+name, out)
+		return encodeResult(ctx, "result of step "+name, out, lossless.ReaderOf[Out]())
 	}
 	s.check = func(result json.RawMessage) error {
 		var out Out
@@ -116,7 +117,7 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	if o.done {
 		return &Future[Out]{o}
 	}
-	input, err := encode("input of step "+s.spec.name, in)
+	input, err := m.encodeSent("input of step "+s.spec.name, in, lossless.ReaderOf[In]())
 	if s.spec.err != nil {
 		err = refusal(s.spec.err)
 	}

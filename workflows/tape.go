@@ -229,8 +229,10 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	}
 	_, asked := t.begins(from)
 	m.replay.expected, m.replay.more = t.asked[asked:t.calls[to-1].asked], next
+	skipped := 0
 	if m.code != nil {
 		m.code.marks = marksOf(m.replay.expected)
+		skipped = m.skipValuesMark()
 	}
 	for i := from; i < to; i++ {
 		begin, _ := t.begins(i)
@@ -245,6 +247,7 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 		m.giveAll(t.inputs[begin:c.inputs])
 		m.callCode()
 	}
+	m.events += skipped
 	if m.halt == nil && len(m.replay.expected) > 0 {
 		m.diverge(m.replay.expected[0], "", nil)
 	}

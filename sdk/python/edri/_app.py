@@ -9,13 +9,14 @@ import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
 from concurrent.futures import Future, wait
 from contextlib import asynccontextmanager, suppress
+from datetime import datetime
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
 
 from ._async_client import AsyncClient
 from ._attempts import Attempts
 from ._copies import Copies
-from ._define import Queue, RetryPolicy, Step, Workflow, either_name, encode_queue, milliseconds, present, step_options
+from ._define import Queue, RetryPolicy, Step, Workflow, attribute_type, either_name, encode_queue, milliseconds, present, step_options
 from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members
@@ -28,6 +29,8 @@ from ._worker import Worker
 
 if TYPE_CHECKING:
     from ._define import P
+
+    _AttributeType = Literal["string", "number", "bool", "time"] | type[str | int | float | datetime]
 
 # A web server starts after this time even if the cluster is away.
 _CONNECT_SECONDS = 30
@@ -141,7 +144,7 @@ class App(Handlers):
         *,
         version: int = 1,
         description: str = "",
-        attributes: Mapping[str, Literal["string", "number", "bool", "time"]] | None = None,
+        attributes: Mapping[str, _AttributeType] | None = None,
         retention: float | None = None,
         retention_count: int | None = None,
         crash_fails: bool = False,
@@ -155,9 +158,10 @@ class App(Handlers):
         With a queue, each run waits for a permit. The value of key_attribute is its key there.
         """
         _check_name(name, "workflow")
+        declared = {key: attribute_type(key, kind) for key, kind in (attributes or {}).items()}
         options = {
             "description": description,
-            "attributes": {**({key_attribute: "string"} if key_attribute else {}), **(attributes or {})},
+            "attributes": {**({key_attribute: "string"} if key_attribute else {}), **declared},
             "keyAttribute": key_attribute,
             "retentionMs": milliseconds(retention),
             "retentionCount": retention_count,

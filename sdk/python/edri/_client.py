@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from ._async_client import Calls, opening
 from ._blocking import Tunnel, consume
@@ -18,7 +18,10 @@ from ._values import AnyEvent, Result, Run
 
 T = TypeVar("T")
 if TYPE_CHECKING:
-    from typing_extensions import Concatenate, ParamSpec
+    from typing_extensions import Concatenate, ParamSpec, Unpack
+
+    from ._define import In, Workflow
+    from ._starts import StartOptions, TakesNone
 
     P = ParamSpec("P")
 
@@ -103,7 +106,20 @@ class Client:
     trigger_schedule = _call(Calls.trigger_schedule)
     delete_schedule = _call(Calls.delete_schedule)
 
-    start = _call(Calls.start)
+    if TYPE_CHECKING:  # _call would lose the overloads
+
+        @overload
+        def start(
+            self, workflow: Workflow[In, Result], input: In, **options: Unpack[StartOptions]
+        ) -> Run[Result]: ...
+        @overload
+        def start(self, workflow: TakesNone[Result], **options: Unpack[StartOptions]) -> Run[Result]: ...
+        @overload
+        def start(self, workflow: str, input: Any = None, **options: Unpack[StartOptions]) -> Run[Any]: ...
+        def start(self, workflow: Any, input: Any = None, **options: Any) -> Run[Any]: ...
+
+    else:
+        start = _call(Calls.start)
     signal = _call(Calls.signal)
     query = _call(Calls.query)
     update = _call(Calls.update)

@@ -17,12 +17,13 @@ from typing import Any
 from ._baton import call_on_thread
 from ._branches import Branches
 from ._cleanup import CHANGE
+from ._corrections import MARK
 from ._define import Function, Step, Workflow, present
 from ._errors import Failure
 from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
 from ._futures import Command, Task
 from ._guard import guard_thread
-from ._json import to_json
+from ._json import encode_input, encode_public, to_json
 from ._loop import Dropped, Loop
 from ._places import place_of_error, with_place
 from ._values import Message
@@ -51,6 +52,7 @@ class Copy(Loop):
         """The host has dropped the copy, so its waiting turns are skipped."""
         self.mailbox: dict[str, deque[Any]] = {}
         self.versions: dict[str, int] = {}
+        self.corrects_values = False
         self.compensations: list[Callable[[], Any]] = []
         self._canceled = False
         self.queries: dict[str, Function] = {}
@@ -88,6 +90,8 @@ class Copy(Loop):
                 self._report_lost_bugs()
         except BaseException as error:  # noqa: BLE001 - of a callback
             self._crash_by(error)
+        if "marks" in turn and MARK in turn["marks"]:  # new code may not have asked for it
+            self.corrects_values = True
         commands, self.commands = self.commands or [], None
         return self._answer(commands)
 
@@ -127,13 +131,16 @@ class Copy(Loop):
         code = self.workflow._code
         try:
             arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
-            self._finish(f'{{"op":"return","value":{to_json(await self.call(code.call, *arguments))}}}')
+            result = self.workflow._encode_result(await self.call(code.call, *arguments))
+            self._finish(f'{{"op":"return","value":{result}}}')
         except BaseException as error:
             if self.dropped:
                 raise
             try:
                 if isinstance(first := leaves(error)[0], ContinueAsNew):
-                    self._finish({"op": "continue", "value": first.input, **present(version=first.version)})
+                    same = first.version in (None, self.workflow.version)
+                    value = encode_input(self.workflow, first.input) if same else first.input
+                    self._finish({"op": "continue", "value": value, **present(version=first.version)})
                 elif self._is_failure(error):
                     self.create_task(self._fail(first))  # a task of its own, which no cancel reaches
             except Exception as unsent:  # noqa: BLE001
@@ -176,7 +183,9 @@ class Copy(Loop):
         try:
             handler, _ = _handler(self.updates, "update", update["name"])
             arguments = handler.arguments(update.get("input"), "input of update " + update["name"])
-            self.do({"op": "answer", "id": update["id"], "value": await self.call(handler.call, *arguments)})
+            result = await self.call(handler.call, *arguments)
+            answer = encode_public(result, handler.result_type, "result of update " + update["name"])
+            self.do({"op": "answer", "id": update["id"], "value": answer})
         except BaseException as error:  # noqa: BLE001
             if self.stopping and not self._canceled and isinstance(error, asyncio.CancelledError):
                 return  # the run's end answers it
@@ -189,7 +198,7 @@ class Copy(Loop):
         what = f"input of {kind} {name}"
         if kind == "query":
             query = _handler(self.queries, kind, name)
-            return query.call(*query.arguments(value, what))
+            return encode_public(query.call(*query.arguments(value, what)), query.result_type, "result of query " + name)
         if kind == "update":
             handler, validate = _handler(self.updates, kind, name)
             arguments = handler.arguments(value, what)

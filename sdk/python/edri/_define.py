@@ -7,11 +7,13 @@ import functools
 import inspect
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from ._errors import Failure
 from ._futures import Future, Operation
-from ._json import to_json
+from ._hints import variadic
+from ._json import encode_as, to_json
 from ._loop import running_loop
 from ._raised import Classes, Origin
 from ._typed import from_plain, hints
@@ -89,6 +91,13 @@ def present(**fields: Any) -> Message:
     return {name: value for name, value in fields.items() if value is not None and value != ""}
 
 
+def attribute_type(name: str, kind: str | type) -> str:
+    names: dict[object, str] = {str: "string", int: "number", float: "number", bool: "bool", datetime: "time"}
+    if not isinstance(kind, str) and kind not in names:
+        raise TypeError(f"attribute {name} has the type {kind!r}: use str, int, float, bool or datetime")
+    return kind if isinstance(kind, str) else names[kind]
+
+
 def encode_retry(retry: RetryPolicy | None) -> Message | None:
     if retry is None:
         return None
@@ -145,6 +154,15 @@ class Function:
         return hints(self.call)
 
     @functools.cached_property
+    def argument_types(self) -> dict[str, Any]:
+        """The types of a step's bound arguments, in which *args is one array and **kwargs one object."""
+        found = {}
+        for name, parameter in self.signature.parameters.items():
+            hint = self.types.get(name, Any)
+            found[name] = variadic(hint, parameter.kind is parameter.VAR_KEYWORD) if parameter.kind in _VARIADIC else hint
+        return found
+
+    @functools.cached_property
     def positional(self) -> list[str] | None:
         """The names of the parameters, if none is variadic or only a keyword."""
         parameters = self.signature.parameters
@@ -197,7 +215,7 @@ class Step(_Generic[P, Out]):
             arguments = dict(zip(names, args))
         else:
             arguments = self._code.signature.bind(*args, **kwargs).arguments
-        return Operation(loop, f'{self._command},"value":{to_json(arguments)}}}', self._result, True, self._origin)
+        return Operation(loop, f'{self._command},"value":{self._encode(arguments)}}}', self._result, True, self._origin)
 
     def with_(
         self,
@@ -227,14 +245,21 @@ class Step(_Generic[P, Out]):
         step._code, code.signature, code.types = code, self._code.signature, self._code.types
         return step
 
+    def _encode(self, arguments: Message) -> str:
+        """An argument that does not fit is sent, and fails the step."""
+        types, text = self._code.argument_types, ""
+        for name, value in arguments.items():
+            encoded = encode_as(value, types[name], f"argument {name} of step {self.name}", must_fit=False)
+            text += f',"{name}":{encoded}'
+        return f"{{{text[1:]}}}"
+
     def _result(self, value: Any) -> Any:
         return decode(value, self._code.result_type, f"result of step {self.name}")
 
     def _call(self, arguments: Message) -> Any:
         code, decoded = self._code, {}
         for name, value in arguments.items():
-            variadic = code.positional is None and code.signature.parameters[name].kind in _VARIADIC
-            decoded[name] = value if variadic else decode(value, code.types.get(name, Any), f"argument {name}")
+            decoded[name] = decode(value, code.argument_types.get(name, Any), f"argument {name}")
         if code.positional is not None and len(decoded) == len(code.positional):
             return code.call(*[decoded[name] for name in code.positional])
         bound = code.signature.bind_partial()
@@ -258,10 +283,18 @@ class Workflow(Generic[In, Out]):
         except TypeError:
             raise TypeError(f"workflow {name} must take one input or none: use a dataclass for several") from None
 
+    if TYPE_CHECKING:
+
+        def _types(self, input: In, /) -> Out: ...
+
     @property
     def result_type(self) -> Any:
         """The annotation of the function's result."""
         return self._code.result_type
+
+    def _encode_result(self, value: Any) -> str:
+        hint = self._code.result_type
+        return encode_as(value, hint, "result of workflow " + self.name, any_is_json=True)
 
     @property
     def _definition(self) -> Message:

@@ -23,6 +23,7 @@ import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { decode } from "./reader.js";
 import type { NewEvent, Recorded } from "./types.js";
+import { takesAsIs } from "./unchanged.js";
 import type { Message } from "./wire.js";
 import { encodeOptions, encodeRetry, type Step, type StepOptions } from "./workflow.js";
 
@@ -75,6 +76,7 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
+    this.#copy.mustArrive(value, `input of step ${name}`);
     const all = { ...own, ...("queueTimeout" in options && { slotTimeout: undefined }), ...options };
     const command = { op: "step", name, value, ...encodeOptions(all) };
     return this.#operation(command, options, undefined, own.throws);
@@ -86,6 +88,7 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   child(workflow: { name: string } | string, value?: unknown, options: ChildOptions = {}) {
+    this.#checkInput(workflow, value);
     return this.#operation(
       { op: "child", ...encodeStart(workflow, value, options), onClose: options.onClose },
       options,
@@ -93,6 +96,7 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   spawn(workflow: { name: string } | string, value?: unknown, options: SpawnOptions = {}) {
+    this.#checkInput(workflow, value);
     const read = (run: unknown) => ({ id: (run as Message).id, number: Number((run as Message).number) });
     return this.#operation(
       { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal },
@@ -178,6 +182,7 @@ export class Calls implements Record<keyof Context, unknown> {
 
   compensate(undo: Step | ((ctx: Calls) => Promise<unknown>), input?: unknown, options?: StepOptions): void {
     this.#copy.mayChange();
+    this.#copy.mustArrive(input, `input of step ${undo.name}`);
     const [ctx, value] = [this.withoutCancel(), input === undefined ? input : fromJSON(encodeValue(input))];
     this.#copy.compensations.push(async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options)));
   }
@@ -214,6 +219,7 @@ export class Calls implements Record<keyof Context, unknown> {
 
   continueAsNew(value?: unknown, { version }: { version?: number } = {}): Promise<never> {
     this.#copy.mayChange();
+    if (!version && !this.#copy.program.parsesInput) this.#copy.mustArrive(value, "input to continue with");
     this.#copy.onContinue?.(fromJSON(encodeValue({ op: "continue", value, version })) as Message);
     return new Promise(() => {});
   }
@@ -250,6 +256,10 @@ export class Calls implements Record<keyof Context, unknown> {
   log(...values: unknown[]): void {
     const [first] = values;
     if (!this.#copy.turn.replay) unguarded(() => (typeof first === "function" ? first() : console.log(...values)));
+  }
+
+  #checkInput(workflow: { name: string } | string, value: unknown): void {
+    if (takesAsIs(workflow)) this.#copy.mustArrive(value, `input of workflow ${workflow.name}`);
   }
 
   /** SplitMix64. Histories depend on it. */

@@ -9,6 +9,7 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
+import { refusal } from "./unchanged.js";
 import type { Message } from "./wire.js";
 
 const maxCommands = 10_000;
@@ -30,6 +31,8 @@ export interface UpdateHandler {
 /** The program that a copy executes. */
 export interface Program {
   place: string;
+  /** The workflow has a schema for its input. */
+  parsesInput: boolean;
   /** Returns the command that ends the code. */
   run(copy: Copy): Promise<Message>;
 }
@@ -202,6 +205,12 @@ export class Copy implements Guarded {
     return error;
   }
 
+  /** Pauses the run if a value would arrive changed. A replay lets it pass, and so does a run with earlier rules. */
+  mustArrive(value: unknown, what: string): void {
+    const message = this.start.rules && !this.turn.replay && refusal(value, what);
+    if (message) throw this.forbid(message);
+  }
+
   unhandled(reason: unknown): void {
     if (!failureOf(reason) && !this.looking) this.#thrown(reason);
   }
@@ -231,6 +240,7 @@ export class Copy implements Guarded {
 
   #finish(command: Message): void {
     if (!isPlaying(this)) return this.crash("the workflow ended after a promise that does not come from its context");
+    if (command.op === "return") this.mustArrive(command.value, `result of workflow ${this.start.workflow}`);
     this.#last ??= this.#encode({ at: this.start.trace && this.program.place, ...command }, false);
   }
 
