@@ -16,7 +16,18 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overloa
 from ._async_client import AsyncClient
 from ._attempts import Attempts
 from ._copies import Copies
-from ._define import Queue, RetryPolicy, Step, Workflow, attribute_type, either_name, encode_queue, milliseconds, present, step_options
+from ._define import (
+    Queue,
+    RetryPolicy,
+    Step,
+    Workflow,
+    attribute_type,
+    either_name,
+    encode_queue,
+    milliseconds,
+    present,
+    step_options,
+)
 from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members

@@ -117,12 +117,12 @@ class Values(unittest.TestCase):
             total: int = pydantic.Field(0, serialization_alias="totalCents")
 
         class Account(pydantic.BaseModel):
-            quotes: list[Quote] = []
-            passwords: list[pydantic.SecretStr] = []
+            quotes: list[Quote]
+            passwords: list[pydantic.SecretStr]
 
-        self.assertEqual(arrives(Account(quotes=[Quote(total=7)]), Account).quotes[0].total, 7)
+        self.assertEqual(arrives(Account(quotes=[Quote(total=7)], passwords=[]), Account).quotes[0].total, 7)
         with self.assertRaisesRegex(ValueError, "/passwords/0: SecretStr would arrive as asterisks") as caught:
-            to_json(Account(passwords=["sesame"]))
+            to_json(Account(quotes=[], passwords=["sesame"]))
         self.assertNotIn("sesame", str(caught.exception))
 
     def test_attributes_are_declared_by_their_classes(self):
