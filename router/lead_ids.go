@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -113,6 +114,9 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 // identify gives the delivery of a stored event its effect id. c is its call, or nil.
 func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *call) (err error) {
 	q, p := m.queue, out.Record.Position
+	if q.Linked && c != nil && !m.computesIDs { // for a link, the call is the key of the work
+		out.EffectKey = forward.Call(c.hash, time.Duration(c.keep))
+	}
 	if !q.hasForms() {
 		return nil
 	}

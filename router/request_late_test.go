@@ -60,3 +60,25 @@ func TestAFailingObserverOnlyDelaysALink(t *testing.T) {
 		link.claims(p, "")
 	}
 }
+
+func TestALinkLooksForALateResponseWhileTheOutcomeIsKnown(t *testing.T) {
+	t.Parallel()
+	s := newCallStage(t, shared)
+	link := s.carrierTo(shared, siteA, 10)
+	p := s.ask("1", time.Second)
+	link.gets("1")
+	link.claims(p, "")
+	s.wait(time.Second + leaseTick)
+	for range 3 {
+		link.givesBack(p)
+		link.gets("")
+		s.wait(firstLateLook + 2*leaseTick)
+		link.gets("1")
+	}
+	link.givesBack(p)
+	s.pass(outcomeKept)
+	s.wait(time.Second)
+	if len(s.d.queues[shared].open) != 0 {
+		t.Errorf("the link keeps a forgotten request: %s", s.dump())
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
@@ -12,7 +13,7 @@ import (
 // The requests of one call may have different ids, which pass to all later events as correlation and causation.
 // Those events are still the same work. So a handler's events get the ids OWN-WORK/INDEX. OWN comes from the
 // single event, and keeps the ids from conflicts. WORK is the handler's effect key, and only it goes into later
-// effect keys. The id of a step's event is WORK/INDEX.
+// effect keys. The id of a step's event is WORK/INDEX. For a response over a link, see forward.ResponseID.
 const (
 	workMark   = "-"
 	hashDigits = 2 * len(ids.Hash{})
@@ -21,6 +22,11 @@ const (
 
 // workID returns WORK/INDEX of an event that may descend from a call, else nil.
 func workID(h *event.Header) []byte {
+	if string(h.Kind) == event.KindResponse {
+		if work := forward.WorkOf(h.ID); work != nil {
+			return work
+		}
+	}
 	id := h.ID
 	if beginsWithHash(id, workMark[0]) {
 		id = id[hashDigits+1:]
