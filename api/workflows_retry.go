@@ -148,9 +148,9 @@ func (s *service) previewRepair(ctx context.Context, f *wire.Frame[edriv1.Previe
 	if err != nil {
 		return nil, err
 	}
-	preview := &edriv1.RepairPreview{Repeats: plan.Repeats}
+	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings}
 	for _, u := range plan.Undecided {
-		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why})
+		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why, RepeatOnly: u.RepeatOnly})
 	}
 	return preview, nil
 }

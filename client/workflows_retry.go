@@ -37,12 +37,16 @@ type RepairPreview struct {
 	Repeats []string `json:"repeats"`
 	// Undecided is the work that RunRetry must name. Without that the retry is refused.
 	Undecided []UndecidedWork `json:"undecided,omitempty"`
+	// Warnings says what a retry cannot make up for.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // UndecidedWork is a step or a child that may have taken effect.
 type UndecidedWork struct {
 	Name string `json:"name"` // RUN#SEQ
 	Why  string `json:"why"`
+	// RepeatOnly says that it takes no result. Name is then that of a cleanup step, or the ID of a child.
+	RepeatOnly bool `json:"repeat_only,omitempty"`
 }
 
 // RetryFailedRun is RetryFailedRunWith with only a step, which may be empty, and a note.
@@ -108,9 +112,9 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	if err == nil && m == nil {
 		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
 	}
-	preview := RepairPreview{Repeats: m.GetRepeats()}
+	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings()}
 	for _, u := range m.GetUndecided() {
-		preview.Undecided = append(preview.Undecided, UndecidedWork{u.Name, u.Why})
+		preview.Undecided = append(preview.Undecided, UndecidedWork{u.Name, u.Why, u.RepeatOnly})
 	}
 	return preview, err
 }

@@ -177,3 +177,53 @@ func TestAReactionToAFailureSwapsNoEffectIDs(t *testing.T) {
 		})
 	}
 }
+
+// Events come every 100 minutes. A loop that sleeps longer misses some of them without any failure too.
+func TestARetriedLoopGetsTheEventsThatItsPausesAllow(t *testing.T) {
+	for pause, want := range map[time.Duration]string{time.Hour: "abc", 2 * time.Hour: "ace"} {
+		t.Run(want, func(t *testing.T) {
+			s := newMendable()
+			order := flowOf("order", func(ctx workflows.Context) (string, error) {
+				collected := workflows.Go(ctx, func(ctx workflows.Context) (got string, _ error) {
+					for range 3 {
+						limited, cancel := workflows.WithTimeout(ctx, 1000*time.Hour)
+						e, _ := workflows.NextEvent(limited, workflows.Match{Type: "paid"}).Get(limited)
+						cancel()
+						got += e.Subject
+						_ = workflows.Sleep(ctx, pause)
+					}
+					return got, nil
+				})
+				if err := s.mail(ctx); err != nil {
+					return "", err
+				}
+				return collected.Get(ctx)
+			})
+			inWorld(t, func(w *world) {
+				s.fail(w)
+				for _, subject := range "abcde" {
+					time.Sleep(100 * time.Minute)
+					w.Append("payments", event.Event{Type: "paid", Source: "/shop", Subject: string(subject)})
+				}
+				if got := s.ends(w, w.Retry("o"), map[string]int{"mail": 1}); got != want {
+					t.Errorf("with pauses of %v the loop got %q, want %q", pause, got, want)
+				}
+			}, order)
+		})
+	}
+}
+
+func TestARefusedRetryNamesAllThatItNeeds(t *testing.T) {
+	s := newMendable()
+	order := flowOf("order", func(ctx workflows.Context) (string, error) {
+		s.pay(ctx, "wire", time.Hour, atMostOnce)
+		err := s.mail(ctx)
+		_, _ = s.pay(ctx, "tidy", 0).Get(ctx)
+		return "", err
+	})
+	inWorld(t, func(w *world) {
+		s.fail(w)
+		wantRefusal(w, w.Retry("o"), "retry with --repeat 'tidy' --repeat 'o#1'")
+		s.ends(w, w.RetryFailed("o", []string{"tidy", "o#1"}, nil), map[string]int{"mail": 1, "wire": 1, "tidy": 1})
+	}, order)
+}

@@ -15,6 +15,11 @@ const (
 	ResetMakesIDs = "Repeated work has new effect ids, so a bank books it again."
 )
 
+// leavesDoubt has the errors after which a retry must name an at-most-once step.
+var leavesDoubt = map[string]bool{
+	workflows.ErrorTimeout: true, workflows.ErrorUnknown: true, workflows.ErrorCanceled: true, workflows.ErrorWorkerLost: true,
+}
+
 // OrAllWork returns a preview, or the worst case if the node is too old to make one.
 func OrAllWork(p client.RepairPreview, err error) (client.RepairPreview, error) {
 	if errors.Is(err, errors.ErrUnsupported) {

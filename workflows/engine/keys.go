@@ -28,6 +28,7 @@ const (
 	kindKept       = 'g'
 	kindLateWait   = 'L'
 	kindNextWait   = 'J'
+	kindCutSpawn   = 'N'
 	kindNextChild  = 'a'
 	kindUpdate     = 'u'
 	kindAnswered   = 'U'

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,13 @@ import (
 
 // A history does not say what the work after a failure meant: a fallback, a refund, or only a cleanup.
 // So a person decides about it.
+
+// confirm leaves work undecided unless the person has named it.
+func (p *planner) confirm(name, why string) {
+	if !slices.Contains(p.ask.Repeat, name) {
+		p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: name, Why: why, RepeatOnly: true})
+	}
+}
 
 // noteFallback notes a parent that may have replaced the work of a child that did not complete.
 func (p *planner) noteFallback(child, parent *run) error {
@@ -49,7 +57,7 @@ func (c *cleanup) leaveOut(open *openWork) {
 	open.later = slices.DeleteFunc(open.later, func(e entry) bool { return numberOf(e.data, "seq") > c.asked })
 }
 
-// chooseOrCutCleanup is choose. If that finds no cut, it cuts before a cleanup whose steps the person has all named.
+// chooseOrCutCleanup is choose. If that finds no cut, it cuts before a cleanup whose steps the person must name.
 func (p *planner) chooseOrCutCleanup(r *run, n *ending, step string) (causes []failedWork, cut event.Revision, err error) {
 	causes, cut = p.choose(r, n, step)
 	doubtful, _ := n.causes(step)
@@ -59,10 +67,13 @@ func (p *planner) chooseOrCutCleanup(r *run, n *ending, step string) (causes []f
 	last := doubtful[len(doubtful)-1]
 	n.cleanup, err = p.cleanupAfter(r, &last)
 	unnamed := func(name string) bool { return !slices.Contains(p.ask.Repeat, name) }
-	if err != nil || len(n.cleanup.steps) == 0 || slices.ContainsFunc(n.cleanup.steps, unnamed) {
+	// A child may start again instead, and a worker may find that the steps belong to another branch.
+	hasOtherWay := string(r.id) != p.ask.Run || p.verdicts[r.number].unheard
+	if err != nil || len(n.cleanup.steps) == 0 || hasOtherWay && slices.ContainsFunc(n.cleanup.steps, unnamed) {
 		return nil, 0, err
 	}
 	for _, name := range n.cleanup.steps {
+		p.confirm(name, fmt.Sprintf("run %s did more than end after its step had failed: %s; if step %s undid work that the run needs, reset it to an earlier point", r.name(), n.more, name))
 		p.repeats("step %s when the code comes to it again, with the same effect id if its input is the same", name)
 	}
 	return slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision < last.revision }), last.revision, nil

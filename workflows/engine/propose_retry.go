@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -40,21 +39,13 @@ func (p *planner) planRetry() error {
 	case cut == 0 && p.verdicts[r.number].unheard:
 		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
 			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message)
-	case p.wentOn != nil && !slices.Contains(p.ask.Repeat, string(r.id)) && (cut != 0 || len(n.cleanup.steps) > 0):
-		return event.Errorf(event.CodeCheckFailed, "run %s works for %s, which has gone on after the failure and may do this work another way. If the work is still needed, retry with %s",
-			r.name(), p.wentOn.name(), repeatFlags(append(n.cleanup.steps, string(r.id))))
-	case cut == 0 && len(n.cleanup.steps) > 0:
-		return event.Errorf(event.CodeCheckFailed, "%s. If that work only cleaned up, and undid nothing that the run needs, retry with %s",
-			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message, repeatFlags(n.cleanup.steps))
 	case cut == 0:
 		return notRetried(r.name(), p.ask.Step, n.more)
+	case p.wentOn != nil:
+		p.confirm(string(r.id), fmt.Sprintf("run %s works for %s, which has gone on after the failure and may do this work another way", r.name(), p.wentOn.name()))
 	}
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
 	return err
-}
-
-func repeatFlags(names []string) string {
-	return "--repeat '" + strings.Join(names, "' --repeat '") + "'"
 }
 
 // planPaused lists the steps that begin anew in a run that they have paused. The plan has no operation.
@@ -171,6 +162,10 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 	if n.uncanceled {
 		n.cancel.takeBack(open)
 	}
+	if o.spawns, err = p.cutSpawns(r, r.history[len(r.history)-1].To); err != nil {
+		return nil, err
+	}
+	p.warnOfWaits(r, n, open)
 	n.cleanup.leaveOut(open)
 	o.retry, o.failures, o.children = plan, revisions(causes, cut), nil
 	for _, work := range open.open() {
@@ -259,7 +254,7 @@ func (p *planner) decide(r *run, o *operation, why string) (result []byte, repea
 			return nil, true
 		}
 	}
-	p.plan.Undecided = append(p.plan.Undecided, Undecided{exact, why})
+	p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: exact, Why: why})
 	return nil, false
 }
 
@@ -286,4 +281,16 @@ func (p *planner) continueWait(r *run, open *openWork, o *operation) (keptWork, 
 		after = found.through
 	}
 	return keptWork{mode: keptWait, value: after}, nil
+}
+
+// warnOfWaits warns if a run had other work beside the failed work; see retry_waits.go.
+func (p *planner) warnOfWaits(r *run, n *ending, open *openWork) {
+	unrecorded := uint64(len(open.ops)) < n.cancel.asked // a step under way has only its id
+	other := slices.ContainsFunc(open.open(), func(o *operation) bool {
+		return !o.failed && (len(n.cleanup.steps) == 0 || o.seq <= n.cleanup.asked)
+	})
+	if len(p.plan.Warnings) == 0 && (unrecorded || other) {
+		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the other work of run %s has stood still since the failure; "+
+			"if it comes to a new wait for an event that names no position, send that event again if it came meanwhile", r.id))
+	}
 }

@@ -185,6 +185,7 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	for _, child := range o.children {
 		w.deliver(next, workflows.KindChildCompleted, clone(child))
 	}
+	w.keepSpawns(next, o.spawns)
 	if o.retry == nil {
 		return nil
 	}

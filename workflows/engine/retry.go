@@ -27,7 +27,7 @@ func (w *work) continueWork(next *run, p *retryPlan) error {
 		k := &p.work[i]
 		w.tx.Put(pairKey(kindKept, next.number, k.seq), pair(k.mode, k.value))
 		if k.selector != 0 {
-			w.putLateWait(next, k.seq, k.selector, k.value)
+			w.putLateWait(next, k.seq, lateWait{selector: k.selector, after: k.value})
 		}
 		if k.child == 0 {
 			continue
@@ -81,6 +81,9 @@ func (w *work) askAgain(r *run, o *record) (bool, error) {
 	switch o.do {
 	case doSetTimer, doAwaitEvent, doStartChild, doSendRequest, doSend:
 	default:
+		if string(o.kind) == workflows.KindStepCompleted || string(o.kind) == workflows.KindStepFailed {
+			w.lateEvent = 0 // the next wait may be that of the retried step's branch, which is not late
+		}
 		return false, nil
 	}
 	key := pairKey(kindKept, r.number, numberOf(o.data, "seq"))
@@ -139,7 +142,7 @@ func (w *work) clearKept(r *run) error {
 	if !r.marked(markRetried) {
 		return nil
 	}
-	for _, kind := range [...]byte{kindKept, kindNextChild, kindLateWait, kindNextWait} {
+	for _, kind := range [...]byte{kindKept, kindNextChild, kindLateWait, kindNextWait, kindCutSpawn} {
 		lo, hi := pairsOf(kind, r.number)
 		keys, err := w.keysIn(lo, hi, math.MaxInt)
 		if err != nil {

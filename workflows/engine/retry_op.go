@@ -69,7 +69,7 @@ func (o *resetOp) encode() []byte {
 	if o.retry != nil {
 		b = wire.AppendBytes(b, 11, o.retry.encode())
 	}
-	return b
+	return wire.AppendBytes(b, 12, o.spawns)
 }
 
 func (p *retryPlan) encode() []byte {

@@ -3,8 +3,9 @@ package engine
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"time"
 
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/workflows"
 )
@@ -13,12 +14,27 @@ import (
 // miss all but the first. So a wait without a position begins after a late event, and is late itself, if:
 //
 //   - the advance that consumes the event opens it, or
-//   - it selects the same events as the wait before, and follows within nextWaitWithin.
+//   - it selects the same events as the wait before. If the code took some time between the two, the wait
+//     begins that long after the event, as it would have without the failure.
 //
-// This ends when a late wait finds no event in the journal.
+// This ends when a late wait finds no event in the journal. A history does not say to which branch any other
+// wait belongs. Such a wait begins now, and the plan warns of it.
 
-// nextWaitWithin leaves a loop the time for its steps. A much later wait is not meant for old events.
-const nextWaitWithin = time.Minute
+// lateWait is the row 'L'.
+type lateWait struct {
+	selector uint64
+	after    uint64 // a position; 0: the wait is not late
+	pause    int64  // nanoseconds from that event to the beginning of the wait
+}
+
+func parseLateWait(row []byte, err error) (lateWait, error) {
+	if row == nil || err != nil {
+		return lateWait{}, err
+	}
+	b := wire.ReadRow(row)
+	l := lateWait{selector: b.BE8(), after: b.BE8(), pause: int64(b.BE8())}
+	return l, b.Done(errRow, "late wait for an event")
+}
 
 // selectorOf is equal for the records of waits that select the same events.
 func selectorOf(data []byte) uint64 {
@@ -35,27 +51,32 @@ func (w *work) awaitNext(r *run, c awaitEvent, data []byte) error {
 	if !r.marked(markRetried) || c.after != 0 {
 		return w.awaitEvent(r, c)
 	}
-	selector := selectorOf(data)
-	deadline, after, err := w.lateRow(kindNextWait, r.number, selector)
+	l := lateWait{selector: selectorOf(data), after: w.lateEvent}
+	row, err := w.tx.Get(pairKey(kindNextWait, r.number, l.selector))
 	if err != nil {
 		return err
 	}
-	c.after = w.lateEvent
-	if after != 0 && w.now() <= int64(deadline) {
-		c.after = after
+	if row != nil {
+		since, after, err := parsePair(row, "next wait for an event")
+		if err != nil {
+			return err
+		}
+		l.after = after
+		l.pause = max(w.now()-int64(since), 0)
 	}
-	w.putLateWait(r, c.seq, selector, c.after)
+	w.putLateWait(r, c.seq, l)
+	c.after = l.after
 	return w.awaitEvent(r, c)
 }
 
-func (w *work) putLateWait(r *run, seq, selector, after uint64) {
-	if after != 0 {
-		w.tx.Put(pairKey(kindLateWait, r.number, seq), pair(selector, after))
+func (w *work) putLateWait(r *run, seq uint64, l lateWait) {
+	if l.after != 0 {
+		w.tx.Put(pairKey(kindLateWait, r.number, seq), binary.BigEndian.AppendUint64(pair(l.selector, l.after), uint64(l.pause)))
 	}
 }
 
-func (w *work) putNextWait(r *run, selector, after uint64) {
-	w.tx.Put(pairKey(kindNextWait, r.number, selector), pair(uint64(later(w.now(), int64(nextWaitWithin))), after))
+func (w *work) putNextWait(r *run, selector, after uint64, since int64) {
+	w.tx.Put(pairKey(kindNextWait, r.number, selector), pair(uint64(since), after))
 }
 
 // passLateEvent is called before an entry is consumed, which may be the event of a late wait.
@@ -72,10 +93,10 @@ func (w *work) passLateEvent(r *run, number uint64) error {
 		return err
 	}
 	position := numberOf(e.data, "position")
-	selector, after, err := w.lateRow(kindLateWait, r.number, numberOf(e.data, "seq"))
-	if after != 0 {
+	l, err := parseLateWait(w.tx.Get(pairKey(kindLateWait, r.number, numberOf(e.data, "seq"))))
+	if l.after != 0 {
 		w.lateEvent = position
-		w.putNextWait(r, selector, position)
+		w.putNextWait(r, l.selector, position, w.now())
 	}
 	return err
 }
@@ -85,29 +106,33 @@ func (w *work) dropLateWait(r *run, seq uint64) error {
 	if !r.marked(markRetried) {
 		return nil
 	}
-	selector, after, err := w.lateRow(kindLateWait, r.number, seq)
-	if after != 0 {
+	l, err := parseLateWait(w.tx.Get(pairKey(kindLateWait, r.number, seq)))
+	if l.after != 0 {
 		w.tx.Delete(pairKey(kindLateWait, r.number, seq))
-		w.putNextWait(r, selector, after)
+		w.putNextWait(r, l.selector, l.after, w.now()-l.pause)
 	}
 	return err
 }
 
 // catchUp is called when the journal has no event for a wait.
 func (w *work) catchUp(number, seq uint64) error {
-	selector, after, err := w.lateRow(kindLateWait, number, seq)
-	if after != 0 {
+	l, err := parseLateWait(w.tx.Get(pairKey(kindLateWait, number, seq)))
+	if l.after != 0 {
 		w.tx.Delete(pairKey(kindLateWait, number, seq))
-		w.tx.Delete(pairKey(kindNextWait, number, selector))
+		w.tx.Delete(pairKey(kindNextWait, number, l.selector))
 	}
 	return err
 }
 
-// lateRow reads the row of a late or a next wait. The position is 0 if there is none.
-func (w *work) lateRow(kind byte, number, of uint64) (value, position uint64, err error) {
-	row, err := w.tx.Get(pairKey(kind, number, of))
-	if row == nil || err != nil {
-		return 0, 0, err
+// beginning returns the stamp before which a late wait takes no events; 0: there is none.
+func (o *looked) beginning(v *core.View) (int64, error) {
+	l, err := parseLateWait(v.Get(machineName, pairKey(kindLateWait, o.number, o.seq)))
+	if l.pause == 0 || err != nil {
+		return 0, err
 	}
-	return parsePair(row, "late wait for an event")
+	rec, err := v.Journal().WithPurged().Get(event.Position(l.after))
+	if event.CodeOf(err) == event.CodeCompacted {
+		return 0, nil
+	}
+	return later(rec.Stamp, l.pause), err
 }

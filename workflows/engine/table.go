@@ -162,7 +162,7 @@ func levelOfRecord(r *record) uint32 {
 }
 
 func levelOfReset(o resetOp) uint32 {
-	if o.retry != nil || len(o.attributes) > 0 {
+	if o.retry != nil || len(o.attributes)+len(o.spawns) > 0 {
 		return feature.RetryContinues
 	}
 	if o.repairs() {
