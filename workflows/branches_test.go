@@ -2,6 +2,7 @@ package workflows_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -118,4 +119,17 @@ func TestACancelEndsRunsThatContinueAsNew(t *testing.T) {
 			}
 		}
 	}, again, parent)
+}
+
+func TestAnUpdateThatAFailureCancelsIsUnhandled(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.start("main", "m", 0)
+		_, err := w.Update(w.Context(), "m", "wait", 0)
+		if e := (*workflows.Error)(nil); !errors.As(err, &e) || e.Type != workflows.ErrorUnhandled {
+			w.Errorf("got %v, want %s", err, workflows.ErrorUnhandled)
+		}
+	}, failsBeside(func(ctx workflows.Context) error {
+		workflows.HandleUpdate(ctx, "wait", func(ctx workflows.Context, _ int) (int, error) { return 0, workflows.Sleep(ctx, time.Hour) }, nil)
+		return nil
+	}))
 }
