@@ -208,7 +208,7 @@ class Operation(Future[T]):
         super().__init__(loop=loop)
         self._origin = origin
         self._decode, self._reports, self._asked = decode, reports, False
-        self._creator: Any = asyncio.current_task(loop)
+        self._creator = loop.current_task() if loop.branched else None
         if type(command) is dict:
             self._works = command["op"] not in ("timer", "event")
             self._on_close = command.get("onClose", "")

@@ -102,6 +102,8 @@ class Loop(_Base):
         self.timing_out = False
         """A timeout has canceled its task, and has not raised TimeoutError yet."""
         self.timeout_depth = math.inf
+        self.branched = False
+        """It has had several tasks. Until then, operations need not look up their task."""
         self.stopping: Branches | None = None
         self.ready: list[_Handle] = []
         self.owing: dict[Task[Any], object] = {}
@@ -308,7 +310,10 @@ class Loop(_Base):
         if "wait_for" in callers and (waiter := callers["wait_for"].f_locals.get("waiter")):
             waiter.coroutine = coro
             return cast("Task[Any]", Future(loop=self))
-        creator = self.current_task()
+        creator = None
+        if self._tasks:
+            self.branched = True
+            creator = self.current_task()
         task = self._as_task(coro, options) if isinstance(coro, (Future, Task)) else self._new_task(coro, options)
         if creator:
             creator._creates = True
