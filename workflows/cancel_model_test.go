@@ -147,7 +147,7 @@ func withoutCatchInChildren(p *tripPart, inChild bool) {
 
 func TestACancelAtAnyPointUndoesEachBookingOnce(t *testing.T) {
 	t.Parallel()
-	seeds := uint64(20)
+	seeds := uint64(50)
 	if os.Getenv("EDRI_SOAK") != "" {
 		seeds = 1000
 	}
