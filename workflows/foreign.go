@@ -186,6 +186,7 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	_, unread := m.unreceived()
 	if d.TooLarge || !c.copy.Keep(c.opBytes+c.refusedBytes+c.outBytes+unread+len(m.begun.Memo)) {
 		c.crash(reasonPanic, ErrorTooLarge, "the run's open operations take too much of the host's memory; pass references instead of large values, or start fewer at a time", "")
+		c.copy.Drop() // the rest of its answer is not kept
 	}
 	return d.More
 }

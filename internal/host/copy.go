@@ -130,6 +130,7 @@ func (k *codeCopy) Drop() {
 	c.mu.Lock()
 	_, open := c.copies[k.id]
 	delete(c.copies, k.id)
+	unfinished := k.open > 0
 	c.mu.Unlock()
 	if !open {
 		return
@@ -139,4 +140,7 @@ func (k *codeCopy) Drop() {
 	c.keep(-k.kept)
 	var space [48]byte
 	c.queue(strconv.AppendUint(append(space[:0], `{"drop":{"copy":`...), k.id, 10), []byte("}}\n"))
+	if unfinished { // the SDK still works for it
+		c.flush()
+	}
 }

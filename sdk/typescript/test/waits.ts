@@ -6,7 +6,7 @@ import { Copies } from "../src/copies.js";
 import type { Link } from "../src/link.js";
 
 test("the wait for a slot has two names", async () => {
-  const named = step("named", { slotTimeout: "1s" }, (_: null) => null);
+  const named = step("named", { slotTimeout: "1s" }, (input: null) => input);
   const options = [{}, { queueTimeout: "2s" }, { slotTimeout: "3s" }] as const;
   const code = workflow("it", 1, (ctx) => Promise.all(options.map((each) => ctx.run(named, null, each))));
   const line = await new Promise<string>((send) => {
