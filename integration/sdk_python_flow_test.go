@@ -73,7 +73,7 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	t.Parallel()
-	runFlowTests(t, "python3", pythonEnv(t), "test_testing")
+	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised")
 }
 
 func TestPythonWorkersInTheirSurroundings(t *testing.T) {

@@ -34,6 +34,8 @@ func all() []workflows.Defined {
 		define("outlast", outlast),
 		define("queue-timeout", queueTimeout),
 		define("many-waits", manyWaits),
+		define("declared", declared),
+		define("named-timeout", namedTimeout),
 		define("parallel", parallel),
 		define("branches", branches),
 		define("race", race),

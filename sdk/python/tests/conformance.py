@@ -6,6 +6,7 @@ import sys
 import time
 
 import conformance_cleanup
+import conformance_errors
 import conformance_timeouts
 import edri
 from edri import Failure, RetryPolicy, flow
@@ -434,6 +435,7 @@ async def _(_):
 
 
 conformance_timeouts.declare(app, begin, note, echo, record)
+conformance_errors.declare(app, workflow, begin, slow, echo, add)
 
 if __name__ == "__main__":
     app.run()

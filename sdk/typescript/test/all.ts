@@ -6,6 +6,8 @@ import "./values.js";
 import "./waits.js";
 import "./features.js";
 import "./handlers.js";
+import "./repairs.js";
+import "./uploads.js";
 import "./missing.js";
 import "./restore.js";
 import "./faults.js";

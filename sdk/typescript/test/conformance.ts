@@ -13,6 +13,7 @@ import {
   type Workflow,
   workflow,
 } from "edri";
+import { errorFlows } from "./conformance-errors.js";
 import { cleanupWorkflows } from "./conformance-cleanup.js";
 import { timeoutFlows } from "./conformance-timeouts.js";
 
@@ -227,5 +228,6 @@ workflows.push(
 );
 
 workflows.push(...timeoutFlows(traced, write, echo, record));
+workflows.push(...errorFlows(traced, slow, echo, add));
 
 await work({ workflows, steps, warn() {} });
