@@ -11,7 +11,7 @@ import functools
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from types import MemberDescriptorType
-from typing import TYPE_CHECKING, Any, NamedTuple, get_type_hints
+from typing import TYPE_CHECKING, Any, NamedTuple, cast, get_type_hints
 
 from ._errors import Failure
 from ._failure import RECORDED, decode_failure, describe, encode_failure
@@ -81,7 +81,7 @@ def checked_classes(raises: Sequence[type[Exception]]) -> Classes:
     for cls in raises:
         if not (isinstance(cls, type) and issubclass(cls, Exception)) or cls in (Exception, Failure):
             raise TypeError(f"raises has {cls!r}: list specific exception classes")
-        _with_failure(cls)
+        _with_failure(cast(Any, cls))
     if len({cls.__name__ for cls in raises}) < len(set(raises)):
         raise TypeError("raises has two classes with one name, which a history cannot tell apart")
     return tuple(raises)
@@ -89,7 +89,7 @@ def checked_classes(raises: Sequence[type[Exception]]) -> Classes:
 
 def as_failure(error: BaseException) -> Failure:
     """Returns the final failure that records a declared exception."""
-    cls = type(error)
+    cls: Any = type(error)
     fields = {}
     for name, value in _fields(error):
         if _comes_back(value, _hints(cls).get(name, Any)):
@@ -140,7 +140,7 @@ def _rebuild(error: Message, declared: Message, raises: Classes) -> Exception:
     known = [found for cls in raises for found in _named(cls, names)]
     if not known:
         return failure
-    cls = min(known, key=lambda cls: names.index(cls.__name__))
+    cls: Any = min(known, key=lambda cls: names.index(cls.__name__))
     builtin: Any = next(base for base in _layouts(cls) if base.__module__ == "builtins")
     rebuilt: Exception = builtin.__new__(_with_failure(cls))
     vars(rebuilt).update(vars(failure), **{RECORDED: failure})
