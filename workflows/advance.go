@@ -54,6 +54,7 @@ func (r *live) advance() *Advance {
 	}
 	if !more || r.draining {
 		r.recordIDs(a)
+		r.noteChangedInputs(a)
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
 		r.forgetBatch()
@@ -256,7 +257,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	default:
 		a.Effects = mergeEffects(a.Effects, res.effects)
 	}
-	record.Data = appendStep(nil, &rec)
+	record.Data = o.stepData(&rec)
 	r.m.give(input{kind: record.Kind, time: record.Time, step: &rec, record: &record})
 	if rec.Blocks {
 		r.m.blocks = append(r.m.blocks, stepBlocked{o.seq, o.name, rec.Error})
@@ -298,7 +299,7 @@ func mergeEffects(a, b managers.Effects) managers.Effects {
 // busy: its code is to be called when it is resumed, though nothing has come for it.
 func (r *live) halted(a *Advance) {
 	f := r.m.halt
-	if f.reason == reasonDivergence {
+	if f.reason == reasonDivergence && !f.keepsInputs {
 		a.Records, a.Effects = nil, managers.Effects{}
 	}
 	if f.reason == reasonPanic && r.def.options.PanicFails {

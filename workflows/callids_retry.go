@@ -16,9 +16,8 @@ func (m *machine) findShifted(o *op) {
 	if !m.followsRetriedFailure(known.at) {
 		return
 	}
-	digest := ids.CallDigest(callKinds[o.kind], o.name, o.data.input, o.data.chosen...)
 	for count := uint64(0); ; count++ {
-		hash := ids.Call(c.key, digest, count)
+		hash := ids.Call(c.key, o.data.digest, count)
 		if !c.taken[hash] {
 			return // new code has changed its input
 		}
@@ -26,6 +25,8 @@ func (m *machine) findShifted(o *op) {
 			if id := c.bySeq[seq]; id.hash == hash {
 				c.bySeq[seq] = known
 				c.bySeq[o.seq] = id
+				m.inputs.read(seq, known)
+				m.inputs.read(o.seq, id)
 				return
 			}
 		}

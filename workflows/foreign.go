@@ -22,7 +22,7 @@ func init() { foreign.Define = defineForeign }
 func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
-		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute,
+		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs,
 	}
 	if len(w.Attributes) > 0 {
 		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
@@ -32,6 +32,7 @@ func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
 	}
 	options.declareKey()
 	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
+	d.olderSDK = !w.ExactReplay
 	d.err = d.check()
 	return d
 }
@@ -66,13 +67,13 @@ type foreignCode struct {
 
 // foreignTurn is the message turn, without its copy.
 type foreignTurn struct {
-	Now     int64            `json:"now"`
-	Events  int              `json:"events"`
-	Replay  bool             `json:"replay,omitempty"`
-	Marks   map[string]int   `json:"marks,omitempty"`
-	Start   *foreignStart    `json:"start,omitempty"`
-	Signals []SignalReceived `json:"signals,omitempty"`
-	News    []news           `json:"news,omitempty"`
+	Now     int64           `json:"now"`
+	Events  int             `json:"events"`
+	Replay  bool            `json:"replay,omitempty"`
+	Marks   map[string]int  `json:"marks,omitempty"`
+	Start   *foreignStart   `json:"start,omitempty"`
+	Signals []foreignSignal `json:"signals,omitempty"`
+	News    []news          `json:"news,omitempty"`
 }
 
 type foreignStart struct {
@@ -129,7 +130,7 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	if m.cancelled && !c.cancelled {
 		c.cancelled, c.news = true, append(c.news, news{Cancel: &Note{Reason: m.root.err.Message}})
 	}
-	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.hasPassed(), Signals: m.unread[c.shown:], News: c.news}
+	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.hasPassed(), Signals: c.takeSignals(), News: c.news}
 	if t.Replay {
 		t.Marks = c.marks
 	}
@@ -174,6 +175,9 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	m := c.m
 	if len(m.out) == m.call.to {
 		c.outBytes = 0
+	}
+	for _, u := range d.Undecoded {
+		m.takeUndecoded(u)
 	}
 	records := len(m.out)
 	for i := 0; i < len(d.Do) && !m.halted(); i++ {

@@ -37,7 +37,7 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 		step := foreignStep(c, do.Name, StepOptions{
 			Retry: retryOf(&do.Retry), ScheduleToStart: do.WaitMs.Duration(), StartToClose: do.TimeoutMs.Duration(),
 			ScheduleToClose: do.TotalMs.Duration(), Heartbeat: do.HeartbeatMs.Duration(),
-			Queue: queueOf(do.Queue), Key: do.Key, Priority: do.Priority,
+			Queue: queueOf(do.Queue), Key: do.Key, Priority: do.Priority, RecordInput: do.RecordInput,
 		})
 		return step.Start(ctx, value).o
 	case "timer":

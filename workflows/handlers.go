@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/internal/lossless"
 )
 
@@ -56,7 +57,7 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 	}
 	read := func(input json.RawMessage) (in In, err error) {
 		if err := decode(input, &in); err != nil {
-			return in, undecodable("input of update "+name, err)
+			return in, m.cannotDecode(foreign.OfUpdate, "input of update "+name, err)
 		}
 		return in, nil
 	}

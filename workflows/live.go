@@ -248,6 +248,7 @@ func (r *live) load() bool {
 		return true
 	}
 	m := newMachine(r.def, r.run, r.h.cfg.StuckAfter)
+	m.inputs.strict = r.h.forgetful
 	m.replay.tellForeign = func() { r.post(func() {}) }
 	r.h.watch(m)
 	if r.run.Advance > 0 {

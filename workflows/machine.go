@@ -56,6 +56,10 @@ type machine struct {
 	underway    int            // steps that a worker has to run or runs
 	turns       turns
 	ids         callIDs
+	inputs      callInputs
+	decoding    decoding
+	arrivals    arrivals
+	readClock   bool // in a call that is not replayed
 	root        *scope
 	branches    branches
 	unread      []SignalReceived
@@ -91,6 +95,8 @@ type fault struct {
 	err     error
 	// kept is how many of the records hold nevertheless.
 	kept int
+	// keepsInputs says so of a divergence too.
+	keepsInputs bool
 }
 
 func newMachine(def *definition, run Run, limit time.Duration) *machine {

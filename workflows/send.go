@@ -31,8 +31,9 @@ func SignalRun(ctx Context, run, name string, in any) error {
 }
 
 func sendSignal(ctx Context, run, name string, in any) *op {
-	return send(ctx, KindSignalSent, func(_ *op, c *Send, r *sendRecord) error {
+	return send(ctx, KindSignalSent, func(o *op, c *Send, r *sendRecord) error {
 		input, err := ctx.s.m.encodeSent("input of signal "+name, in, lossless.OwnType)
+		o.m.identify(o, input, KindSignalSent, name, run)
 		c.Run, c.Signal, r.ID, r.Name = run, &Signal{name, input}, run, name
 		return cmp.Or(err, checkRunID(run), checkName("signal", name))
 	})

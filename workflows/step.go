@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -36,6 +37,8 @@ type StepOptions struct {
 	Queue    *Queue
 	Key      string
 	Priority int
+	// RecordInput keeps the input in the history, for people to read. By default only its digest is kept.
+	RecordInput bool
 }
 
 // stepSpec is a Step without its types.
@@ -163,7 +166,7 @@ func (o *op) limit() {
 
 // emitStarted says of a step that runs at most once that it begins.
 func (m *machine) emitStarted(o *op) {
-	m.emitOpen(o, KindStepStarted, appendStep(nil, &StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
+	m.emitOpen(o, KindStepStarted, o.stepData(&StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
 	o.lost = o.opened.at != 0
 }
 
@@ -187,6 +190,11 @@ func (m *machine) applyStep(in input, r StepRecord) {
 		m.beginFirst(o) // its turn came earlier, by another maxSteps
 	}
 	o.attempt = r.Attempt
+	o.replayed = in.at != 0
+	m.replay.matched = max(m.replay.matched, o.seq)
+	if r.Input != nil {
+		o.inputRecorded = bytes.Equal(r.Input, o.step.input)
+	}
 	if r.Heartbeat != nil {
 		o.heartbeat = r.Heartbeat
 	}

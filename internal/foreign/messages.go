@@ -40,6 +40,9 @@ type Workflow struct {
 	CrashFails     bool              `json:"crashFails"`
 	Queue          *Queue            `json:"queue"`
 	KeyAttribute   string            `json:"keyAttribute"`
+	RecordInputs   bool              `json:"recordInputs"`
+	// ExactReplay says that the SDK sends Did.Undecoded, and reads after which timer a signal came.
+	ExactReplay bool `json:"exactReplay"`
 }
 
 // Queue is a workflows.Queue.
@@ -78,6 +81,8 @@ type Did struct {
 	Awaits List[string]    `json:"awaits"`
 	Value  json.RawMessage `json:"value"`
 	Error  *Error          `json:"error"`
+	// Undecoded has the values that the code could not decode in the turn.
+	Undecoded List[Undecoded] `json:"undecoded"`
 
 	// Stuck is set instead of the rest if the SDK's watchdog has answered.
 	Stuck *Crash `json:"-"`
@@ -86,6 +91,19 @@ type Did struct {
 	// Bytes is about the memory that the commands take.
 	Bytes int `json:"-"`
 }
+
+// Undecoded is a value that does not fit the code's type.
+type Undecoded struct {
+	Of      string `json:"of"`
+	Message string `json:"message"`
+}
+
+// Values of Undecoded.Of.
+const (
+	OfSignal = "signal"
+	OfUpdate = "update"
+	OfOther  = ""
+)
 
 // Crash says that a copy is stuck.
 type Crash struct {
@@ -112,6 +130,7 @@ type Command struct {
 	WaitMs      Ms    `json:"waitMs"`
 	HeartbeatMs Ms    `json:"heartbeatMs"`
 	Retry       Retry `json:"retry"`
+	RecordInput bool  `json:"recordInput"`
 
 	Queue    *Queue `json:"queue"`
 	Key      string `json:"key"`

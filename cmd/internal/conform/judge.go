@@ -83,7 +83,7 @@ func (p *play) observe(ctx context.Context, history []event.Recorded) (o outcome
 	if err != nil {
 		return o, err
 	}
-	o = outcome{Status: string(r.Status), Result: valueOf(r.Result)}
+	o = outcome{Status: string(r.Status), Result: valueOf(r.Result), Inputs: countInputs(history)}
 	if r.Status == workflows.Failed && r.Err != nil {
 		o.Error = &failure{r.Err.Type, r.Err.Message, valueOf(r.Err.Details)}
 	}

@@ -128,6 +128,7 @@ class App(Handlers):
         queue: Queue | None = None,
         priority: int | None = None,
         raises: Sequence[type[Exception]] = (),
+        record_input: bool = False,
     ) -> _StepDecorator:
         """Makes a step of a function, which is async or runs on a thread. The default name is the function's.
 
@@ -136,10 +137,11 @@ class App(Handlers):
         heartbeat is the longest time between two heartbeats. By default a step has no limit, and is retried for ever.
         With a queue, each attempt waits for a permit. priority is 1, the highest, to 5; by default the run's.
         An exception of a class in raises is not retried, and the workflow can catch it by that class.
+        With record_input, the history keeps the arguments, and the console shows them.
         """
         _check_name(name, "step")
         options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
-        options.update(present(queue=encode_queue(queue), priority=priority))
+        options.update(present(queue=encode_queue(queue), priority=priority, recordInput=record_input or None))
 
         def declare(function: Callable[..., Any], /) -> Step[..., Any]:
             step: Step[..., Any] = Step(name or function.__name__, function, options, checked_classes(raises))
@@ -161,12 +163,14 @@ class App(Handlers):
         crash_fails: bool = False,
         queue: Queue | None = None,
         key_attribute: str = "",
+        record_inputs: bool = False,
     ) -> _WorkflowDecorator:
         """Makes a workflow of a function with one parameter or none. The default name is the function's.
 
         attributes declares what flow.upsert may set. Ended runs are deleted after retention (default: 7 days), or
         if there are more than retention_count. With crash_fails, a bug fails the run instead of pausing it.
         With a queue, each run waits for a permit. The value of key_attribute is its key there.
+        record_inputs sets record_input for all its steps.
         """
         _check_name(name, "workflow")
         declared = {key: attribute_type(key, kind) for key, kind in (attributes or {}).items()}
@@ -177,6 +181,7 @@ class App(Handlers):
             "retentionMs": milliseconds(retention),
             "retentionCount": retention_count,
             "crashFails": crash_fails,
+            "recordInputs": record_inputs,
         }
 
         def declare(function: Callable[..., Any], /) -> Workflow[Any, Any]:

@@ -75,9 +75,7 @@ class Copy(Loop):
         """Gives the code the news one at a time, so that the history decides each race. Returns the answer."""
         self.begin_turn(turn)
         try:
-            for signal in turn.get("signals", ()):
-                self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
-                self.watches.offer(signal["name"])
+            late = self._take_signals(turn["signals"]) if "signals" in turn else None
             if "start" in turn:
                 self._main = self.create_task(self._run())
             if self.ready or self.watches.due or self.watches.idle:
@@ -85,6 +83,8 @@ class Copy(Loop):
             for news in turn.get("news", ()):
                 if not self.ended:
                     self._give(news)
+                    while late and late[0]["after"] == news.get("seq"):
+                        self._deliver(late.popleft())
                     self.run_until_waiting()
             if self.failed:
                 self._report_lost_bugs()
@@ -115,6 +115,20 @@ class Copy(Loop):
     def _prepare_thread(self) -> None:
         _set_running_loop(self)
         guard_thread()
+
+    def _take_signals(self, signals: list[Message]) -> deque[Message]:
+        """Returns the signals that came after a timer of the turn, and delivers the others."""
+        late: deque[Message] = deque()
+        for signal in signals:
+            if "after" in signal:
+                late.append(signal)
+            else:
+                self._deliver(signal)
+        return late
+
+    def _deliver(self, signal: Message) -> None:
+        self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
+        self.watches.offer(signal["name"])
 
     def _give(self, news: Message) -> None:
         if "seq" in news:
@@ -247,7 +261,11 @@ class Copy(Loop):
         if self.watches.idle and not self.ended:
             names = sorted(self.watches.idle)
             awaits = b',"awaits":' + to_json([describe(name) for name in names[:20]]).encode()
-        last = b'{"did":{"copy":%d,"do":[%b]%b}}\n' % (self.number, joined[sent_bytes:], awaits)
+        undecoded = b""
+        if self.undecoded:
+            undecoded = b',"undecoded":' + to_json(self.undecoded).encode()
+            self.undecoded = []
+        last = b'{"did":{"copy":%d,"do":[%b]%b%b}}\n' % (self.number, joined[sent_bytes:], awaits, undecoded)
         return b"".join([*lines, last]) if lines else last
 
 

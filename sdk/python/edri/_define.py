@@ -16,6 +16,7 @@ from ._hints import variadic
 from ._json import encode_as, to_json
 from ._loop import running_loop
 from ._raised import Classes, Origin
+from ._replay import report_undecoded
 from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
 
@@ -134,6 +135,7 @@ def decode(value: Any, annotation: Any, what: str) -> Any:
     try:
         return value if type(value) is annotation and annotation in _SCALARS else from_plain(value, annotation)
     except ValueError as error:
+        report_undecoded(f"{what}: {error}")
         raise Failure("edri.invalid", f"{what}: {error}", final=True) from None
 
 
@@ -229,10 +231,12 @@ class Step(_Generic[P, Out]):
         queue: Queue | None = None,
         key: str = "",
         priority: int | None = None,
+        record_input: bool | None = None,
     ) -> Step[P, Out]:
         """Returns the same step with these options replaced. key is its key in its queue. See App.step."""
         step = copy.copy(self)
         options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
+        options.update(present(recordInput=record_input))
         step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
         return step
 
@@ -275,7 +279,7 @@ class Workflow(Generic[In, Out]):
         self.function = function
         """The undecorated function. Another workflow may call it as a part of its own code."""
         self._code = Function(function)
-        self._hello = present(name=name, version=version, queue=encode_queue(queue), **options)
+        self._hello = present(name=name, version=version, queue=encode_queue(queue), exactReplay=True, **options)
         if version < 1:
             raise ValueError(f"workflow {name}: versions count from 1")
         try:

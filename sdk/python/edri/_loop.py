@@ -98,6 +98,8 @@ class Loop(_Base):
         self.commands: list[bytes] | None = None
         """The commands of the turn that is played. None between turns, as in a query."""
         self.operations: dict[int, Callable[[Message], None]] = {}
+        self.undecoded: list[Message] = []
+        """The values that the code could not decode in this turn."""
         self.watches = Watches()
         self.timing_out = False
         """A timeout has canceled its task, and has not raised TimeoutError yet."""

@@ -28,6 +28,7 @@ from ._loop import running_loop
 from ._ops import Conflict, Reuse
 from ._raised import Origin
 from ._reader import decode_structured
+from ._replay import condition_holds
 from ._types import type_name
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 
@@ -180,8 +181,9 @@ def sleep(seconds: float) -> Future[None]:
 
 
 def until(condition: Callable[[], object], *, timeout: float | None = None) -> Future[None]:
-    """Waits until a function of the code's variables is true. Raises TimeoutError after the timeout."""
-    return Watch(_copy("until"), condition, lambda: None, timeout)
+    """Waits until a plain function of the code's variables is true. Raises TimeoutError after the timeout."""
+    copy = _copy("until")
+    return Watch(copy, partial(condition_holds, copy, condition), lambda: None, timeout)
 
 
 @overload

@@ -7,6 +7,7 @@ import time
 
 import conformance_cleanup
 import conformance_errors
+import conformance_replays
 import conformance_timeouts
 import edri
 from edri import Failure, RetryPolicy, flow
@@ -436,6 +437,7 @@ async def _(_):
 
 conformance_timeouts.declare(app, begin, note, echo, record)
 conformance_errors.declare(app, workflow, begin, slow, echo, add)
+conformance_replays.declare(workflow, record)
 
 if __name__ == "__main__":
     app.run()

@@ -117,7 +117,7 @@ export class Calls implements Record<keyof Context, unknown> {
     const { stream, subject, retry, timeout, signal } = options;
     const command = { op: "request", name: nameOf(type), value, stream, subject, timeoutMs: milliseconds(timeout) };
     const schema = typeof type === "string" ? undefined : type.response;
-    const read = (data: unknown) => (schema ? accept(schema, data, "the response") : data);
+    const read = (data: unknown) => (schema ? accept(this.#copy, schema, data, "the response") : data);
     return this.#operation({ ...command, retry: encodeRetry(retry) }, { signal }, read);
   }
 
@@ -126,7 +126,7 @@ export class Calls implements Record<keyof Context, unknown> {
     const command = { op: "event", name: nameOf(type), match, streamPrefix, filter, after: after?.toString() };
     const read = async (value: unknown): Promise<Recorded> => {
       const event = decode(value as Message);
-      return { ...event, data: await accept((type as Defined).schema, event.data, event.type) };
+      return { ...event, data: await accept(this.#copy, (type as Defined).schema, event.data, event.type) };
     };
     return this.#wait(options.signal, options.timeout, `event ${command.name}`, this.#begins(command, read));
   }
@@ -139,7 +139,9 @@ export class Calls implements Record<keyof Context, unknown> {
         return await parse(schema, input, `signal ${name}`);
       } catch (why) {
         badSignals.set(error, name);
-        throw Object.assign(error, { message: why instanceof Error ? why.message : describe(why) });
+        const message = why instanceof Error ? why.message : describe(why);
+        this.#copy.reportUndecoded(message);
+        throw Object.assign(error, { message });
       }
     };
     return this.#receive([name], options, ({ input }) => (wrong ? check(input, wrong) : input));
@@ -156,12 +158,18 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   until(condition: () => unknown, options: WaitOptions = {}) {
-    return this.#waitFor(options, "condition", undefined, () => (condition() ? () => undefined : undefined));
+    return this.#waitFor(options, "condition", undefined, () => {
+      const holds = condition();
+      if (holds instanceof Promise && this.#copy.adopts("edri.until")) {
+        throw new TypeError("the condition of until cannot wait: make it a plain function that returns a boolean");
+      }
+      return holds ? () => undefined : undefined;
+    });
   }
 
   onQuery(name: string, handler: (input: unknown) => unknown, { schema }: Checking<unknown> = {}): void {
     this.#copy.mayChange();
-    this.#copy.queries.set(name, async (input) => handler(await accept(schema, input, `query ${name}`)));
+    this.#copy.queries.set(name, async (input) => handler(await accept(this.#copy, schema, input, `query ${name}`)));
   }
 
   onUpdate(
@@ -170,7 +178,7 @@ export class Calls implements Record<keyof Context, unknown> {
     options: Checking<unknown> & { validate?(input: unknown): void } = {},
   ): void {
     this.#copy.mayChange();
-    const read = (input: unknown) => accept(options.schema, input, `update ${name}`);
+    const read = (input: unknown) => accept(this.#copy, options.schema, input, `update ${name}`);
     const validate = (input: unknown) => read(input).then(options.validate);
     this.#copy.updates.set(name, { validate, run: (input) => read(input).then(handler) });
   }

@@ -13,6 +13,8 @@ import { refusal } from "./unchanged.js";
 import type { Message } from "./wire.js";
 
 const maxCommands = 10_000;
+const maxReports = 100;
+const maxReportLength = 1000;
 const maxLineLength = 2 << 20;
 const rulesThatAdopt = 5;
 
@@ -73,6 +75,7 @@ export class Copy implements Guarded {
 
   #seq = 0;
   #commands: string[] = [];
+  readonly #undecoded: Message[] = [];
   readonly #said = new Set<string>();
   /** The command that ends the code. It goes last, so that handlers that end in the same moment still answer. */
   #last?: string;
@@ -93,7 +96,8 @@ export class Copy implements Guarded {
   *play(turn: Message): Generator<void, void> {
     this.turn = turn;
     this.#said.clear();
-    for (const signal of turn.signals ?? []) this.mailbox.push(signal);
+    const signals: Message[] = turn.signals ?? [];
+    let delivered = this.#deliver(signals, 0, undefined);
     if (this.#ended || this.#last) return;
     if (turn.start) {
       const finish = (command: Message) => this.#finish(command);
@@ -109,6 +113,7 @@ export class Copy implements Guarded {
       if (news.update) void this.#update(news.update);
       else if (news.cancel) this.#cancel(news.cancel.reason || "the run was canceled");
       else this.operations.get(news.seq)?.(news);
+      delivered = this.#deliver(signals, delivered, news.seq);
       yield;
       yield* this.#rest();
     }
@@ -152,7 +157,15 @@ export class Copy implements Guarded {
       part.push(command);
     }
     const awaits = this.#ended ? [] : [...new Set([...this.waiters].flatMap((waiter) => waiter.signals ?? []))];
-    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}],"awaits":${JSON.stringify(awaits)}}}`);
+    const undecoded = this.#undecoded.length > 0 ? `,"undecoded":${JSON.stringify(this.#undecoded.splice(0))}` : "";
+    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}],"awaits":${JSON.stringify(awaits)}${undecoded}}}`);
+  }
+
+  /** Tells the host of a value that does not fit its schema. It pauses the run if earlier code took the value. */
+  reportUndecoded(message: string): void {
+    if (this.looking || this.#undecoded.length >= maxReports) return;
+    const of = ["signal", "update"].find((kind) => message.startsWith(`${kind} `));
+    this.#undecoded.push({ of, message: message.replace(/^the /, "").slice(0, maxReportLength) });
   }
 
   /** Reports whether the code runs in its own turn or look. If not, it has waited for something else. */
@@ -248,6 +261,15 @@ export class Copy implements Guarded {
     return encodeValue(trace ? { ...command, at: placeOf(new Error()) } : command);
   }
 
+  /** Delivers the next signals if they came after this timer, or after none. Returns the index of the rest. */
+  #deliver(signals: Message[], from: number, timer: number | undefined): number {
+    let next = from;
+    for (; next < signals.length && signals[next].after === timer; next++) {
+      this.mailbox.push({ name: signals[next].name, input: signals[next].input });
+    }
+    return next;
+  }
+
   /** Wakes the waits that can end, one at a time, the oldest first. */
   *#rest(): Generator<void, void> {
     while (this.waiters.size > 0 && !this.#last && this.#wakeOldest()) yield;
@@ -276,10 +298,12 @@ export class Copy implements Guarded {
 }
 
 /** Like parse, for input that somebody else has sent. */
-export async function accept<T>(...[schema, input, what]: Parameters<typeof parse<T>>): Promise<T> {
+export async function accept<T>(copy: Copy, ...[schema, input, what]: Parameters<typeof parse<T>>): Promise<T> {
   try {
     return await parse(schema, input, what);
   } catch (error) {
-    throw new Failure("edri.invalid", error instanceof Error ? error.message : describe(error));
+    const message = error instanceof Error ? error.message : describe(error);
+    copy.reportUndecoded(message);
+    throw new Failure("edri.invalid", message);
   }
 }

@@ -15,7 +15,7 @@ export function programOf({ code, options, place }: Workflow): Program {
       const end = await new Promise<Message>((resolve, reject) => {
         copy.onContinue = resolve;
         const call = (parsed: unknown) => code(ctx, parsed as never);
-        const result = options.input ? accept(options.input, input, "the input").then(call) : call(input);
+        const result = options.input ? accept(copy, options.input, input, "the input").then(call) : call(input);
         Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
       });
       if (copy.branches.runCanceled && copy.branches.needStop()) await copy.branches.stop();

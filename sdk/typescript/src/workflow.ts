@@ -47,6 +47,8 @@ export interface StepOptions {
   key?: string;
   /** From 1, the highest, to 5. Default: the run's. */
   priority?: number;
+  /** The history keeps the input, and the console shows it. */
+  recordInput?: boolean;
 }
 
 /** The options of a step's definition. A call cannot replace throws. */
@@ -144,11 +146,22 @@ export function encodeOptions({
   queue,
   key,
   priority,
+  recordInput,
 }: StepOptions): Message {
   const [timeoutMs, totalMs, waitMs, heartbeatMs] = [timeout, totalTimeout, slotTimeout, heartbeat].map((d) =>
     milliseconds(d),
   );
-  return { retry: encodeRetry(retry), timeoutMs, totalMs, waitMs, heartbeatMs, queue: declared(queue), key, priority };
+  return {
+    retry: encodeRetry(retry),
+    timeoutMs,
+    totalMs,
+    waitMs,
+    heartbeatMs,
+    queue: declared(queue),
+    key,
+    priority,
+    recordInput,
+  };
 }
 
 export function encodeRetry(retry: RetryPolicy | undefined): Message | undefined {

@@ -16,6 +16,7 @@ import {
 import { errorFlows } from "./conformance-errors.js";
 import { cleanupWorkflows } from "./conformance-cleanup.js";
 import { timeoutFlows } from "./conformance-timeouts.js";
+import { replayFlows } from "./conformance-replays.js";
 
 const steps: Step[] = [];
 const workflows: Workflow[] = [];
@@ -226,6 +227,7 @@ workflows.push(
     return null;
   }),
 );
+workflows.push(...replayFlows(record));
 
 workflows.push(...timeoutFlows(traced, write, echo, record));
 workflows.push(...errorFlows(traced, slow, echo, add));
