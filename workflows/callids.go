@@ -24,6 +24,8 @@ type callIDs struct {
 	bySeq  map[uint64]callID
 	taken  map[ids.Hash]bool
 	counts map[ids.Hash]uint64 // by digest; all lower counts are taken
+	// replaced has the calls from before a retry whose numbers a later event gives to other calls.
+	replaced []callID
 	// unrecorded has the numbers of the calls that the next advance records.
 	unrecorded []uint64
 	// highest is the number of the last call that the replayed history records.
@@ -131,6 +133,9 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 		id := callID{call.Hash, call.Name, call.Input, e.Revision}
 		m.inputs.read(call.Seq, id)
 		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == call.Name {
+			if old, ok := c.bySeq[call.Seq]; ok && m.followsRetriedFailure(old.at) {
+				c.replaced = append(c.replaced, old)
+			}
 			c.set(call.Seq, id)
 		}
 		c.highest = max(c.highest, call.Seq)
@@ -165,6 +170,7 @@ func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
 	c := &m.ids
 	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
 	m.cutInputs(cut, firstFailure, reset.Retry)
+	c.forgetReplaced(cut)
 	c.highest = 0
 	for seq, id := range c.bySeq {
 		switch {

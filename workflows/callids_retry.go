@@ -1,6 +1,8 @@
 package workflows
 
 import (
+	"slices"
+
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ids"
 )
@@ -30,6 +32,29 @@ func (m *machine) findShifted(o *op) {
 				return
 			}
 		}
+		for i, id := range c.replaced {
+			if id.hash == hash {
+				c.replaced[i] = known
+				c.bySeq[o.seq] = id
+				m.inputs.read(o.seq, id)
+				return
+			}
+		}
+	}
+}
+
+// forgetReplaced frees the hashes that no call has found before a retry's cut.
+func (c *callIDs) forgetReplaced(cut event.Revision) {
+	isCut := func(id callID) bool { return id.at < cut }
+	for _, id := range c.replaced {
+		if isCut(id) {
+			delete(c.taken, id.hash)
+			clear(c.counts)
+		}
+	}
+	c.replaced = slices.DeleteFunc(c.replaced, isCut)
+	for _, id := range c.bySeq { // a later call may have got one of them
+		c.taken[id.hash] = true
 	}
 }
 
