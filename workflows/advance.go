@@ -117,9 +117,11 @@ func (r *live) callOnce(a *Advance) {
 		return
 	}
 	isAgain := len(m.left) > 0
+	// First steps have begun without a commit. A cancel in the same call would keep the code from asking for them again.
+	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
 	m.callAt(r.h.clock.now())
 	for bytes := 0; m.halt == nil; {
-		if isAgain && !r.nextIsEntry() {
+		if alone || isAgain && !r.nextIsEntry() {
 			break // the code has not asked for the step yet
 		}
 		if !r.hasRoom(bytes) && len(m.call.late) == 0 {
