@@ -72,11 +72,7 @@ func (p *preview) purge(r *edriv1.PurgeStreamRequest) error {
 	if err != nil {
 		return err
 	}
-	through, err := p.v.PurgeReach(d.Stream, event.Revision(r.GetBefore()))
-	if err != nil {
-		return err
-	}
-	if err := p.findDependents(d, d.Stream, through); err != nil {
+	if err := p.findDependents(d, d.Stream, d.To); err != nil {
 		return err
 	}
 	return p.add(d)

@@ -141,9 +141,8 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	r.resetPatience()
 	r.mu.Unlock()
 	for i := range found {
-		var entry wire.KeyEntry
-		if r.client.epochs.moved() && entry.Decode(found[i].Entry) == nil {
-			r.client.epochs.saw(r.epoch, revisedKey(batch[i].bucket, batch[i].key), entry.Revision)
+		if found[i].Entry != nil {
+			r.client.epochs.saw(r.epoch, revisedKey(batch[i].bucket, batch[i].key))
 		}
 		batch[i].settle(&found[i])
 	}

@@ -67,13 +67,13 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 	t.Parallel()
 	env := pythonEnv(t)
 	for _, python := range installedPythons(t) {
-		runFlowTests(t, python, env, "test_code", "test_cleanup", "test_cancel_model", "test_order", "test_replays", "test_isolation")
+		runFlowTests(t, python, env, "test_code", "test_order")
 	}
 }
 
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	t.Parallel()
-	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised")
+	runFlowTests(t, "python3", pythonEnv(t), "test_testing")
 }
 
 func TestPythonWorkersInTheirSurroundings(t *testing.T) {

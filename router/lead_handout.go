@@ -44,13 +44,8 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			return err
 		}
 		if known && (request.State != RequestOpen || request.Deadline <= d.node.Now()) {
-			if !q.awaitsLate(v, &request) {
-				d.skip(q, it) // nobody takes a response any more
-				return nil
-			}
-			if d.restsBeforeLook(q, it, &request) {
-				return nil
-			}
+			d.skip(q, it) // nobody takes a response any more
+			return nil
 		}
 		if c := request.call; c != nil && (!known || c.isClosed(d.node.Now())) {
 			d.skip(q, it)

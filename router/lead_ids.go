@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -114,9 +114,6 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 // identify gives the delivery of a stored event its effect id. c is its call, or nil.
 func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *call) (err error) {
 	q, p := m.queue, out.Record.Position
-	if q.Linked && c != nil && !m.computesIDs { // for a link, the call is the key of the work
-		out.EffectKey = forward.Call(c.hash, time.Duration(c.keep))
-	}
 	if !q.hasForms() {
 		return nil
 	}
@@ -135,17 +132,11 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		return nil
 	}
 	out.EffectKey, err = d.effectKeys.of(v, r, out.Record, h)
-	if err != nil || r.form != formHashed {
+	if err != nil || c == nil || r.form != formHashed {
 		return err
 	}
-	work, err := d.effectKeys.ofWork(r, out.Record, h, c)
-	if err != nil || work == "" {
-		return err
-	}
-	out.EffectKey, out.EventKey = work, out.EffectKey+workMark+work
-	if c == nil {
-		return nil
-	}
+	out.EventKey = out.EffectKey
+	out.EffectKey = ids.DeliveryOfCall(d.effectKeys.lineage.Cluster(), r.key, c.hash).String()
 	if first := q.ids.forms.at(q.Generation, c.first); p != c.first && first.form != formHashed {
 		out.EffectKey = d.effectKeys.at(first, c.first) // the call began before ids were hashed
 	}

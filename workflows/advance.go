@@ -54,7 +54,6 @@ func (r *live) advance() *Advance {
 	}
 	if !more || r.draining {
 		r.recordIDs(a)
-		r.noteChangedInputs(a)
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
 		r.forgetBatch()
@@ -117,11 +116,9 @@ func (r *live) callOnce(a *Advance) {
 		return
 	}
 	isAgain := len(m.left) > 0
-	// First steps have begun without a commit. A cancel in the same call would keep the code from asking for them again.
-	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
 	m.callAt(r.h.clock.now())
 	for bytes := 0; m.halt == nil; {
-		if alone || isAgain && !r.nextIsEntry() {
+		if isAgain && !r.nextIsEntry() {
 			break // the code has not asked for the step yet
 		}
 		if !r.hasRoom(bytes) && len(m.call.late) == 0 {
@@ -259,7 +256,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	default:
 		a.Effects = mergeEffects(a.Effects, res.effects)
 	}
-	record.Data = o.stepData(&rec)
+	record.Data = appendStep(nil, &rec)
 	r.m.give(input{kind: record.Kind, time: record.Time, step: &rec, record: &record})
 	if rec.Blocks {
 		r.m.blocks = append(r.m.blocks, stepBlocked{o.seq, o.name, rec.Error})
@@ -301,7 +298,7 @@ func mergeEffects(a, b managers.Effects) managers.Effects {
 // busy: its code is to be called when it is resumed, though nothing has come for it.
 func (r *live) halted(a *Advance) {
 	f := r.m.halt
-	if f.reason == reasonDivergence && !f.keepsInputs {
+	if f.reason == reasonDivergence {
 		a.Records, a.Effects = nil, managers.Effects{}
 	}
 	if f.reason == reasonPanic && r.def.options.PanicFails {
@@ -342,12 +339,12 @@ func (r *live) act() (again bool) {
 		}
 		t := r.tasks[o.seq]
 		if t != nil && t.attempt != o.attempt {
-			t.drop() // of an attempt that is over
+			t.cancel(errGone) // of an attempt that is over
 			t = nil
 		}
 		switch {
 		case t != nil && o.canceled:
-			t.interrupt(o)
+			t.cancel(errStepCanceled)
 		case t != nil, r.attach(o):
 		case o.lost:
 			r.results = append(r.results, r.resultOf(o, outcomeUnknown(o.name)))

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/lossless"
 )
 
 // DefaultRequestTimeout is the default of RequestOptions.Timeout.
@@ -74,7 +73,7 @@ func (r Request[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	if o.done {
 		return &Future[Out]{o}
 	}
-	data, err := m.encodeSent("data of request "+r.typ, in, lossless.OwnType)
+	data, err := encode("data of request "+r.typ, in)
 	options := r.options
 	options.Timeout = min(max(minRequestTimeout, options.Timeout), maxRequestTimeout)
 	if err == nil && options.Timeout != r.options.Timeout && !m.replay.recorded(KindRequestSent, o.seq) {

@@ -60,7 +60,6 @@ func (w *work) end(r *run, c endRun) error {
 	}
 	w.unindexStatus(r)
 	r.status, r.ended, r.signals = c.status, w.tx.Stamp(), nil
-	paused := r.is(flagPaused) && !r.is(flagBlocked)
 	r.flags &^= flagBusy | flagPaused | flagDelayed
 	w.indexStatus(r)
 	if c.outcome.result != nil || c.outcome.failure != nil {
@@ -85,15 +84,10 @@ func (w *work) end(r *run, c endRun) error {
 	if err := w.passUnread(r, next); err != nil {
 		return err
 	}
-	if err := w.keepEnded(r); err != nil || next == nil {
+	if err := w.keepEnded(r); err != nil || next == nil || !next.is(flagCanceling) || !w.idle(next) {
 		return err
 	}
-	if paused {
-		if err := w.carryPause(r, next); err != nil {
-			return err
-		}
-	}
-	return w.carryCancel(r, next)
+	return w.cancelIdle(next, []byte("the run before it was asked to end"))
 }
 
 // continueAs starts the run that goes on in the place of another.

@@ -61,16 +61,7 @@ func (o *looked) lookIn(v *core.View, after event.Position) error {
 	if err != nil {
 		return err
 	}
-	beginning, err := o.beginning(v)
-	if err != nil {
-		return err
-	}
-	return o.find(v, query, func(rec *log.Record) (bool, error) {
-		if rec.Stamp < beginning {
-			return false, nil
-		}
-		return selects(rec)
-	})
+	return o.find(v, query, selects)
 }
 
 // find executes a search. If events are missing, the wait fails.

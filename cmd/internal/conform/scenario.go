@@ -23,7 +23,6 @@ type scenario struct {
 	Do             []action
 	outcome
 	Unordered bool
-	Modes     []string
 	History   []string
 	Lost      []outcome
 }
@@ -36,7 +35,6 @@ type outcome struct {
 	Pause  string   `json:"pause,omitempty"`
 	Ledger []any    `json:"ledger,omitempty"`
 	Key    any      `json:"key,omitempty"`
-	Inputs int      `json:"inputs,omitempty"`
 }
 
 type failure struct {
@@ -46,8 +44,6 @@ type failure struct {
 }
 
 type action struct {
-	Pause, Resume                                                  bool
-	Tell                                                           string
 	During                                                         string
 	Pass, Signal, Query, Update, Cancel, Complete, Append, Respond string
 	Attributes                                                     map[string]any

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 
 	"github.com/edri-io/edri/client"
@@ -27,7 +26,7 @@ func run() error {
 		return err
 	}
 	defer c.Close()
-	runner, err := workflows.NewRunner(workflows.Config{}, slices.Concat(all(), cleanupWorkflows(), replayFlows())...)
+	runner, err := workflows.NewRunner(workflows.Config{}, all()...)
 	if err != nil {
 		return err
 	}
