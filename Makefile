@@ -17,7 +17,7 @@ BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
-OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0
+OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1
 
 GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go $(BIN)/protoc-gen-connect-go
 GENERATE   := $(BIN)/buf generate api --template api/buf.gen.yaml
@@ -69,7 +69,7 @@ axe: ## Install axe, with which make test checks the console's accessibility (ne
 	npm ci --prefix $(BIN)/.axe --ignore-scripts --no-audit --no-fund
 
 .PHONY: otel
-otel: ## Install a Python with OpenTelemetry, with which make test checks the SDK's spans (needs micromamba)
+otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test checks the SDK's spans and values (needs micromamba)
 	rm -rf $(BIN)/.otel
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
@@ -134,6 +134,7 @@ pictures: build ## Take the pictures of docs/console.md from the demo's cluster 
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
 

@@ -72,7 +72,11 @@ func (p *preview) purge(r *edriv1.PurgeStreamRequest) error {
 	if err != nil {
 		return err
 	}
-	if err := p.findDependents(d, d.Stream, d.To); err != nil {
+	through, err := p.v.PurgeReach(d.Stream, event.Revision(r.GetBefore()))
+	if err != nil {
+		return err
+	}
+	if err := p.findDependents(d, d.Stream, through); err != nil {
 		return err
 	}
 	return p.add(d)

@@ -55,7 +55,7 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 		first = sse.AppendReset(nil, at(scan.looked), reset) // before any message that moves the id past the gap
 	}
 	if scan.warning != "" {
-		first = sse.AppendWarning(first, scan.warning)
+		first = sse.AppendWarning(first, scan.takeWarning())
 	}
 	sse.SetHeader(w.Header())
 	first = sse.AppendGreeting(first, at(scan.looked))
@@ -67,7 +67,12 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 			}
 			return sse.AppendEvent(dst, at(r.Position), &e), nil
 		},
-		progress: func(dst []byte) []byte { return sse.AppendID(dst, at(scan.looked)) },
+		progress: func(dst []byte) []byte {
+			if scan.warning != "" {
+				dst = sse.AppendWarning(dst, scan.takeWarning())
+			}
+			return sse.AppendID(dst, at(scan.looked))
+		},
 	}
 	if s.park(w, r, scan, format, first) {
 		return nil
@@ -103,9 +108,6 @@ func (s *service) tailAfter(ctx context.Context, request *edriv1.ReadRequest, la
 		reset = event.CodeInvalid
 	default:
 		if tail, err = after(max(id.Position, skipped)); event.CodeOf(err) != event.CodeCompacted {
-			if err == nil {
-				err = tail.warnOfGaps()
-			}
 			return tail, "", err
 		}
 		reset = event.CodeCompacted

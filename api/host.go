@@ -15,6 +15,7 @@ const (
 	// leadsHeader tells an SDK that it would spare the leader by connecting to another node.
 	leadsHeader = "Edri-Leads"
 	// leaderlessTime is how long a node without a leader keeps its workers. Then they try the other nodes.
+	// The host sends those with running steps on sooner.
 	leaderlessTime = 5 * time.Second
 )
 

@@ -29,6 +29,9 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 	w.Header().Set("Trailer", cursorHeader)
 	unbuffered(w.Header())
 	markEnd, _ := strconv.ParseBool(r.Header.Get(markEndHeader)) // a header that is missing is false
+	if !markEnd {                                                // SDKs do not see the header
+		scan.takeWarning()
+	}
 	out := w
 	if !r.ProtoAtLeast(1, 1) && !scan.tail {
 		out = &openLineWriter{ResponseWriter: w, last: scan.over}
@@ -46,9 +49,8 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 			if markEnd {
 				dst = strconv.AppendBool(append(dst, `,"end":`...), scan.over())
 			}
-			if markEnd && scan.warning != "" { // for SDKs, which do not see the header
-				dst = event.AppendQuoted(append(dst, `,"warning":`...), scan.warning)
-				scan.warning = ""
+			if scan.warning != "" {
+				dst = event.AppendQuoted(append(dst, `,"warning":`...), scan.takeWarning())
 			}
 			return append(dst, lineEnd...)
 		},
@@ -56,6 +58,9 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 	switch {
 	case err == nil:
 		w.Header().Set(cursorHeader, scan.cursor())
+		if scan.warning != "" {
+			w.Header().Set(http.TrailerPrefix+warningHeader, scan.warning)
+		}
 	case !begun:
 		w.Header().Del("Trailer")
 	default:

@@ -14,7 +14,7 @@ import (
 )
 
 // A read from a deleted position fails with compacted. A caller who names no position, but a stream or a
-// time, gets the events that are left and a warning. So does a cursor after which only some events are deleted.
+// time, gets the events that are left and a warning. So does a read of which only some next events are deleted.
 
 // warningHeader has that warning in an answer over plain HTTP.
 const warningHeader = "Edri-Warning"
@@ -39,27 +39,60 @@ func readWarning(v *core.View, q log.Query) (string, error) {
 	return fmt.Sprintf("events are missing: retention or a purge has deleted the stream's events before revision %d", first), nil
 }
 
-// warnOfGaps warns a read that continues at a cursor if a purge or a rule may have deleted some of its next events.
+// warnOfGaps warns a read that continues at a cursor or a position if a purge or a rule may have deleted some of
+// its next events.
 func (s *scan) warnOfGaps() error {
 	v := s.node.View()
 	defer v.Close()
-	q := s.query
-	if q.Reverse || s.over() || s.lo > v.Journal().Last() {
+	if s.query.Reverse || s.over() || s.lo > v.Journal().Last() {
 		return nil
 	}
-	rules, err := v.Rules()
+	ignore, err := s.unconcerned(v)
 	if err != nil {
 		return err
 	}
-	ofUsers := q.Stream == "" && q.StreamPrefix == "" && !selectsOwn(q)
-	deleted := v.Journal().Deleted(q, func(streams string) bool {
-		isPrefix := slices.ContainsFunc(rules, func(r core.Rule) bool { return r.StreamPrefix == streams })
-		return ofUsers && event.CheckUnreserved(streams, "") != nil || !isPrefix && !s.reader.may(core.Read, core.Streams, streams)
-	})
+	deleted := v.Journal().Deleted(s.query, ignore)
 	if deleted >= s.lo {
 		s.warning = mayBeMissing("position "+s.lo.String(), deleted)
 	}
 	return nil
+}
+
+// warnOfNewGaps warns if a purge or a rule since the last batch may have deleted events that the read has yet to reach.
+func (s *scan) warnOfNewGaps(v *core.View) error {
+	earlier := s.deletions
+	s.deletions = v.Journal().Deletions()
+	if s.deletions == earlier {
+		return nil
+	}
+	ignore, err := s.unconcerned(v)
+	if err != nil {
+		return err
+	}
+	rest := s.query
+	rest.From = s.lo
+	deleted := v.Journal().DeletedSince(earlier, rest, ignore)
+	if deleted != 0 {
+		s.warning = mayBeMissing("position "+s.lo.String(), deleted)
+	}
+	return nil
+}
+
+// unconcerned returns a test for the streams, and the prefixes of rules, whose deletion gives no warning.
+func (s *scan) unconcerned(v *core.View) (func(streams string) bool, error) {
+	rules, err := v.Rules()
+	ofUsers := s.query.Stream == "" && s.query.StreamPrefix == "" && !selectsOwn(s.query)
+	return func(streams string) bool {
+		isPrefix := slices.ContainsFunc(rules, func(r core.Rule) bool { return r.StreamPrefix == streams })
+		return ofUsers && event.CheckUnreserved(streams, "") != nil || !isPrefix && !s.reader.may(core.Read, core.Streams, streams)
+	}, err
+}
+
+// takeWarning returns each warning once.
+func (s *scan) takeWarning() string {
+	warning := s.warning
+	s.warning = ""
+	return warning
 }
 
 // firstRevision returns the first revision of a stream that is left, or the next one; 0 if there is no such stream.

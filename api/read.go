@@ -97,7 +97,7 @@ func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.
 	if err == nil {
 		begun.reader = reader
 	}
-	if err == nil && request.Cursor != "" {
+	if err == nil && (request.Cursor != "" || request.From != 0) {
 		err = begun.warnOfGaps()
 	}
 	return begun, err
@@ -158,7 +158,6 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 			response = scan.appendProgress(response)
 			if sent == 0 {
 				response = wire.AppendResponseEnd(response, uint64(scan.end()))
-				response = wire.AppendResponseWarning(response, scan.warning)
 			}
 			if err := send(response); err != nil {
 				return err

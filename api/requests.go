@@ -145,7 +145,7 @@ func (s *service) attach(ctx context.Context, f *wire.Frame[edriv1.AttachRequest
 	p := event.Position(request.Position)
 	err = s.awaitExisting(ctx, p)
 	if err == nil || event.CodeOf(err) == event.CodeNotFound {
-		err = cmp.Or(s.checkRequestEpoch(p, request.Epoch), err)
+		err = cmp.Or(s.checkRequestEpoch(ctx, p, request.Epoch), err)
 	}
 	if err != nil {
 		return nil, err

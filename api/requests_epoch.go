@@ -1,6 +1,11 @@
 package api
 
-import "github.com/edri-io/edri/event"
+import (
+	"context"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router"
+)
 
 // epochAt returns the epoch in which the event at a position was appended, or will be. restored is false
 // if that is the cluster's first epoch.
@@ -14,9 +19,9 @@ func (s *service) epochAt(p event.Position) (epoch event.Epoch, restored bool, _
 
 // checkRequestEpoch refuses the id of a request that this cluster has lost, or never had. See
 // edri.v1.AttachRequest for the epoch.
-func (s *service) checkRequestEpoch(p event.Position, given []byte) error {
+func (s *service) checkRequestEpoch(ctx context.Context, p event.Position, given []byte) error {
 	if len(given) == 0 {
-		return nil
+		return s.checkBarePosition(ctx, p)
 	}
 	if len(given) != len(event.Epoch{}) {
 		return event.Errorf(event.CodeInvalid, "epoch of %d bytes: it has %d", len(given), len(event.Epoch{}))
@@ -27,4 +32,24 @@ func (s *service) checkRequestEpoch(p event.Position, given []byte) error {
 	}
 	return event.Errorf(event.CodeEpochChanged,
 		"request %d is not in this cluster's history: the cluster was restored or replaced, and that position is now of epoch %s; the request may have had its effect", p, epoch)
+}
+
+// checkBarePosition refuses a position that may have named another request before a restore. Only the
+// sender of today's request may use it: released clients know no epochs.
+func (s *service) checkBarePosition(ctx context.Context, p event.Position) error {
+	_, restored, err := s.epochAt(p)
+	if err != nil || !restored {
+		return err
+	}
+	if err := s.mayLearn(ctx, p, false); err != nil {
+		return err
+	}
+	v := s.cfg.Node.View()
+	defer v.Close()
+	q, found, err := router.RequestOf(v, p)
+	if err != nil || !found || q.Sender == "" || q.Sender == callerOf(ctx).principal {
+		return err
+	}
+	return event.Errorf(event.CodeEpochChanged,
+		"request %d is another sender's, and the position may be from before the cluster's restore; give the request's epoch too", p)
 }

@@ -41,8 +41,10 @@ type scan struct {
 	reader caller
 	// wakes selects the events that end a tail's sleep.
 	wakes wake.Filter
-	// warning says which events are missing at the beginning, see missing.go.
+	// warning says which events are missing, until the reader is told. See missing.go.
 	warning string
+	// deletions are those of the last batch.
+	deletions log.Deletions
 
 	// lo and hi bound the positions left to look at, both included; hi < lo: none.
 	lo, hi event.Position
@@ -65,6 +67,7 @@ func newScan(node Reader, r *edriv1.ReadRequest, tail bool) (*scan, error) {
 	v := node.View()
 	defer v.Close()
 	s := &scan{node: node, query: q, epoch: v.Epoch, tail: tail, left: r.Limit, tells: r.Progress, most: batchPositions}
+	s.deletions = v.Journal().Deletions()
 	if s.left == 0 {
 		s.left = math.MaxUint64
 	}
@@ -150,6 +153,9 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	defer v.Close()
 	if v.Epoch != s.epoch {
 		return 0, false, event.Errorf(event.CodeEpochChanged, "the cluster's epoch changed from %s to %s", s.epoch, v.Epoch)
+	}
+	if err := s.warnOfNewGaps(v); err != nil {
+		return 0, false, err
 	}
 	if s.query.Reverse && s.query.From == 0 {
 		s.lo = max(s.lo, v.Journal().Begin(s.query)) // it goes down to whatever is first
@@ -238,7 +244,7 @@ func (s *scan) appendProgress(response []byte) []byte {
 		response = wire.AppendResponsePosition(response, uint64(s.looked))
 	}
 	s.told = s.looked
-	return response
+	return wire.AppendResponseWarning(response, s.takeWarning())
 }
 
 // patience returns for how long the reader may hear nothing: less, if there is something to tell and

@@ -24,7 +24,7 @@ func init() {
 	unary(edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), byCommit)
 	unary(edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), byCommit)
 	unary(edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), byCommit)
-	unary(edriv1connect.WorkflowsPauseProcedure, changeRun[edriv1.PauseRun](ops.PauseRun), byCommit)
+	unary(edriv1connect.WorkflowsPauseProcedure, (*service).pauseRun, byCommit)
 	unary(edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), byCommit)
 	unary(edriv1connect.WorkflowsUpdateProcedure, (*service).updateRun, byCommit)
 	unaryAtLeader(edriv1connect.WorkflowsGetProcedure, (*service).getRun, inHandler)     // the request does not name the run's workflow

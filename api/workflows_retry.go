@@ -73,6 +73,34 @@ func (s *service) retryPaused(ctx context.Context, m *edriv1.RetryRun) (*edriv1.
 	return r.GetRunChanged(), err
 }
 
+// pauseRun pauses a run, or resumes it unless that would repeat a step that must be named.
+func (s *service) pauseRun(ctx context.Context, f *wire.Frame[edriv1.PauseRun]) (*edriv1.RunChanged, error) {
+	m, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	if !m.Paused {
+		if err := s.checkResume(ctx, m); err != nil {
+			return nil, err
+		}
+	}
+	return changeRun[edriv1.PauseRun](ops.PauseRun)(s, ctx, f)
+}
+
+func (s *service) checkResume(ctx context.Context, m *edriv1.PauseRun) error {
+	number, _, err := s.runToRepair(ctx, m.Id, m.Number)
+	if err != nil {
+		switch event.CodeOf(err) {
+		case event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
+			return nil // the operation is refused too
+		}
+		return err
+	}
+	v := s.cfg.Node.View()
+	defer v.Close()
+	return engine.CheckResume(v, m.Id, number)
+}
+
 // runToRepair finds a run that the caller may control, and reports whether it has failed.
 func (s *service) runToRepair(ctx context.Context, id string, number uint64) (found uint64, failed bool, err error) {
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
@@ -120,9 +148,9 @@ func (s *service) previewRepair(ctx context.Context, f *wire.Frame[edriv1.Previe
 	if err != nil {
 		return nil, err
 	}
-	preview := &edriv1.RepairPreview{Repeats: plan.Repeats}
+	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings}
 	for _, u := range plan.Undecided {
-		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why})
+		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why, RepeatOnly: u.RepeatOnly})
 	}
 	return preview, nil
 }

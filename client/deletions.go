@@ -48,10 +48,11 @@ type Loss struct {
 type Unreached struct {
 	// Kind is "link" for the other side of a link, "delayed" for delayed events of purged streams, "queue" for
 	// keys with limits of their own, or "hidden" for streams of a prefix that the caller may not read.
+	// It is "requests" for old requests whose responses were not found, and "responses" for responses to deleted requests.
 	Kind string `json:"kind"`
-	// Name is that of the link or queue.
+	// Name is that of the link or queue, or the position of the first request or response.
 	Name string `json:"name,omitempty"`
-	// Count is the number of delayed events, keys or streams.
+	// Count is the number of events, keys or streams.
 	Count uint64 `json:"count,omitempty"`
 }
 

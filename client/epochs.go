@@ -19,14 +19,15 @@ const epochHeader = "Edri-Epoch"
 const maxSeen = 50_000
 
 // epochs notices when the client moves to another epoch. A restored cluster gives old revisions to new
-// changes. So from then on, epochs remembers which streams and keys the client has seen there.
+// changes. So from then on, epochs remembers the highest revision of each stream and key that the client has
+// seen there. The cluster itself refuses a lower one.
 type epochs struct {
 	logger *slog.Logger
 	moves  atomic.Uint64
 
 	mu          sync.Mutex
 	current     event.Epoch
-	seen, older map[revised]bool // in the current epoch; nil before the first move
+	seen, older map[revised]uint64 // in the current epoch; nil before the first move
 }
 
 // meet notes the epoch in which a server has answered.
@@ -36,7 +37,7 @@ func (e *epochs) meet(n *server, epoch event.Epoch) {
 	e.current, n.epoch = epoch, epoch
 	moved := before != epoch && !before.IsZero()
 	if moved {
-		e.seen, e.older = map[revised]bool{}, nil
+		e.seen, e.older = map[revised]uint64{}, nil
 		e.moves.Add(1)
 	}
 	e.mu.Unlock()
@@ -59,7 +60,7 @@ func (e *epochs) of(n *server) event.Epoch {
 func (e *epochs) moved() bool { return e.moves.Load() > 0 }
 
 // saw notes that the program gets a revision from an epoch.
-func (e *epochs) saw(epoch event.Epoch, r revised) {
+func (e *epochs) saw(epoch event.Epoch, r revised, revision uint64) {
 	if !e.moved() {
 		return
 	}
@@ -69,15 +70,19 @@ func (e *epochs) saw(epoch event.Epoch, r revised) {
 		return
 	}
 	if len(e.seen) >= maxSeen {
-		e.seen, e.older = map[revised]bool{}, e.seen
+		e.seen, e.older = map[revised]uint64{}, e.seen
 	}
-	e.seen[r] = true
+	e.seen[r] = max(revision, e.seen[r], e.older[r])
 }
 
-func (e *epochs) hasSeen(epoch event.Epoch, r revised) bool {
+// highest returns 0 if the client has seen no revision in an epoch.
+func (e *epochs) highest(epoch event.Epoch, r revised) uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return epoch == e.current && (e.seen[r] || e.older[r])
+	if epoch != e.current {
+		return 0
+	}
+	return max(e.seen[r], e.older[r])
 }
 
 // stay is for work of several calls. It returns a function that fails once the client has moved.

@@ -36,7 +36,7 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 			return err
 		}
 		recorded, err = runwire.DecodeRecorded(response.Bytes)
-		c.epochs.saw(c.epochs.of(n), revisedStream(recorded.Stream))
+		c.epochs.saw(c.epochs.of(n), revisedStream(recorded.Stream), uint64(recorded.Revision))
 		return err
 	})
 	return recorded, err
@@ -111,7 +111,7 @@ func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsReq
 		}
 		epoch := c.epochs.of(n)
 		for _, s := range page.GetStreams() {
-			c.epochs.saw(epoch, revisedStream(s.Name))
+			c.epochs.saw(epoch, revisedStream(s.Name), s.Revision)
 		}
 		return err
 	})

@@ -82,6 +82,8 @@ func (m *member) work(w worker) {
 		ops, isHosted := hosted.Ops(s)
 		if isHosted {
 			s, effects = managers.Settlement{Verb: managers.Ack}, ops
+		} else if err == nil { // a hosted handler reads with a client of its own
+			err = m.client.epochs.checkEffects(effects)
 		}
 		m.settle(w, d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
 	}

@@ -141,8 +141,9 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	r.resetPatience()
 	r.mu.Unlock()
 	for i := range found {
-		if found[i].Entry != nil {
-			r.client.epochs.saw(r.epoch, revisedKey(batch[i].bucket, batch[i].key))
+		var entry wire.KeyEntry
+		if r.client.epochs.moved() && entry.Decode(found[i].Entry) == nil {
+			r.client.epochs.saw(r.epoch, revisedKey(batch[i].bucket, batch[i].key), entry.Revision)
 		}
 		batch[i].settle(&found[i])
 	}

@@ -113,8 +113,8 @@ func (r *Reader) fill() bool {
 // OnProgress before Next. Older servers report no progress, so f is not called.
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 
-// OnWarning has Next call f before the first event if retention or a purge has deleted the beginning of the
-// query's Stream, or may have deleted events after its Since or Cursor. A read that reconnects may warn again.
+// OnWarning has Next call f if retention or a purge has deleted the beginning of the
+// query's Stream, or may have deleted events after its Since, From or Cursor, also during the read.
 // Without f, Config.Logger gets the warning. To get an error for a Stream instead, set From. Call OnWarning before Next.
 func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
 
@@ -170,7 +170,7 @@ func (r *Reader) decode() bool {
 		return false
 	}
 	r.current = recorded
-	r.client.epochs.saw(r.epoch, revisedStream(recorded.Stream))
+	r.client.epochs.saw(r.epoch, revisedStream(recorded.Stream), uint64(recorded.Revision))
 	r.at++
 	return true
 }
@@ -241,7 +241,9 @@ func (r *Reader) accept(b []byte) bool {
 	r.tried = tries{}
 	if r.epoch.IsZero() {
 		r.epoch = r.client.epochs.of(r.server)
-		r.client.epochs.sawRead(r.epoch, r.query.Stream)
+		if len(batch) == 0 {
+			r.client.epochs.sawEmptyRead(r.epoch, r.query.Stream)
+		}
 	}
 	r.batch, r.at, r.looked = batch, 0, event.Position(looked)
 	r.before, r.query.Cursor = r.query.Cursor, cursor

@@ -146,7 +146,7 @@ func (c *Client) sendID(ctx context.Context, stream string, e event.Event, o Cal
 // not_found. It is also not_found if the position has no request or is beyond the journal's end.
 //
 // If a restore loses the request during the wait, or after this client has sent it, the error is
-// epoch_changed. Otherwise the position is taken as it is now: see AttachID.
+// epoch_changed. So it is for a request that another principal has sent since a restore: see AttachID.
 func (c *Client) Attach(ctx context.Context, request event.Position) (event.Recorded, error) {
 	outcome, err := c.RequestOutcome(ctx, request)
 	if err == nil && outcome.State == RequestOpen {

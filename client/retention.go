@@ -95,7 +95,8 @@ const purgesAtOnce = 16
 // PurgeStreams removes all events of the streams whose names begin with prefix, such as those of
 // one tenant. Events that are appended meanwhile may stay. It returns how many streams it has
 // purged. If one stream fails, it returns the error of PurgeStream, and other streams may be purged
-// already. Call it again to continue. If streams stay because the caller may not read them, the error is denied.
+// already. Call it again to continue. Streams that the caller may not read stay. Config.Logger then gets a
+// warning, and PreviewPurges counts them.
 func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, err error) {
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return 0, err
@@ -112,25 +113,24 @@ func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, e
 			return purged, err
 		}
 		if !page.More || len(page.Streams) == 0 {
-			return purged, c.checkNoneHidden(ctx, prefix)
+			c.warnOfHidden(ctx, prefix)
+			return purged, nil
 		}
 		request.After = page.Streams[len(page.Streams)-1].Name
 	}
 }
 
-// checkNoneHidden fails if streams with a prefix have events, and the caller cannot list them.
-func (c *Client) checkNoneHidden(ctx context.Context, prefix string) error {
+// warnOfHidden warns if streams with a prefix have events, and the caller cannot list them.
+func (c *Client) warnOfHidden(ctx context.Context, prefix string) {
 	left, err := c.PreviewPurges(ctx, prefix)
-	if event.CodeOf(err) == event.CodeInternal {
-		return nil // the node is too old to tell
+	if err != nil && event.CodeOf(err) != event.CodeInternal { // internal: the node is too old to tell
+		c.urgent.Warn("could not check whether a purge has left streams", "prefix", prefix, "error", err)
 	}
 	for _, u := range left.Unreached {
 		if u.Kind == "hidden" {
-			return event.Errorf(event.CodeDenied, "the purge has left %s that you may not read; get the right to read %s*, or purge each by its name",
-				event.FormatCount(int(u.Count), "stream"), prefix)
+			c.urgent.Warn("a purge has left streams that you may not read; purge each by its name", "prefix", prefix, "streams", u.Count)
 		}
 	}
-	return err
 }
 
 // purgeAll purges streams whole, and stops after an error.

@@ -14,7 +14,7 @@ import (
 // revised names something that has revisions: a key, or a stream if bucket is empty.
 type revised struct {
 	bucket, name string
-	// refused stands for the refusal of its revision, see sawRead.
+	// refused stands for the refusal of its revision, see sawEmptyRead.
 	refused bool
 }
 
@@ -43,24 +43,53 @@ func (e *epochs) checkRevisions(epoch event.Epoch, encoded []byte) (err error) {
 	if !e.moved() {
 		return nil
 	}
+	earlier := map[revised]uint64{} // appends of this commit
 	for _, op := range decodeOps(encoded) {
 		for _, x := range expectationsOf(op) {
-			if x.revision > 0 && !e.hasSeen(epoch, x.of) {
+			if x.revision > e.highest(epoch, x.of)+earlier[x.of] {
 				x.of.refused = true
-				e.saw(epoch, x.of)
+				e.saw(epoch, x.of, x.revision)
 				err = event.Errorf(event.CodeEpochChanged,
 					"the cluster was restored or replaced, so revision %d of %s may mean another state; read it again with this client", x.revision, x.of)
+			} else if op.GetAppend() != nil {
+				earlier[x.of]++
 			}
 		}
 	}
 	return err
 }
 
-// sawRead notes a read of a stream, which may find nothing, as after a snapshot. That counts only after a
-// refusal: the snapshot may be from the old epoch, so the program must hear of the restore once.
-func (e *epochs) sawRead(epoch event.Epoch, stream string) {
-	if e.moved() && e.hasSeen(epoch, revised{name: stream, refused: true}) {
-		e.saw(epoch, revisedStream(stream))
+// checkEffects is checkRevisions for a handler. The cluster itself refuses a delivery of an earlier epoch.
+func (e *epochs) checkEffects(encoded []byte) error {
+	if !e.moved() {
+		return nil
+	}
+	e.mu.Lock()
+	epoch := e.current
+	e.mu.Unlock()
+	return e.checkRevisions(epoch, encoded)
+}
+
+// sawEffects notes the revisions that a handler can count from its committed appends.
+func (e *epochs) sawEffects(epoch event.Epoch, encoded []byte) {
+	if !e.moved() {
+		return
+	}
+	heads := map[revised]uint64{}
+	for _, op := range decodeOps(encoded) {
+		if op.GetAppend() != nil {
+			x := expectationsOf(op)[0]
+			heads[x.of] = max(heads[x.of], x.revision) + 1
+			e.saw(epoch, x.of, heads[x.of])
+		}
+	}
+}
+
+// sawEmptyRead notes a read of a stream that finds nothing, as after a snapshot. That allows only a revision
+// which was refused before: the snapshot may be from the old epoch, so the program must hear of the restore once.
+func (e *epochs) sawEmptyRead(epoch event.Epoch, stream string) {
+	if e.moved() {
+		e.saw(epoch, revisedStream(stream), e.highest(epoch, revised{name: stream, refused: true}))
 	}
 }
 
@@ -78,7 +107,7 @@ func (e *epochs) sawResult(epoch event.Epoch, encoded []byte, results []OpResult
 			e.sawSteps(epoch, txn.GetOtherwise(), r.Txn.Steps)
 		case r.Revision > 0 || r.Key.Revision > 0:
 			for _, x := range expectationsOf(ops[i]) {
-				e.saw(epoch, x.of)
+				e.saw(epoch, x.of, max(uint64(r.Revision), uint64(r.Key.Revision)))
 			}
 		}
 	}
@@ -86,15 +115,17 @@ func (e *epochs) sawResult(epoch event.Epoch, encoded []byte, results []OpResult
 
 func (e *epochs) sawSteps(epoch event.Epoch, steps []*edriv1.KeyOp, results []KeyStepResult) {
 	for i, r := range results[:min(len(results), len(steps))] {
-		if r.Revision > 0 || r.Entry != nil {
-			e.saw(epoch, stepExpectation(steps[i]).of)
+		revision := r.Revision
+		if r.Entry != nil {
+			revision = max(revision, r.Entry.Revision)
 		}
+		e.saw(epoch, stepExpectation(steps[i]).of, uint64(revision))
 	}
 }
 
 func (e *epochs) sawKeys(epoch event.Epoch, bucket string, entries ...KeyEntry) {
 	for i := range entries {
-		e.saw(epoch, revisedKey(bucket, entries[i].Key))
+		e.saw(epoch, revisedKey(bucket, entries[i].Key), uint64(entries[i].Revision))
 	}
 }
 

@@ -114,7 +114,7 @@ func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Er
 		if err != nil {
 			return nil, fromRPC(err)
 		}
-		m.client.epochs.saw(m.epoch, revisedStream(recorded.Stream))
+		m.client.epochs.saw(m.epoch, revisedStream(recorded.Stream), uint64(recorded.Revision))
 		d := &delivery{Delivery: managers.Delivery{
 			Recorded: recorded, Subscription: m.subscription, EffectKey: w.EffectKey, EventKey: w.EventKey,
 			Generation: w.Generation, Attempt: int(w.Attempt), Last: w.Last, Lease: now.Add(time.Duration(w.Lease)),
@@ -157,6 +157,7 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 			continue // of an earlier write, whose result came before
 		}
 		if s.Error == nil {
+			m.client.epochs.sawEffects(m.epoch, d.effects)
 			m.doneLocked(d)
 			progress = true
 			continue

@@ -101,16 +101,28 @@ func (c *Client) PauseRun(ctx context.Context, run RunID, note string) error {
 	return err
 }
 
-// ResumeRun resumes a paused run.
+// ResumeRun resumes a paused run. The error is check_failed if that would repeat an at-most-once step that
+// may have taken effect: use RetryRunRepeating or CompleteStep then.
 func (c *Client) ResumeRun(ctx context.Context, run RunID, note string) error {
+	if err := c.checkDecided(ctx, run, nil); err != nil {
+		return err
+	}
 	_, err := c.commitOne(ctx, keyOp(ops.PauseRun, &edriv1.PauseRun{Id: run.ID, Number: run.Number, Note: note}))
 	return err
 }
 
 // RetryRun resumes a run that was paused by its code or by a step. The step gets new attempts. The
 // error is check_failed if the run is not paused, or was paused by PauseRun. For a failed run, use
-// RetryFailedRun. Like ResumeRun, it also repeats an at-most-once step that has timed out: PreviewRetry tells.
+// RetryFailedRun. Like ResumeRun, it refuses to repeat an at-most-once step that may have taken effect.
 func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
+	return c.RetryRunRepeating(ctx, run, nil, note)
+}
+
+// RetryRunRepeating is RetryRun that may repeat some at-most-once steps. Name them as in RunRetry.Repeat.
+func (c *Client) RetryRunRepeating(ctx context.Context, run RunID, repeat []string, note string) error {
+	if err := c.checkDecided(ctx, run, repeat); err != nil {
+		return err
+	}
 	_, err := c.commitOne(ctx, keyOp(ops.RetryRun, &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: note}))
 	return err
 }

@@ -37,12 +37,16 @@ type RepairPreview struct {
 	Repeats []string `json:"repeats"`
 	// Undecided is the work that RunRetry must name. Without that the retry is refused.
 	Undecided []UndecidedWork `json:"undecided,omitempty"`
+	// Warnings says what a retry cannot make up for.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // UndecidedWork is a step or a child that may have taken effect.
 type UndecidedWork struct {
 	Name string `json:"name"` // RUN#SEQ
 	Why  string `json:"why"`
+	// RepeatOnly says that it takes no result. Name is then that of a cleanup step, or the ID of a child.
+	RepeatOnly bool `json:"repeat_only,omitempty"`
 }
 
 // RetryFailedRun is RetryFailedRunWith with only a step, which may be empty, and a note.
@@ -55,7 +59,9 @@ func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note strin
 //
 //   - The run has not failed, or not by a step, request or child.
 //   - It is not the latest run with its ID.
-//   - Its code reacted to the failure with more work, such as compensation.
+//   - Its code reacted to the failure with more work, such as compensation. If those were only
+//     steps that clean up, name them in Repeat.
+//   - It is a child whose parent has gone on, and Repeat does not have its ID.
 //   - Work may have taken effect, and with does not name it.
 func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetry) (RunID, error) {
 	if run.Number == 0 {
@@ -106,9 +112,34 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	if err == nil && m == nil {
 		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
 	}
-	preview := RepairPreview{Repeats: m.GetRepeats()}
+	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings()}
 	for _, u := range m.GetUndecided() {
-		preview.Undecided = append(preview.Undecided, UndecidedWork{u.Name, u.Why})
+		preview.Undecided = append(preview.Undecided, UndecidedWork{u.Name, u.Why, u.RepeatOnly})
 	}
 	return preview, err
+}
+
+// checkDecided refuses to let a paused run go on if that would repeat a step which the person must name.
+// It leaves all other refusals to the operation.
+func (c *Client) checkDecided(ctx context.Context, run RunID, repeat []string) error {
+	p, err := c.PreviewRetry(ctx, run, RunRetry{Repeat: repeat})
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	switch event.CodeOf(err) {
+	case event.CodeCheckFailed, event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
+		return nil
+	}
+	if len(p.Undecided) == 0 {
+		return err
+	}
+	if r, err := c.Run(ctx, run, Linearizable); err == nil && r.Status == workflows.Failed {
+		return nil
+	}
+	var why, flags string
+	for _, u := range p.Undecided {
+		why += u.Why + ". "
+		flags += " --repeat '" + u.Name + "'"
+	}
+	return event.Errorf(event.CodeCheckFailed, "%sCheck what has happened, then retry with%s, or complete the step", why, flags)
 }

@@ -7,10 +7,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// purgeDependents purges the events that go with a stream's events up to a position. It must come before
+// purgeDependents purges the events that go with a stream's events before a revision. It must come before
 // the purge of the stream, whose events lead to them.
-func (n *Node) purgeDependents(ctx context.Context, stream string, through event.Position) error {
+func (n *Node) purgeDependents(ctx context.Context, stream string, before event.Revision) error {
 	v := n.View()
+	through, err := v.PurgeReach(stream, before)
+	if err != nil || through == 0 {
+		v.Close()
+		return err
+	}
 	list, err := v.Dependents(stream, through)
 	v.Close()
 	if err != nil {

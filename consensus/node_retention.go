@@ -117,10 +117,10 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 	v := n.View()
 	d, err := v.PurgeOf(stream, before)
 	v.Close()
-	if err != nil || d.To == 0 {
+	if err != nil {
 		return err
 	}
-	if err := n.purgeDependents(ctx, stream, d.To); err != nil {
+	if err := n.purgeDependents(ctx, stream, before); err != nil || d.To == 0 {
 		return err
 	}
 	v = n.View() // without the dependents, whose losses are told

@@ -42,3 +42,13 @@ func (v *View) Dependents(stream string, through event.Position) (all []Leftover
 	}
 	return all, nil
 }
+
+// PurgeReach returns the position up to which a purge looks for Dependents; 0: it need not look. Unlike
+// PurgeOf, it counts the events that a rule or an earlier purge hides.
+func (v *View) PurgeReach(stream string, before event.Revision) (event.Position, error) {
+	head, err := v.purgeable(stream, before)
+	if err != nil || before == 1 {
+		return 0, err
+	}
+	return v.journal.WithPurged().Find(stream, before-1, head.Position)
+}

@@ -63,7 +63,7 @@ func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
 func (x *exchange) await(rt *route, position event.Position, id string, wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(x.context(), wait)
 	defer cancel()
-	answer, err := x.client.Attach(ctx, position)
+	answer, err := x.attach(ctx, position)
 	switch {
 	case answer.Position != 0 && x.isReplaced(position, id):
 		return errNoAnswer
@@ -85,6 +85,20 @@ func (x *exchange) await(rt *route, position event.Position, id string, wait tim
 		_, _ = x.w.Write([]byte("<!doctype html>\n<title>Please wait</title>\n<p>Please wait: this takes a little longer.</p>\n")) // fails only if the client has left
 	}
 	return nil
+}
+
+// attach waits for the request that has a position now. A restored cluster wants its epoch if another
+// principal has sent it, such as another gateway.
+func (x *exchange) attach(ctx context.Context, position event.Position) (event.Recorded, error) {
+	answer, err := x.client.Attach(ctx, position)
+	if event.CodeOf(err) != event.CodeEpochChanged {
+		return answer, err
+	}
+	epoch, err := x.client.Epoch(ctx)
+	if err != nil {
+		return answer, err
+	}
+	return x.client.AttachID(ctx, client.RequestID{Position: position, Epoch: epoch})
 }
 
 // isReplaced reports whether a restore has given the position of a request to another event.

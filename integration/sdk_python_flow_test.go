@@ -67,13 +67,13 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 	t.Parallel()
 	env := pythonEnv(t)
 	for _, python := range installedPythons(t) {
-		runFlowTests(t, python, env, "test_code", "test_order")
+		runFlowTests(t, python, env, "test_code", "test_cleanup", "test_cancel_model", "test_order", "test_replays", "test_isolation")
 	}
 }
 
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	t.Parallel()
-	runFlowTests(t, "python3", pythonEnv(t), "test_testing")
+	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised")
 }
 
 func TestPythonWorkersInTheirSurroundings(t *testing.T) {

@@ -85,8 +85,11 @@ func typeSDKPage(t *testing.T, s *shell, page, example string) {
 	language, _, _ := strings.Cut(page, "-")
 	chapters, err := guide.Read("../docs/" + page + ".md")
 	must(t, err)
-	exampleCode, err := os.ReadFile(filepath.Join("..", "sdk", language, "examples", example))
-	must(t, err)
+	var exampleCode []byte
+	if example != "" {
+		exampleCode, err = os.ReadFile(filepath.Join("..", "sdk", language, "examples", example))
+		must(t, err)
+	}
 	var commands []string
 	for _, chapter := range chapters {
 		if chapter.Title == "In a web service" && language == "python" && exec.Command("python3", "-c", "import fastapi, uvicorn").Run() != nil {
@@ -107,8 +110,11 @@ func typeSDKPage(t *testing.T, s *shell, page, example string) {
 			}
 		}
 	}
-	free, err := cluster.FreeAddresses(2)
+	free, err := cluster.FreeAddresses(3)
 	must(t, err)
+	for i, command := range commands {
+		commands[i] = strings.ReplaceAll(command, "127.0.0.1:8080", free[2]) // a gateway
+	}
 	s.setenv("EDRI_LISTEN", free[0])
 	s.setenv("EDRI_RAFT_LISTEN", free[1])
 	s.setenv("EDRI_URL", "http://"+free[0])

@@ -42,6 +42,8 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"reloader":     sdk.bearsReloader,
 		"nginx":        sdk.worksBehindNginx,
 		"gateway":      sdk.guardsSite,
+		"uploads":      sdk.runsPage("sdk-uploads"),
+		"elsewhere":    sdk.runsPage("workflows-elsewhere"),
 		"traces":       sdk.makesSpans,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -79,6 +81,9 @@ func (sdk typeScriptSDK) runsOnVirtualTime(t *testing.T) {
 		t.Errorf("test/flows.ts lacks the block of docs/queues.md:\n%s", block)
 	}
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/flows.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/cancels.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/unchanged.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/thrown.js")
 }
 
 func (sdk typeScriptSDK) conforms(t *testing.T) {

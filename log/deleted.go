@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -54,6 +55,41 @@ func (v *View) Deleted(q Query, ignore func(streams string) bool) event.Position
 		}
 		return selected
 	})
+	return last
+}
+
+// Deletions are the purges and rules of a view. They stay valid after its Close.
+type Deletions struct{ purges *Purges }
+
+// Deletions returns the view's purges and rules, for DeletedSince.
+func (v *View) Deletions() Deletions { return Deletions{v.snapshot.purges} }
+
+// DeletedSince is like Deleted, for the purges and rules that an earlier view did not have. It returns 0 if none of
+// them reaches q.From.
+func (v *View) DeletedSince(earlier Deletions, q Query, ignore func(streams string) bool) event.Position {
+	now, old := v.snapshot.purges, earlier.purges
+	if now == nil || now == old || max(now.purged, now.ruled) < q.From {
+		return 0
+	}
+	var added Purges
+	for _, r := range now.rules {
+		if old == nil || !slices.Contains(old.rules, r) {
+			added.SetRule(r)
+		}
+	}
+	prefix := cmp.Or(q.Stream, q.StreamPrefix)
+	now.through.Ascend(prefix, func(stream string, through event.Position) bool {
+		if through >= q.From && through > old.Through(stream) {
+			added.Set(stream, through)
+		}
+		return q.Stream == "" && strings.HasPrefix(stream, prefix)
+	})
+	only := v.WithPurged()
+	only.snapshot.purges = &added
+	last := only.Deleted(q, ignore)
+	if last < q.From {
+		return 0
+	}
 	return last
 }
 

@@ -20,6 +20,7 @@ type Purges struct {
 	events  btree.Set[event.Position] // single ones
 	rules   []Rule                    // replaced, never changed
 	ruled   event.Position            // the highest Through of rules
+	purged  event.Position            // no position in through is higher
 }
 
 // Rule ends the events up to a position whose streams and types begin so. An empty prefix is
@@ -45,7 +46,10 @@ func (p *Purges) setRules(rules []Rule) {
 }
 
 // Set purges a stream up to and including a position.
-func (p *Purges) Set(stream string, through event.Position) { p.through.Set(stream, through) }
+func (p *Purges) Set(stream string, through event.Position) {
+	p.through.Set(stream, through)
+	p.purged = max(p.purged, through)
+}
 
 // Unset forgets the purge of a stream, whose events a rule has ended too.
 func (p *Purges) Unset(stream string) { p.through.Delete(stream) }
@@ -186,5 +190,5 @@ func (p *Purges) Forget(first event.Position) []string {
 // Copy returns a copy, which shares memory until one of the two changes: it costs
 // the same however many there are.
 func (p *Purges) Copy() *Purges {
-	return &Purges{through: *p.through.Copy(), events: *p.events.Copy(), rules: p.rules, ruled: p.ruled}
+	return &Purges{through: *p.through.Copy(), events: *p.events.Copy(), rules: p.rules, ruled: p.ruled, purged: p.purged}
 }

@@ -2,7 +2,6 @@ package managers
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 const (
@@ -71,7 +71,7 @@ func (e *Effects) newEvent(typ string, data any) event.Event {
 	case []byte:
 		made.Data, made.DataContentType = data, contentBytes
 	default:
-		encoded, err := json.Marshal(data)
+		encoded, err := lossless.Marshal(data, lossless.Public)
 		if err != nil && e.err == nil {
 			e.err = fmt.Errorf("encode data of an effect: %w", err)
 		}

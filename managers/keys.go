@@ -2,11 +2,11 @@ package managers
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // DefaultBucket is used if the name of a bucket is empty.
@@ -40,7 +40,7 @@ func (e *Effects) Put(bucket, key string, value any) {
 	case string:
 		c.Value = []byte(value)
 	default:
-		encoded, err := json.Marshal(value)
+		encoded, err := lossless.Marshal(value, lossless.Public)
 		if err != nil && e.err == nil {
 			e.err = fmt.Errorf("encode value of key %q: %w", key, err)
 		}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // RunChange starts a run of a workflow, or signals one. If it does both, a run with the ID that is under way gets
@@ -41,7 +43,7 @@ func (e *Effects) runInput(input any) []byte {
 	if input == nil {
 		return nil
 	}
-	encoded, err := json.Marshal(input)
+	encoded, err := lossless.Marshal(input, lossless.OwnType)
 	if err != nil && e.err == nil {
 		e.err = fmt.Errorf("encode input for a run: %w", err)
 	}

@@ -104,7 +104,7 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 			return err
 		}
 	}
-	completed, err := t.complete(effects)
+	completed, err := t.complete(t.place(number, len(out)), effects)
 	if err != nil {
 		return err
 	}

@@ -2,12 +2,10 @@ package managers
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,15 +22,11 @@ type served struct {
 	end      *frames.End
 	delivery *Delivery
 	source   string
-	// name and commits make the ids of effects unique. The batch number, not the id, prevents repeats.
-	name    string
-	commits atomic.Uint64
 }
 
 // complete returns effects for frames.End: a *Effects, or nil if there are none.
-func (s *served) complete(e Effects) (any, error) {
-	commit := s.name + "." + strconv.FormatUint(s.commits.Add(1), 10) + "/"
-	e, err := origin{s.source, s.delivery, commit}.complete(e)
+func (s *served) complete(place string, e Effects) (any, error) {
+	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
 	if err != nil || len(e.Appends)+len(e.Keys)+len(e.Runs) == 0 {
 		return nil, err
 	}
@@ -122,7 +116,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 	}
 	r.serving.handlers.Go(func() {
 		defer slots.Add(-1)
-		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, name: rand.Text()[:10]}, h)
+		r.serve(&served{end: end, delivery: d, source: r.cfg.Source}, h)
 	})
 	return nil
 }
@@ -138,7 +132,7 @@ func (r *run) serve(s *served, h tunnelHandler) {
 			last = Effects{}
 		}
 		var effects any
-		if effects, err = s.complete(last); err == nil {
+		if effects, err = s.complete(endPlace, last); err == nil {
 			if err = s.end.Finish(frames.Ending{Verb: frames.Done}, effects); err == nil {
 				return
 			}

@@ -63,8 +63,8 @@ func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted
 	return true, err
 }
 
-// NameIn gives a hash to a request that SendIn has just sent. Here the request has no other attempt, and takes
-// no late response. Linked clusters take it for a call, so they know it if a restored cluster sends it again.
+// NameIn gives a hash to a request that SendIn has just sent. Here the request has no other attempt.
+// Linked clusters take it for a call, so they know it if a restored cluster sends it again.
 func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 	tx = tx.In(machineName)
 	r, _, err := getRequest(tx, p)
@@ -141,7 +141,7 @@ func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) 
 	if c.first == 0 {
 		c.first, c.last = p, p
 		putCall(tx, c)
-		if c.owner == ownerTimer {
+		if c.owner != ownerRun {
 			m.timers.Set(tx, m, c.until, numberKey(timerCall, uint64(p)))
 		}
 		return nil

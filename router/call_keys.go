@@ -17,7 +17,7 @@ import (
 
 // sendKeyed appends a request whose idempotency key is new.
 func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
-	if tx.Feature() < feature.Calls || o.gather > 1 {
+	if tx.Feature() < feature.Calls || o.gather > 1 && o.once.forwarded {
 		return m.sendRequest(tx, o)
 	}
 	if o.once.forwarded {
@@ -32,7 +32,11 @@ func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate 
 		return 0, false, err
 	}
 	hash := ids.KeyedCall(cluster, o.once.usedKey(tx.Principal()), event.ScanNames(o.event).Type, o.once.digest)
-	return p, false, m.addAttempt(tx, &call{hash: hash, keep: o.once.keep}, p, &o)
+	c := &call{hash: hash, keep: o.once.keep}
+	if o.gather > 1 {
+		c.owner = ownerSingle // its first response must not end it
+	}
+	return p, false, m.addAttempt(tx, c, p, &o)
 }
 
 // sendForwarded appends a request from another cluster.

@@ -44,8 +44,13 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			return err
 		}
 		if known && (request.State != RequestOpen || request.Deadline <= d.node.Now()) {
-			d.skip(q, it) // nobody takes a response any more
-			return nil
+			if !q.awaitsLate(v, &request) {
+				d.skip(q, it) // nobody takes a response any more
+				return nil
+			}
+			if d.restsBeforeLook(q, it, &request) {
+				return nil
+			}
 		}
 		if c := request.call; c != nil && (!known || c.isClosed(d.node.Now())) {
 			d.skip(q, it)

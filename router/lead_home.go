@@ -16,6 +16,10 @@ import (
 // homeFirst is how long links wait for a subscription whose members are too busy to take a request.
 const homeFirst = time.Second
 
+// homeRetries is how long links wait for a subscription that fails at a request, and at most half of the
+// request's time. A handler can try again meanwhile, but a broken observer does not keep the request at home.
+const homeRetries = 10 * time.Second
+
 // takesTurns reports whether links and subscriptions must not have a request at the same time.
 func takesTurns(v *core.View, r *Request) bool { return v.Feature >= feature.Calls && r.Gather == 1 }
 
@@ -25,12 +29,13 @@ func (d *dispatcher) waitsForHome(v *core.View, rec *log.Record, h *event.Header
 		return false
 	}
 	young := d.node.Now() < rec.Stamp+int64(homeFirst)
+	patient := d.node.Now() < rec.Stamp+min(int64(homeRetries), (r.Deadline-rec.Stamp)/2)
 	for q := range d.matcher.matching(h, rec.Stream) {
 		if q.Linked {
 			continue
 		}
 		it := q.open[rec.Position]
-		if it.isBegun() || q.hasEarlierAttempt(v, r.call) {
+		if it.isBegun() && (patient || it.state == stateLeased) || q.hasEarlierAttempt(v, r.call) {
 			return true
 		}
 		owes := it != nil && it.state != stateAside || it == nil && rec.Position > q.position(d.live)

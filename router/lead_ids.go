@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -114,6 +114,9 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 // identify gives the delivery of a stored event its effect id. c is its call, or nil.
 func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *call) (err error) {
 	q, p := m.queue, out.Record.Position
+	if q.Linked && c != nil && !m.computesIDs { // for a link, the call is the key of the work
+		out.EffectKey = forward.Call(c.hash, time.Duration(c.keep))
+	}
 	if !q.hasForms() {
 		return nil
 	}
@@ -132,11 +135,17 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		return nil
 	}
 	out.EffectKey, err = d.effectKeys.of(v, r, out.Record, h)
-	if err != nil || c == nil || r.form != formHashed {
+	if err != nil || r.form != formHashed {
 		return err
 	}
-	out.EventKey = out.EffectKey
-	out.EffectKey = ids.DeliveryOfCall(d.effectKeys.lineage.Cluster(), r.key, c.hash).String()
+	work, err := d.effectKeys.ofWork(r, out.Record, h, c)
+	if err != nil || work == "" {
+		return err
+	}
+	out.EffectKey, out.EventKey = work, out.EffectKey+workMark+work
+	if c == nil {
+		return nil
+	}
 	if first := q.ids.forms.at(q.Generation, c.first); p != c.first && first.form != formHashed {
 		out.EffectKey = d.effectKeys.at(first, c.first) // the call began before ids were hashed
 	}

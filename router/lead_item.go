@@ -26,6 +26,7 @@ type item struct {
 	blocked  bool  // another event of its key comes first
 	settling bool  // a settlement of its lease was let pass
 	crashed  bool  // its last attempt ended with its member's connection
+	rested   bool  // see restsBeforeLook
 	lease    lease
 	// delivered is when this leader began the current attempt, in cluster time; 0: it did not.
 	delivered int64

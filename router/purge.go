@@ -26,14 +26,9 @@ func dependents(v *core.View, stream string, through event.Position) (list []cor
 	if v.Feature < feature.PurgeResponses {
 		return nil, nil
 	}
-	s := answerSearch{view: v, requests: map[event.Position]bool{}, byCorrelation: map[string]map[string]event.Position{}}
-	if err := s.each(log.Query{Stream: stream, To: through}, s.addRequest); err != nil || len(s.requests) == 0 {
+	s, err := searchAnswers(v, log.Query{Stream: stream, To: through})
+	if err != nil || len(s.requests) == 0 {
 		return nil, err
-	}
-	for correlation := range s.byCorrelation {
-		if err := s.each(log.Query{Correlation: correlation, From: s.first}, s.addResponse); err != nil {
-			return nil, err
-		}
 	}
 	if err := s.each(log.Query{Types: []string{deadType}, From: s.first}, s.addDeadLetter); err != nil {
 		return nil, err
@@ -62,22 +57,57 @@ func dependents(v *core.View, stream string, through event.Position) (list []cor
 // answerSearch finds the events that tell the outcomes of some requests.
 type answerSearch struct {
 	view          *core.View
+	journal       *log.View // also has the requests that a rule or an earlier purge hides
 	first         event.Position
 	requests      map[event.Position]bool              // true: a response may still come
 	byCorrelation map[string]map[string]event.Position // the requests, by correlation and id
+	unfound       map[event.Position]string            // the types of forgotten requests for which no response was found
 	found         []event.Position
 }
 
+// searchAnswers finds the responses to the requests that q selects.
+func searchAnswers(v *core.View, q log.Query) (*answerSearch, error) {
+	s := &answerSearch{
+		view: v, journal: v.Journal().WithPurged(), requests: map[event.Position]bool{},
+		byCorrelation: map[string]map[string]event.Position{}, unfound: map[event.Position]string{},
+	}
+	if err := s.each(q, s.addRequest); err != nil {
+		return nil, err
+	}
+	for correlation := range s.byCorrelation {
+		if err := s.each(log.Query{Correlation: correlation, From: s.first}, s.addResponse); err != nil {
+			return nil, err
+		}
+	}
+	// A handler may have chosen another correlation.
+	for _, typ := range slices.Compact(slices.Sorted(maps.Values(s.unfound))) {
+		if err := s.each(log.Query{Types: []string{typ + ".response"}, From: s.first}, s.addResponse); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// add notes an event to purge, unless it is deleted already.
+func (s *answerSearch) add(rec *log.Record) {
+	if s.view.Journal().CheckShown(rec) == nil {
+		s.found = append(s.found, rec.Position)
+	}
+}
+
 func (s *answerSearch) each(q log.Query, f func(*log.Record, *event.Header) error) error {
-	q.From = max(q.From, s.view.Journal().Begin(q))
+	q.From = max(q.From, s.journal.Begin(q))
 	if q.To != 0 && q.From > q.To {
 		return nil
 	}
-	r := s.view.Journal().Read(q)
+	r := s.journal.Read(q)
 	defer r.Close()
 	for r.Next() {
 		rec := r.Record()
 		h, err := event.ScanHeader(rec.Event)
+		if err != nil && s.view.Journal().CheckShown(&rec) != nil {
+			continue // it is erased
+		}
 		if err == nil {
 			err = f(&rec, &h)
 		}
@@ -106,6 +136,9 @@ func (s *answerSearch) addRequest(rec *log.Record, h *event.Header) error {
 	r, known, err := RequestOf(s.view, rec.Position)
 	s.requests[rec.Position] = known && r.State != RequestAnswered || r.call != nil && r.call.response == 0
 	s.found = append(s.found, r.Responses...)
+	if !known {
+		s.unfound[rec.Position] = string(h.Type)
+	}
 	return err
 }
 
@@ -122,7 +155,8 @@ func (s *answerSearch) addResponse(rec *log.Record, h *event.Header) error {
 		request = s.byCorrelation[string(h.Correlation)][e.Extensions[event.AttrCausation].String()]
 	}
 	if _, ok := s.requests[request]; ok && request < rec.Position {
-		s.found = append(s.found, rec.Position)
+		delete(s.unfound, request)
+		s.add(rec)
 	}
 	return nil
 }
@@ -133,7 +167,7 @@ func (s *answerSearch) addDeadLetter(rec *log.Record, h *event.Header) error {
 	}
 	_ = json.Unmarshal(h.Data, &letter) // else it is an old event of a client, and names no request
 	if _, ok := s.requests[event.Position(letter.Position)]; ok {
-		s.found = append(s.found, rec.Position)
+		s.add(rec)
 	}
 	return nil
 }

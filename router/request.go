@@ -8,6 +8,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/timers"
 )
@@ -51,8 +53,9 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 	return position, false, nil
 }
 
-// respond executes respond. A call takes its first successful response at any time. Any other response
-// that comes too late is not appended, and is no failure: the rest of its commit takes effect.
+// respond executes respond. A call takes its first successful response at any time, and any known request
+// takes one that comes with a settlement. Any other response that comes too late is not appended, and is no
+// failure: the rest of its commit takes effect.
 func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	switch c, err := getCall(tx, o.request); {
 	case err != nil:
@@ -73,6 +76,7 @@ func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 		return responded(0, event.CodeNotFound), nil
 	case r.state == requestAnswered:
 		return responded(0, event.CodeAlreadyAnswered), nil
+	case tx.Feature() >= feature.Calls && tx.Beside(ops.Settle) != nil && succeeds(o.event): // the handler's effects count
 	case r.state == requestExpired || tx.Now() >= r.deadline: // its timer may fire later
 		return responded(0, event.CodeDeadlineExceeded), nil
 	}
@@ -83,7 +87,7 @@ func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	return responded(position, ""), nil
 }
 
-// take appends a response to an open request, and ends it with the last.
+// take appends a response to a request, which is answered with the last.
 func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, response []byte) (event.Position, error) {
 	position, _, err := tx.Append(string(stream), event.ExpectAny, response)
 	if err != nil || slices.Contains(r.responses, position) { // the same response again
@@ -95,8 +99,12 @@ func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, respon
 		putRequest(tx, p, r)
 		return position, nil
 	}
+	late := r.state == requestExpired
 	r.state = requestAnswered
 	putRequest(tx, p, r)
+	if late {
+		return position, nil // it has ended before
+	}
 	return position, m.ended(tx, p, RequestEnd{Response: position, Event: response})
 }
 

@@ -38,7 +38,7 @@ type call struct {
 const (
 	ownerTimer = iota
 	ownerRun
-	ownerSingle // a timer too; see NameIn
+	ownerSingle // a timer too; for a gather, and see NameIn
 )
 
 func callKey(attempt event.Position) []byte { return numberKey(kindCall, uint64(attempt)) }

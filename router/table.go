@@ -9,7 +9,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: tellLoss, Leftovers: leftovers, Dependents: dependents, Restored: pausePushes, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: tellLoss, Leftovers: leftovers, Dependents: dependents, Unreached: unreached, Restored: pausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
 			SinceFor(levelOfCreate).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),

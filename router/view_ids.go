@@ -111,7 +111,7 @@ func Maker(v *core.View, list []Subscription, cause event.Position, id string) (
 		if err != nil {
 			return nil, err
 		}
-		if strings.HasPrefix(id, key+"/") {
+		if strings.HasPrefix(id, key+"/") || strings.HasPrefix(id, key+workMark) {
 			return &list[i], nil
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/host"
 )
 
@@ -27,7 +28,19 @@ func (s *Server) serveWorker(ctx context.Context, socket io.ReadWriteCloser, pri
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	watching.Go(func() { dialer.watch(ctx) })
-	_ = s.host.Serve(ctx, socket, c) // it logs why the connection has ended
+	_ = s.host.Serve(ctx, socket, hostClient{c, s}) // it logs why the connection has ended
+}
+
+// hostClient is the cluster as this node's host sees it.
+type hostClient struct {
+	*client.Client
+	server *Server
+}
+
+// HasLeader implements host.Member.
+func (c hostClient) HasLeader() bool {
+	id, _ := c.server.node.Leader()
+	return id != ""
 }
 
 var (

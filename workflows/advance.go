@@ -54,6 +54,7 @@ func (r *live) advance() *Advance {
 	}
 	if !more || r.draining {
 		r.recordIDs(a)
+		r.noteChangedInputs(a)
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
 		r.forgetBatch()
@@ -116,9 +117,11 @@ func (r *live) callOnce(a *Advance) {
 		return
 	}
 	isAgain := len(m.left) > 0
+	// First steps have begun without a commit. A cancel in the same call would keep the code from asking for them again.
+	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
 	m.callAt(r.h.clock.now())
 	for bytes := 0; m.halt == nil; {
-		if isAgain && !r.nextIsEntry() {
+		if alone || isAgain && !r.nextIsEntry() {
 			break // the code has not asked for the step yet
 		}
 		if !r.hasRoom(bytes) && len(m.call.late) == 0 {
@@ -256,7 +259,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	default:
 		a.Effects = mergeEffects(a.Effects, res.effects)
 	}
-	record.Data = appendStep(nil, &rec)
+	record.Data = o.stepData(&rec)
 	r.m.give(input{kind: record.Kind, time: record.Time, step: &rec, record: &record})
 	if rec.Blocks {
 		r.m.blocks = append(r.m.blocks, stepBlocked{o.seq, o.name, rec.Error})
@@ -298,7 +301,7 @@ func mergeEffects(a, b managers.Effects) managers.Effects {
 // busy: its code is to be called when it is resumed, though nothing has come for it.
 func (r *live) halted(a *Advance) {
 	f := r.m.halt
-	if f.reason == reasonDivergence {
+	if f.reason == reasonDivergence && !f.keepsInputs {
 		a.Records, a.Effects = nil, managers.Effects{}
 	}
 	if f.reason == reasonPanic && r.def.options.PanicFails {
@@ -339,12 +342,12 @@ func (r *live) act() (again bool) {
 		}
 		t := r.tasks[o.seq]
 		if t != nil && t.attempt != o.attempt {
-			t.cancel(errGone) // of an attempt that is over
+			t.drop() // of an attempt that is over
 			t = nil
 		}
 		switch {
 		case t != nil && o.canceled:
-			t.cancel(errStepCanceled)
+			t.interrupt(o)
 		case t != nil, r.attach(o):
 		case o.lost:
 			r.results = append(r.results, r.resultOf(o, outcomeUnknown(o.name)))

@@ -1,6 +1,10 @@
 package workflows
 
-import "github.com/edri-io/edri/internal/replayrules"
+import (
+	"slices"
+
+	"github.com/edri-io/edri/internal/replayrules"
+)
 
 // By rules 2 the code sees with the result of a step every signal that was acknowledged before
 // the step returned. Such a signal may still be on its way from the leader to the worker. Most
@@ -59,6 +63,12 @@ func (r *live) lookFirst() {
 	r.results = append(results, r.results...)
 	r.mailed, r.sure = true, 0
 	r.ask()
+}
+
+// cancelWaits reports whether a cancel is among the inputs that are not fed yet.
+func (r *live) cancelWaits() bool {
+	return slices.ContainsFunc(r.entries, func(e Entry) bool { return e.Kind == KindCancelRequested }) ||
+		slices.ContainsFunc(r.front, func(p pending) bool { return p.entry != nil && p.entry.Kind == KindCancelRequested })
 }
 
 // begins repeats to a new leader everything that the old one may not have passed on.

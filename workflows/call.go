@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/event"
 )
 
 // call is a call of the code: inputs that it is given together.
@@ -23,6 +25,10 @@ type call struct {
 	// recorded is how many of the inputs are in the history already, and notes how many events
 	// of this call are.
 	recorded, notes int
+	// replays is the revision of its last input if it repeats a call of the history; else 0.
+	replays event.Revision
+	// undecoded counts the values that the code cannot decode, and wasUndecoded is the recorded count.
+	undecoded, wasUndecoded int
 }
 
 // late is an input of which the code hears once it was called with the others.
@@ -78,9 +84,12 @@ func (m *machine) give(in input) {
 	case KindStarted, KindReset:
 		c.begins = true
 	}
+	m.arrive(in)
 	c.given = true
 	m.events++
+	m.arrivals.giving = true
 	m.apply(in)
+	m.arrivals.giving = false
 }
 
 // callCode calls the code with the inputs that were given.
@@ -89,13 +98,20 @@ func (m *machine) callCode() {
 	if m.call.given {
 		m.turn()
 	}
+	for m.code == nil && !m.halted() && m.arrivals.next() {
+		m.turn()
+	}
 	for _, l := range m.call.late {
 		if !m.giveLate(l) && l.record >= 0 {
 			kept = l.record // as if it had not come yet, nor any input behind it
 			break
 		}
 	}
+	if m.call.replays == 0 {
+		m.compareInputs()
+	}
 	m.noteCall(kept, m.halt != nil)
+	m.arrivals.endCall()
 	m.call = call{}
 	if m.code != nil {
 		m.code.events = m.events
@@ -150,7 +166,7 @@ func (m *machine) turn() {
 		return
 	}
 	if m.halt == nil {
-		m.co.turn(m.halted)
+		m.runCoroutines()
 	}
 	m.checkForeign()
 	if m.co.stuck && m.halt == nil {
@@ -177,9 +193,13 @@ func (m *machine) noteCall(inputs int, held bool) {
 		if c.read && !held {
 			note.Time = c.at
 		}
+		if !held {
+			note.Undecoded = c.undecoded
+			note.Ordered = m.arrivals.last > m.arrivals.first
+		}
 		// Steps begin at once if nothing is recorded. The next worker must come to the same steps, so
 		// the call is recorded first if they may depend on the time or on signals.
-		if n > 1 || !note.Time.IsZero() || held || c.saw && len(m.out) == 0 {
+		if note != (CallRecord{}) || c.saw && len(m.out) == 0 {
 			record := Record{Kind: KindCalled, Time: m.stamp(), Data: mustMarshal(note)}
 			m.out = slices.Insert(m.out, inputs, record)
 			inputs++
@@ -212,6 +232,7 @@ func (m *machine) signals() []SignalReceived {
 func (m *machine) time() time.Time {
 	c := &m.call
 	c.looked = true
+	m.readClock = m.readClock || c.live
 	if c.at.After(m.now) {
 		m.now, c.read = c.at, true
 	}

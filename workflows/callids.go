@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/replayrules"
 )
 
-// callIDs has the hashes of a run's steps, requests, children, spawns and delayed events.
+// callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
 //
 //  1. A call that the history records keeps its hash, even if new code changes its input.
 //  2. Any other call gets ids.Call with the lowest count whose hash no call of the run has.
@@ -24,6 +24,8 @@ type callIDs struct {
 	bySeq  map[uint64]callID
 	taken  map[ids.Hash]bool
 	counts map[ids.Hash]uint64 // by digest; all lower counts are taken
+	// replaced has the calls from before a retry whose numbers a later event gives to other calls.
+	replaced []callID
 	// unrecorded has the numbers of the calls that the next advance records.
 	unrecorded []uint64
 	// highest is the number of the last call that the replayed history records.
@@ -31,23 +33,28 @@ type callIDs struct {
 }
 
 type callID struct {
-	hash ids.Hash
-	name uint32         // ids.NameSum
-	at   event.Revision // where the replayed history records it; 0: nowhere
+	hash  ids.Hash
+	name  uint32         // ids.NameSum
+	input uint64         // ids.InputSum
+	at    event.Revision // where the replayed history records it; 0: nowhere
 }
 
 // callData tells a call from the run's other calls of the same kind and name.
 type callData struct {
-	input  []byte // JSON
-	chosen []string
+	name   uint32 // ids.NameSum
+	digest ids.Hash
 }
+
+func (d *callData) id() callID { return callID{name: d.name, input: ids.InputSum(d.digest)} }
 
 // callKinds are parts of hashes, and never change.
 var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "child", opSend: "send"}
 
 // identify gives a call its hash. chosen has any id, stream or subject that the code chose.
 func (m *machine) identify(o *op, input []byte, chosen ...string) {
-	o.data = &callData{input, chosen}
+	o.data = &callData{ids.NameSum(o.name), ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)}
+	m.findShifted(o)
+	m.askInput(o)
 	m.ids.give(o)
 }
 
@@ -61,7 +68,7 @@ func (m *machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
 func (m *machine) hasPassed() bool { return m.seq < m.ids.highest }
 
 func (c *callIDs) give(o *op) {
-	name := ids.NameSum(o.name)
+	name, digest := o.data.name, o.data.digest
 	if known, ok := c.bySeq[o.seq]; ok {
 		if known.name == name {
 			return
@@ -73,14 +80,13 @@ func (c *callIDs) give(o *op) {
 			}
 		}
 	}
-	digest := ids.CallDigest(callKinds[o.kind], o.name, o.data.input, o.data.chosen...)
 	count := c.counts[digest]
 	hash := ids.Call(c.key, digest, count)
 	for c.taken[hash] {
 		count++
 		hash = ids.Call(c.key, digest, count)
 	}
-	c.set(o.seq, callID{hash: hash, name: name})
+	c.set(o.seq, callID{hash: hash, name: name, input: ids.InputSum(digest)})
 	if count > 0 {
 		c.counts[digest] = count + 1
 	}
@@ -124,10 +130,21 @@ func keyOr(key, number string, at int64) ids.Hash {
 func (m *machine) readIDs(kind string, e *event.Recorded) {
 	c := &m.ids
 	for call := range ids.CallsOf(&e.Event) {
+		id := callID{call.Hash, call.Name, call.Input, e.Revision}
+		m.inputs.read(call.Seq, id)
 		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == call.Name {
-			c.set(call.Seq, callID{call.Hash, call.Name, e.Revision})
+			if old, ok := c.bySeq[call.Seq]; ok && m.followsRetriedFailure(old.at) {
+				c.replaced = append(c.replaced, old)
+			}
+			c.set(call.Seq, id)
 		}
 		c.highest = max(c.highest, call.Seq)
+	}
+	if m.decoding.countedFrom == 0 && ids.BeginsCounting(&e.Event) {
+		m.decoding.countedFrom = e.Revision
+	}
+	if kind == KindInputChanged {
+		m.inputs.noted = append(m.inputs.noted, identityOf(e.Data).Name)
 	}
 	if kind != KindReset {
 		return
@@ -152,6 +169,8 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
 	c := &m.ids
 	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
+	m.cutInputs(cut, firstFailure, reset.Retry)
+	c.forgetReplaced(cut)
 	c.highest = 0
 	for seq, id := range c.bySeq {
 		switch {

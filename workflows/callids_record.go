@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/internal/feature"
@@ -19,6 +20,7 @@ type idRecording struct {
 }
 
 // recordIDs adds the unrecorded hashes to an advance. They go with its last input, which a retry keeps.
+// A forgetful worker records them at once, so that a replay compares the inputs of first steps too.
 func (r *live) recordIDs(a *Advance) {
 	m := r.m
 	if r.run.Feature < feature.RunKeys {
@@ -26,7 +28,7 @@ func (r *live) recordIDs(a *Advance) {
 		return
 	}
 	place := carrierOf(a.Records)
-	if place < 0 && !r.recording.due && !(r.draining && len(r.tasks) > 0) {
+	if place < 0 && !r.recording.due && !r.h.forgetful && !(r.draining && len(r.tasks) > 0) {
 		return
 	}
 	r.recording.stop()
@@ -39,6 +41,10 @@ func (r *live) recordIDs(a *Advance) {
 			a.Records = slices.Insert(a.Records, place, Record{Kind: KindIDsRecorded, Time: r.h.clock.now(), Data: []byte("{}")})
 		}
 		a.Records[place].CallIDs = ids.FormatCalls(calls)
+	}
+	if place >= 0 && m.announcesCounts() {
+		carrier := &a.Records[place]
+		carrier.CallIDs = strings.TrimSpace(ids.CountsUndecoded + " " + carrier.CallIDs)
 	}
 }
 
@@ -63,7 +69,7 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 		case m.halted() && seq > begun:
 		case !m.hashed() && m.ops[seq] == nil: // an older worker may have finished thousands
 		default:
-			calls = append(calls, ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name})
+			calls = append(calls, ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name, Input: id.input})
 		}
 	}
 	c.unrecorded = c.unrecorded[:0]

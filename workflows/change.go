@@ -1,6 +1,10 @@
 package workflows
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/internal/replayrules"
+)
 
 // Version lets you change a workflow's code while runs are in progress. It returns the branch that
 // this run takes at the named change:
@@ -45,6 +49,14 @@ func (m *machine) version(change string, lowest, highest int) int {
 		m.versions[change] = version
 	}
 	return version
+}
+
+// adopts reports whether the run follows a change of this package. Call it only if the behaviour differs here.
+func (m *machine) adopts(change string) bool {
+	if m.run.Rules < replayrules.Adopts && !m.replay.expects() { // an older worker may replay the run
+		return m.versions[change] == 1
+	}
+	return m.version(change, 0, 1) == 1
 }
 
 func (m *machine) mark(change string, lowest, highest int) int {

@@ -28,6 +28,8 @@ const CheckResults = "results"
 type CheckResult struct {
 	File  string `json:"file"`            // within the folder
 	Error string `json:"error,omitempty"` // why the replay failed
+	// GoesOn says that Error is only about a changed input, which does not pause the run.
+	GoesOn bool `json:"goes_on,omitempty"`
 }
 
 const (
@@ -53,6 +55,9 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	check.Begin()
 	dir, next := check.Folder, nextWithin
 	defer func() { check.Done(next) }()
+	if _, err := addResults(filepath.Join(dir, CheckResults), nil); err != nil { // the file shows that the replay has begun
+		return fmt.Errorf("write results of a check: %w", err)
+	}
 	files, results, err := r.replayFolder(dir)
 	if err != nil {
 		return fmt.Errorf("read histories: %w", err)
@@ -66,7 +71,7 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	}
 	bad := 0
 	for _, result := range results {
-		if result.Error != "" {
+		if result.Error != "" && !result.GoesOn {
 			bad++
 		}
 	}
@@ -99,6 +104,8 @@ func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err
 		result := CheckResult{File: file}
 		if failed != nil {
 			result.Error = failed.Error()
+			d, ok := errors.AsType[*Divergence](failed)
+			result.GoesOn = ok && d.Input == InputChanged
 		}
 		results = append(results, result)
 		return nil

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // Child is a run that this run started.
@@ -69,13 +71,13 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	if o.done {
 		return child
 	}
-	input, err := encode("input of workflow "+workflow, in)
+	input, err := m.encodeSent("input of workflow "+workflow, in, lossless.OwnType)
 	start := Start{
 		ID: child.ID, Type: workflow, Input: input, Reuse: with.Reuse, Conflict: with.Conflict,
 		Delay: with.Delay, Timeout: with.Timeout, Attributes: with.Attributes, Priority: with.Priority,
 	}
 	if err == nil && with.Memo != nil {
-		start.Memo, err = encode("memo of workflow "+workflow, with.Memo)
+		start.Memo, err = m.encodeSent("memo of workflow "+workflow, with.Memo, lossless.OwnType)
 	}
 	if err == nil && !with.OnClose.known() {
 		err = invalid("what becomes of child %s: there is no policy %q", child.ID, with.OnClose)

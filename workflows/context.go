@@ -14,11 +14,12 @@ type scope struct {
 	m        *machine
 	children []*scope
 	err      *Error // why it was canceled; nil: it was not
+	phase    int    // of the cancel, see arrivals
 	deadline *op    // the timer that will cancel it
 }
 
 func (s *scope) child() *scope {
-	c := &scope{m: s.m, err: s.err}
+	c := &scope{m: s.m, err: s.err, phase: s.phase}
 	s.children = append(s.children, c)
 	return c
 }
@@ -36,6 +37,7 @@ func (s *scope) cancel(why *Error) {
 	s.each(func(s *scope) {
 		if s.err == nil {
 			s.err = why
+			s.phase = s.m.arrivals.phase()
 		}
 	})
 	s.m.cancelOps()

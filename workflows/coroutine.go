@@ -55,6 +55,7 @@ type coroutine struct {
 	signals []string
 	// poll: it looks itself whether it can, and sets idle if not.
 	poll, idle bool
+	calls      int // since it last waited, if its run stops its branches
 	started    bool
 	done       bool
 	returned   bool // fn did
@@ -164,7 +165,7 @@ func (co *coroutine) main() {
 
 // park gives control back until wait says that the coroutine can go on.
 func (co *coroutine) park(wait func() bool) {
-	co.wait = wait
+	co.wait, co.calls = wait, 0
 	if !co.giveBack() {
 		runtime.Goexit()
 	}

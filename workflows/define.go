@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // Function is one version of a workflow's code: a Go function from In to Out. Both are
@@ -30,6 +31,8 @@ type Options struct {
 	// value is the run's key there. It is a string unless Attributes declares it.
 	Queue        *Queue
 	KeyAttribute string
+	// RecordInputs sets StepOptions.RecordInput for all steps.
+	RecordInputs bool
 }
 
 // Defined is a Function with any type parameters.
@@ -46,6 +49,8 @@ type definition struct {
 	err  error // of Define
 	// worker has the code, in the place of call; nil: it is Go code.
 	worker foreign.Worker
+	// olderSDK is the opposite of foreign.Workflow.ExactReplay.
+	olderSDK bool
 }
 
 // Define defines one version of a workflow. Versions count from 1. One Runner can have several
@@ -67,13 +72,13 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
 		var in In
 		if err := decode(input, &in); err != nil {
-			return nil, undecodable("input of workflow "+name, err)
+			return nil, ctx.s.m.cannotDecode(foreign.OfOther, "input of workflow "+name, err)
 		}
 		out, err := code(ctx, in)
 		if err != nil {
 			return nil, err
 		}
-		return encode("result of workflow "+name, out)
+		return ctx.s.m.encodeSent("result of workflow "+name, out, lossless.OwnType)
 	}
 	return &Function[In, Out]{d}
 }

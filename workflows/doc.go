@@ -85,6 +85,8 @@
 // A worker that gets a run which is not new runs the code from its beginning and feeds it the
 // inputs of the history. The operations that the code asks for are compared with the recorded ones.
 // If the two differ, the run is blocked, with both in the details, and nothing is committed.
+// callinputs.go compares the inputs of the operations, and undecoded.go finds values that new code
+// cannot decode. arrival.go keeps timers in order with the other inputs of a call.
 //
 // The code may also be in another language, behind a socket: see foreign.go and package internal/host.
 //

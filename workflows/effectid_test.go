@@ -204,7 +204,7 @@ func TestAStepUnderWayKeepsItsEffectIDInADeploy(t *testing.T) {
 					case workflows.Version(ctx, "fee", 0, 1) == 1:
 						return bank.chargeAll(ctx, "fee", "new")
 					}
-					return bank.chargeAll(ctx, "new", "old") // the second is other work
+					return bank.chargeAll(ctx, "new", "new") // the second is other work
 				})}
 			}
 			inThisWorld(t, &world{flows: code(false), cfg: workflows.Config{Grace: 100 * time.Millisecond}}, func(w *world) {
@@ -213,9 +213,9 @@ func TestAStepUnderWayKeepsItsEffectIDInADeploy(t *testing.T) {
 				w.flows = code(true)
 				c.deploy(w)
 				completed[int](w, "r")
-				bank.has(t, "old old")
+				bank.has(t, "new old")
 				w.runShop("next", "", "1")
-				bank.has(t, "fee new old old")
+				bank.has(t, "fee new new old")
 			})
 		})
 	}

@@ -38,6 +38,14 @@ func appendStep(b []byte, r *StepRecord) []byte {
 	b = append(b, `,"started":"`...)
 	b = r.Started.UTC().AppendFormat(b, time.RFC3339Nano)
 	b = append(b, '"')
+	if len(r.Input) > 0 {
+		b = append(b, `,"input":`...)
+		b = append(b, r.Input...)
+	}
+	if r.InputBytes > 0 {
+		b = append(b, `,"input_bytes":`...)
+		b = strconv.AppendInt(b, int64(r.InputBytes), 10)
+	}
 	if len(r.Result) > 0 {
 		b = append(b, `,"result":`...)
 		b = append(b, r.Result...)

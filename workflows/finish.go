@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+
+	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // continued is the error with which a function goes on as a new run.
@@ -45,13 +48,10 @@ func Compensate(ctx Context, undo func(Context) error) {
 // compensate calls the functions given to Compensate, the last first, and returns the run's
 // error.
 func (m *machine) compensate(err error) error {
-	undo := m.undo
-	m.undo, m.undoing, m.beforeUndo = nil, true, m.seq
-	var failed []error
-	for _, f := range slices.Backward(undo) {
-		if e := f(Context{&scope{m: m}}); e != nil {
-			failed = append(failed, e)
-		}
+	failed := m.undoAll()
+	if m.hasBranches() {
+		m.branches.released = true // only now, since a child that completes may need its compensation
+		failed = append(failed, m.undoAll()...)
 	}
 	if len(failed) == 0 {
 		return err
@@ -59,6 +59,25 @@ func (m *machine) compensate(err error) error {
 	made := *toError(err)
 	made.Message = fmt.Sprintf("%s; compensation: %v", made.Message, errors.Join(failed...))
 	return &made
+}
+
+// undoAll stops the branches and calls the compensations, until no new ones are registered.
+func (m *machine) undoAll() (failed []error) {
+	m.stopBranches()
+	for len(m.undo) > 0 && (!m.undoing || m.adopts(replayrules.ChangeCleanup)) {
+		if !m.undoing {
+			m.undoing, m.beforeUndo = true, m.seq
+		}
+		undo := m.undo
+		m.undo = nil
+		for _, f := range slices.Backward(undo) {
+			if err := f(Context{&scope{m: m}}); err != nil {
+				failed = append(failed, err)
+			}
+		}
+		m.stopBranches()
+	}
+	return failed
 }
 
 // finish ends the run.
@@ -95,7 +114,7 @@ func (m *machine) nextInput(next *continued) (json.RawMessage, error) {
 	if got := reflect.TypeOf(next.input); next.version == 0 && got != m.def.input {
 		return nil, &Error{Type: ErrorInvalid, Message: fmt.Sprintf("the input to continue with is a %v and not a %v", got, m.def.input)}
 	}
-	input, err := encode("input to continue with", next.input)
+	input, err := m.encodeSent("input to continue with", next.input, lossless.SameType)
 	if size := len(input) + len(m.begun.Memo); err == nil && size > maxPayload {
 		return nil, tooLarge("input to continue with, and the memo that goes along", size, maxPayload)
 	}

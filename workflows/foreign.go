@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // Foreign code is a workflow's code in another language, behind a socket (docs/host-protocol.md). Its
@@ -21,7 +22,7 @@ func init() { foreign.Define = defineForeign }
 func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
-		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute,
+		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs,
 	}
 	if len(w.Attributes) > 0 {
 		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
@@ -31,9 +32,13 @@ func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
 	}
 	options.declareKey()
 	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
+	d.olderSDK = !w.ExactReplay
 	d.err = d.check()
 	return d
 }
+
+// refusalBytes is about the memory of an op's error, in the news and in the encoded turn.
+const refusalBytes = 1 << 10
 
 // foreignCaller stands for the coroutine that makes the calls of foreign code. It never changes.
 var foreignCaller coroutine
@@ -53,8 +58,8 @@ type foreignCode struct {
 	events    int            // of the history, when the call began
 
 	awaits []string // names of signals
-	// opBytes and outBytes are about the memory of the open ops, and of the records in m.out.
-	opBytes, outBytes int
+	// These are about the memory of the open ops, of the records in m.out, and of the news of refused ops.
+	opBytes, outBytes, refusedBytes int
 
 	guesses *guesses // nil: no turns go ahead
 	trace   *trace   // nil: commands do not say their lines
@@ -62,13 +67,13 @@ type foreignCode struct {
 
 // foreignTurn is the message turn, without its copy.
 type foreignTurn struct {
-	Now     int64            `json:"now"`
-	Events  int              `json:"events"`
-	Replay  bool             `json:"replay,omitempty"`
-	Marks   map[string]int   `json:"marks,omitempty"`
-	Start   *foreignStart    `json:"start,omitempty"`
-	Signals []SignalReceived `json:"signals,omitempty"`
-	News    []news           `json:"news,omitempty"`
+	Now     int64           `json:"now"`
+	Events  int             `json:"events"`
+	Replay  bool            `json:"replay,omitempty"`
+	Marks   map[string]int  `json:"marks,omitempty"`
+	Start   *foreignStart   `json:"start,omitempty"`
+	Signals []foreignSignal `json:"signals,omitempty"`
+	News    []news          `json:"news,omitempty"`
 }
 
 type foreignStart struct {
@@ -82,6 +87,7 @@ type foreignStart struct {
 	Parent       string          `json:"parent,omitempty"`
 	ScheduledFor int64           `json:"scheduledFor,omitempty"`
 	Trace        bool            `json:"trace,omitempty"`
+	Rules        uint32          `json:"rules,omitempty"`
 }
 
 // news is the end of an op, an update, or the run's cancel.
@@ -124,7 +130,7 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	if m.cancelled && !c.cancelled {
 		c.cancelled, c.news = true, append(c.news, news{Cancel: &Note{Reason: m.root.err.Message}})
 	}
-	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.hasPassed(), Signals: m.unread[c.shown:], News: c.news}
+	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.hasPassed(), Signals: c.takeSignals(), News: c.news}
 	if t.Replay {
 		t.Marks = c.marks
 	}
@@ -136,9 +142,13 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 		if at := m.begun.ScheduledFor; !at.IsZero() {
 			t.Start.ScheduledFor = at.UnixMilli()
 		}
+		if m.run.Rules >= replayrules.Adopts {
+			t.Start.Rules = m.run.Rules
+		}
 		m.begun.Input = nil // the copy keeps it
 	}
 	c.starts, c.shown, c.news = false, len(m.unread), nil
+	c.refusedBytes = 0
 	return t, t.Start != nil || len(t.Signals)+len(t.News) > 0
 }
 
@@ -166,6 +176,9 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	if len(m.out) == m.call.to {
 		c.outBytes = 0
 	}
+	for _, u := range d.Undecoded {
+		m.takeUndecoded(u)
+	}
 	records := len(m.out)
 	for i := 0; i < len(d.Do) && !m.halted(); i++ {
 		c.do(&d.Do[i], replay, d.Bytes/len(d.Do))
@@ -175,8 +188,9 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	}
 	c.awaits = slices.Clone(shownSignals(d.Awaits))
 	_, unread := m.unreceived()
-	if !c.copy.Keep(c.opBytes + c.outBytes + unread + len(m.begun.Memo)) {
+	if d.TooLarge || !c.copy.Keep(c.opBytes+c.refusedBytes+c.outBytes+unread+len(m.begun.Memo)) {
 		c.crash(reasonPanic, ErrorTooLarge, "the run's open operations take too much of the host's memory; pass references instead of large values, or start fewer at a time", "")
+		c.copy.Drop() // the rest of its answer is not kept
 	}
 	return d.More
 }
@@ -195,6 +209,7 @@ func (c *foreignCode) watch(o *op, bytes int) {
 		}
 	}
 	if o.done {
+		c.refusedBytes += refusalBytes
 		o.then()
 	}
 }

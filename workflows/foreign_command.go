@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // do makes the call that Go code would have made. replay is as in the turn that the command answers,
@@ -36,7 +37,7 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 		step := foreignStep(c, do.Name, StepOptions{
 			Retry: retryOf(&do.Retry), ScheduleToStart: do.WaitMs.Duration(), StartToClose: do.TimeoutMs.Duration(),
 			ScheduleToClose: do.TotalMs.Duration(), Heartbeat: do.HeartbeatMs.Duration(),
-			Queue: queueOf(do.Queue), Key: do.Key, Priority: do.Priority,
+			Queue: queueOf(do.Queue), Key: do.Key, Priority: do.Priority, RecordInput: do.RecordInput,
 		})
 		return step.Start(ctx, value).o
 	case "timer":
@@ -166,11 +167,12 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	m := c.m
 	switch do.Op {
 	case "cancel":
-		if o := m.ops[do.Seq]; o != nil && !o.canceled && o.kind != opSend {
+		if o := m.ops[do.Seq]; o != nil && (!o.canceled || o.kind == opStep && do.TimedOut && !o.timedOut) && o.kind != opSend {
 			if do.Message == "" {
 				do.Message = "by the workflow's code"
 			}
 			o.cancel(canceled(note(do.Message)))
+			o.timedOut = do.TimedOut
 		}
 	case "clock":
 		m.time()
@@ -206,7 +208,11 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 	if err := event.CheckName("change", do.Name); err != nil {
 		panic(err)
 	}
-	if _, marked := c.marks[do.Name]; marked || !replay {
+	_, marked := c.marks[do.Name]
+	if marked && do.Name == replayrules.ValuesMark { // see skipValuesMark
+		return
+	}
+	if marked || !replay {
 		c.m.emit(KindVersionMarked, mustMarshal(VersionRecord{do.Name, do.Is}), nil)
 	}
 	if c.m.halt == nil {

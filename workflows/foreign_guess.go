@@ -113,6 +113,7 @@ func (g *guesses) guess(calls int) {
 		call := &t.calls[i]
 		records := t.asked[asked:call.asked]
 		m.call.at, m.call.notes, g.of.marks = call.at, call.notes, marksOf(records)
+		m.arrivals.ordered = call.ordered
 		for _, r := range t.inputs[input:call.inputs] {
 			m.give(g.prepare(r, records))
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -27,6 +28,9 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	a := t.foreign
 	a.Name, a.EffectID, a.Input, a.Heartbeat = t.step.name, EffectID(ctx), input, t.before
 	a.TraceParent, a.TraceState = t.trace.Parent, t.trace.State
+	if t.r.run.Rules >= replayrules.Lossless {
+		a.Rules = t.r.run.Rules
+	}
 	a.Why = func() string { return whyCanceled(context.Cause(ctx)) }
 	a.Beat = func(details json.RawMessage) {
 		if string(details) == "null" {
@@ -95,7 +99,7 @@ func (r *live) attach(o *op) bool {
 	t.foreign, t.attached, t.age = a, true, age
 	t.state.Store(taskBegun)
 	if o.canceled {
-		t.cancel(errStepCanceled)
+		t.interrupt(o)
 	}
 	r.start(t)
 	return true

@@ -1,6 +1,10 @@
 package workflows
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/internal/foreign"
+)
 
 // Future is the result of an operation that may not have finished yet.
 type Future[T any] struct{ o *op }
@@ -14,13 +18,13 @@ func (f *Future[T]) Get(ctx Context) (T, error) {
 func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	var result T
 	o := f.o
-	if !o.done {
+	if !o.isReady() {
 		if co.looks {
 			panic("a query or a validator must not change the run, nor wait")
 		}
-		co.park(func() bool { return o.done || s.err != nil && o.scope.err == nil })
+		co.park(func() bool { return o.isReady() || s.isOver() && o.outlastsWait() })
 	}
-	if !o.done {
+	if !o.isReady() {
 		return result, s.err
 	}
 	if o.err != nil {
@@ -30,7 +34,10 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 		return o.value.(T), nil
 	}
 	if err := decode(o.result, &result); err != nil {
-		return result, undecodable("result of "+o.name, err)
+		if o.replayed && o.m.call.live && o.m.hashed() && !co.looks { // the code that made the result had not read it yet
+			o.m.pauseByValue(undecodable("result of "+o.name, err).Message)
+		}
+		return result, o.m.cannotDecode(foreign.OfOther, "result of "+o.name, err)
 	}
 	return result, nil
 }
@@ -38,10 +45,10 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 // Ready reports whether Get would not wait.
 func (f *Future[T]) Ready() bool {
 	f.o.m.enter()
-	return f.o.done
+	return f.o.isReady()
 }
 
-func (f *Future[T]) ready() bool { return f.o.done }
+func (f *Future[T]) ready() bool { return f.o.isReady() }
 
 func (f *Future[T]) failure() error { return f.o.err }
 
@@ -83,7 +90,7 @@ func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 	}
 	if s := ctx.s; !enough() {
 		co.signals = signalsOf(of)
-		co.park(func() bool { return s.err != nil || enough() })
+		co.park(func() bool { return s.isOver() || enough() })
 		co.signals = nil
 		if !enough() {
 			return nil, s.err
@@ -118,8 +125,8 @@ func Await(ctx Context, cond func() bool) error {
 	co := ctx.s.m.enterChanging()
 	defer func() { co.poll = false }()
 	for first := true; !cond(); first = false {
-		if err := ctx.s.failure(); err != nil {
-			return err
+		if ctx.s.isOver() {
+			return ctx.s.err
 		}
 		co.poll, co.idle = true, !first
 		co.park(nil)
@@ -128,7 +135,8 @@ func Await(ctx Context, cond func() bool) error {
 }
 
 // Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time,
-// in the same order on each replay. If the workflow's function returns first, f is abandoned.
+// in the same order on each replay. If the workflow's function succeeds first, f is abandoned. If it fails or
+// the run is canceled, its context is canceled, and the run waits for f's cleanup before it compensates.
 func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	m := ctx.s.m
 	m.enterChanging()

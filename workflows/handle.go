@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // StartOptions say how a run is started. The zero StartOptions are the defaults.
@@ -50,6 +51,9 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 		with = options[0]
 	}
 	s, err := f.def.start(in, with)
+	if err == nil {
+		err = checkOutside("input of workflow "+f.def.name, in, lossless.ReaderOf[In]())
+	}
 	if err != nil {
 		return RunOf[Out]{c, RunID{ID: with.ID}}, err
 	}

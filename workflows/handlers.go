@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // queryHandler answers a query.
@@ -33,7 +36,7 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 		if err != nil {
 			return nil, err
 		}
-		return encode("result of query "+name, out)
+		return encodeWhole("result of query "+name, out, lossless.OwnType)
 	}
 }
 
@@ -54,7 +57,7 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 	}
 	read := func(input json.RawMessage) (in In, err error) {
 		if err := decode(input, &in); err != nil {
-			return in, undecodable("input of update "+name, err)
+			return in, m.cannotDecode(foreign.OfUpdate, "input of update "+name, err)
 		}
 		return in, nil
 	}
@@ -75,7 +78,7 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 			if err != nil {
 				return nil, err
 			}
-			return encode("result of update "+name, out)
+			return m.encodeSent("result of update "+name, out, lossless.OwnType)
 		},
 	}
 }
@@ -175,7 +178,11 @@ func (m *machine) applyUpdate(u UpdateReceived) {
 		if ok {
 			result, err = handler.handle(Context{m.root}, u.Input)
 		}
-		m.answer(u.ID, result, toError(err))
+		failure := toError(err)
+		if failure != nil && failure.Type == ErrorCanceled && m.branches.stopping && !m.cancelled {
+			return // the run's end answers it
+		}
+		m.answer(u.ID, result, failure)
 	})
 }
 

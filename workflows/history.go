@@ -61,6 +61,7 @@ const (
 	KindVersionMarked   = "version.marked"   // VersionRecord
 	KindCalled          = "code.called"      // CallRecord; after the inputs of the call
 	KindIDsRecorded     = "ids.recorded"     // nothing; it carries Record.CallIDs if no other record can
+	KindInputChanged    = "input.changed"    // InputChange; a replay skips it
 	KindAttributesSet   = "attributes.set"   // the attributes, with SetAttributes
 	KindPermitAsked     = "permit.asked"     // seq, name, attempt, queue, key; with AskPermit
 	KindPermitDropped   = "permit.dropped"   // Seq, with DropPermit
@@ -159,12 +160,16 @@ type Note struct {
 
 // StepRecord is an attempt of a step.
 type StepRecord struct {
-	Seq     uint64          `json:"seq"`
-	Name    string          `json:"name"`
-	Attempt int             `json:"attempt"`
-	Started time.Time       `json:"started"`
-	Result  json.RawMessage `json:"result,omitempty"`
-	Error   *Error          `json:"error,omitempty"`
+	Seq     uint64    `json:"seq"`
+	Name    string    `json:"name"`
+	Attempt int       `json:"attempt"`
+	Started time.Time `json:"started"`
+	// Input is in the first event of a step with StepOptions.RecordInput. If the event has no room for it,
+	// InputBytes has its size instead.
+	Input      json.RawMessage `json:"input,omitempty"`
+	InputBytes int             `json:"input_bytes,omitempty"`
+	Result     json.RawMessage `json:"result,omitempty"`
+	Error      *Error          `json:"error,omitempty"`
 	// RetryIn is the wait between this failed attempt and the next; absent: there is no retry.
 	RetryIn string `json:"retry_in,omitempty"`
 	// Blocks says that the run waits for a person.
@@ -245,6 +250,17 @@ type CallRecord struct {
 	// Held says that the code produced nothing from these inputs, or was not called yet. It is
 	// called with these and the next inputs together.
 	Held bool `json:"held,omitempty"`
+	// Ordered says that each timer ended its waits after the inputs before it, and before those after it.
+	Ordered bool `json:"ordered,omitempty"`
+	// Undecoded is how many values the code could not decode.
+	Undecoded int `json:"undecoded,omitempty"`
+}
+
+// InputChange says that a replay passed other inputs to calls of a name than the run had passed, and went on.
+type InputChange struct {
+	Kind  string `json:"kind"` // step, request, child or send
+	Name  string `json:"name,omitempty"`
+	First uint64 `json:"first"` // the number of the first such call
 }
 
 // EndRecord is how a run ended.

@@ -248,6 +248,7 @@ func (r *live) load() bool {
 		return true
 	}
 	m := newMachine(r.def, r.run, r.h.cfg.StuckAfter)
+	m.inputs.strict = r.h.forgetful
 	m.replay.tellForeign = func() { r.post(func() {}) }
 	r.h.watch(m)
 	if r.run.Advance > 0 {
@@ -337,7 +338,7 @@ func (r *live) end() bool {
 	r.recording.stop()
 	r.endPeriod(nil)
 	for _, t := range r.tasks {
-		t.cancel(errGone)
+		t.drop()
 	}
 	if r.m != nil {
 		r.h.dismiss(r.m)

@@ -2,8 +2,10 @@ package workflows
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/edri-io/edri/internal/feature"
 )
@@ -46,7 +48,7 @@ func (h *host) countAssigned(a *Assign) {
 
 func (h *host) loadLocked() Load {
 	// A function that goes on though its run does not wait for it any more has a slot too.
-	return Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()), len(h.slots)), Assigned: h.load.assigned}
+	return Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.abandoned.withSlot.Load()), len(h.slots)), Assigned: h.load.assigned}
 }
 
 // tellLoad tells the leader how busy the worker is, if it would else be wrong about free slots.
@@ -82,10 +84,66 @@ const (
 	taskWithdrawn
 )
 
+// acquire waits for a slot, and reports whether the step can begin.
+func (t *task) acquire() bool {
+	if t.attached { // it runs already, with a slot or without
+		select {
+		case t.r.h.slots <- struct{}{}:
+			t.hasSlot.Store(true)
+		default:
+		}
+		return true
+	}
+	if !t.awaitSlot() {
+		return false
+	}
+	t.hasSlot.Store(true)
+	if !t.state.CompareAndSwap(taskWaits, taskBegun) {
+		t.freeSlot()
+		return false
+	}
+	return true
+}
+
+func (t *task) awaitSlot() bool {
+	slots := t.r.h.slots
+	select {
+	case slots <- struct{}{}:
+		return true
+	default:
+	}
+	t.r.waits.Add(1)
+	defer t.r.waits.Add(-1)
+	t.began = t.r.h.clock.now()
+	var late, over <-chan time.Time
+	if d := t.step.options.ScheduleToStart; d > 0 {
+		late = time.After(d)
+	}
+	if d := t.step.options.ScheduleToClose; d > 0 {
+		over = time.After(t.asked.Add(d).Sub(t.began))
+	}
+	var ofAbandoned <-chan struct{}
+	if t.step.once() {
+		ofAbandoned = t.r.h.abandoned.slots
+	}
+	select {
+	case slots <- struct{}{}:
+		return true
+	case <-ofAbandoned:
+		return true
+	case <-late:
+		t.report(nil, timeoutError(timeoutScheduleToStart))
+	case <-over:
+		t.report(nil, timeoutError(timeoutScheduleToClose))
+	case <-t.ctx.Done():
+		t.report(nil, context.Cause(t.ctx))
+	}
+	return false
+}
+
 // freeSlot gives back the slot of a task, unless it has.
 func (t *task) freeSlot() {
-	if t.hasSlot {
-		t.hasSlot = false
+	if t.hasSlot.Swap(false) {
 		<-t.r.h.slots
 		t.r.h.tellLoad()
 	}

@@ -56,7 +56,12 @@ type machine struct {
 	underway    int            // steps that a worker has to run or runs
 	turns       turns
 	ids         callIDs
+	inputs      callInputs
+	decoding    decoding
+	arrivals    arrivals
+	readClock   bool // in a call that is not replayed
 	root        *scope
+	branches    branches
 	unread      []SignalReceived
 	mailed      bool // it has had signals or updates
 	queries     map[string]queryHandler
@@ -90,6 +95,8 @@ type fault struct {
 	err     error
 	// kept is how many of the records hold nevertheless.
 	kept int
+	// keepsInputs says so of a divergence too.
+	keepsInputs bool
 }
 
 func newMachine(def *definition, run Run, limit time.Duration) *machine {
@@ -228,6 +235,9 @@ func (m *machine) enterChanging() *coroutine {
 	if co.looks {
 		panic("a query or a validator must not change the run, nor wait")
 	}
+	if m.branches.stopping {
+		co.abandonIfLooping()
+	}
 	return co
 }
 
@@ -256,6 +266,8 @@ func (m *machine) main() {
 	if err != nil && next == nil {
 		m.pauseBySignal(err)
 		err = m.compensate(err)
+	} else if m.cancelled {
+		m.stopBranches()
 	}
 	m.answerOpenUpdates()
 	m.finish(result, err, next)
@@ -306,7 +318,7 @@ func longHistory(events int) *Error {
 func (m *machine) cancelOps() {
 	var found []uint64
 	for seq, o := range m.ops {
-		if o.scope.err != nil && !o.canceled {
+		if o.scope.err != nil && !o.canceled && !m.spares(o) {
 			found = append(found, seq)
 		}
 	}

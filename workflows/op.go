@@ -41,6 +41,9 @@ type op struct {
 
 	done     bool
 	canceled bool
+	spared   bool // of a child: see machine.spares
+	timedOut bool // a timeout of the code has canceled it
+	phase    int  // of its end, see arrivals
 	result   json.RawMessage
 	value    any // in the place of the result, of opEvent and opLocal
 	err      error
@@ -64,6 +67,8 @@ type op struct {
 	retriedAt event.Revision
 	// claims: the step has a permit, or waits for one.
 	claims bool
+	// inputRecorded: the history has the step's input. replayed: its result came from the history.
+	inputRecorded, replayed bool
 }
 
 type opState uint8
@@ -86,6 +91,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	}
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
+	o.phase = o.m.arrivals.phase()
 	delete(o.m.ops, o.seq)
 	o.m.leaveTurn(o)
 	if o.then != nil {
@@ -97,6 +103,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 // asked to end: how they did is still to be known.
 func (o *op) cancel(why *Error) {
 	o.canceled = true
+	o.timedOut = why.Type == ErrorTimeout
 	m := o.m
 	switch {
 	case o.state == opBackoff:

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // A step with a queue asks for a permit before each attempt. A replay follows the history and not the step's
@@ -18,6 +20,7 @@ type answered struct {
 	Error   *Error `json:"error"`
 	ValidMs int64  `json:"valid_ms"`
 	Run     uint64 `json:"run"`
+	Blocks  bool   `json:"blocks"`
 }
 
 // permitRecord is the data of KindPermitAsked.
@@ -27,6 +30,10 @@ type permitRecord struct {
 	Attempt int    `json:"attempt"`
 	Queue   string `json:"queue"`
 	Key     string `json:"key,omitempty"`
+	// TimeoutMs is the rest of the step's total time; 0: it has no limit.
+	TimeoutMs int64 `json:"timeout_ms,omitempty"`
+	// Pauses says that this timeout pauses the run.
+	Pauses bool `json:"pauses,omitempty"`
 }
 
 func (m *machine) needsPermit(o *op) bool {
@@ -41,8 +48,31 @@ func (m *machine) askPermit(o *op) {
 	options := &o.step.options
 	queue := cmp.Or(options.Queue, new(Queue)) // a replay sends nothing
 	o.state, o.claims = opPermit, true
-	data := mustMarshal(permitRecord{o.seq, o.name, o.attempt, queue.name, options.Key})
+	left := o.timeLeft()
+	pauses := left > 0 && options.Retry.Exhausted == Pause && !slices.Contains(options.Retry.NonRetryable, ErrorTimeout)
+	data := mustMarshal(permitRecord{o.seq, o.name, o.attempt, queue.name, options.Key, left.Milliseconds(), pauses})
 	m.emitOpen(o, KindPermitAsked, data, AskPermit{o.seq, queue, options.Key, options.Priority})
+}
+
+// timeLeft returns how long a step may wait for a permit; 0: for ever.
+func (o *op) timeLeft() time.Duration {
+	limit := o.step.options.ScheduleToClose
+	if limit <= 0 || o.m.run.Rules < replayrules.Timeouts {
+		return 0
+	}
+	return max(time.Millisecond, o.asked.Add(limit).Sub(o.m.stamp()))
+}
+
+// timeOutInQueue ends a step as if an attempt had used up its total time.
+func (m *machine) timeOutInQueue(o *op, blocks bool) {
+	err := timedOut(timeoutScheduleToClose, nil)
+	o.claims = false
+	if !blocks {
+		o.resolve(nil, err)
+		return
+	}
+	o.block(err)
+	m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, err})
 }
 
 // checkQueue returns why a cluster would refuse the permits of a step.
@@ -75,6 +105,8 @@ func (m *machine) applyPermit(in input, a answered) {
 	switch o := m.find(in, a.Seq, opStep); {
 	case o == nil || o.state != opPermit:
 	case in.at != 0 && in.at < m.replay.reset: // it was granted to the run before the reset
+	case a.Error != nil && a.Error.Type == ErrorTimeout:
+		m.timeOutInQueue(o, a.Blocks)
 	case a.Error != nil:
 		o.claims, a.Error.Final = false, true
 		o.resolve(nil, a.Error)

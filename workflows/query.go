@@ -1,10 +1,12 @@
 package workflows
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"time"
 
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/replayrules"
 )
 
@@ -42,12 +44,29 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	if q.Name == replayrules.TrialQuery && len(q.Input) > 0 {
 		return h.answerTrial(def, run, q.Input)
 	}
+	now := h.clock.now()
 	m := newMachine(def, run, h.cfg.StuckAfter)
+	result, err := h.answerAt(m, q, now)
+	if !m.readClock || run.Feature < feature.RunKeys || q.Name == QueryOpenSteps {
+		return result, err
+	}
+	// The run itself will read another time. The answer holds only if that makes no difference.
+	other, otherErr := h.answerAt(newMachine(def, run, h.cfg.StuckAfter), q, now.Add(otherTime))
+	if !bytes.Equal(result, other) || (err == nil) != (otherErr == nil) {
+		return nil, &Error{Type: replayrules.TooEarly}
+	}
+	return result, err
+}
+
+// otherTime changes each part of a date and a time.
+const otherTime = 400*24*time.Hour + time.Hour + time.Minute + 1_001_001_001
+
+// answerAt answers a query with a new machine. now is the time of the calls that the history lacks.
+func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *Error) {
 	h.watch(m)
 	defer h.dismiss(m)
 	h.stats.replays.Add(1)
-	now := h.clock.now()
-	if err := h.learnResets(m, &run); err != nil {
+	if err := h.learnResets(m, &m.run); err != nil {
 		return nil, toError(err)
 	}
 	if err := m.replayAll(h.cluster.History(h.base, q.Run.ID, q.Run.History), now); err != nil {

@@ -46,6 +46,8 @@ type replay struct {
 	reset event.Revision
 	// seen is the revision of the last event that was replayed.
 	seen event.Revision
+	// matched is the last operation that the history is known to agree with.
+	matched uint64
 	// foreign is the stack of the first goroutine that used the run's context and is not the
 	// run's; nil: none did. tellForeign is told.
 	foreign     atomic.Pointer[[]byte]
@@ -124,6 +126,7 @@ func (m *machine) hold(kind string, data []byte) event.Revision {
 		return 0
 	}
 	r.expected = r.expected[1:]
+	r.matched = m.seq
 	return next.revision
 }
 
@@ -135,6 +138,8 @@ type Divergence struct {
 	Revision event.Revision `json:"revision"`
 	Recorded string         `json:"recorded"`
 	Asked    string         `json:"asked"`
+	// Input is InputChanged or InputMoved if only the inputs of calls differ.
+	Input string `json:"input,omitempty"`
 }
 
 const reasonDivergence = "divergence"
@@ -166,8 +171,9 @@ func open(ops []*op) []*op {
 }
 
 // Check replays a recorded history with other code. It returns a *Divergence if the code asks for
-// another operation than the recorded one, an *Error of type ErrorPanic if it panics, and nil if a
-// run with this history can continue with the code.
+// another operation than the recorded one, or passes it another input. It returns an *Error if the code
+// panics or cannot decode a recorded value. A run can continue with the code if the error is nil,
+// or a Divergence with InputChanged.
 func Check(d Defined, history []event.Recorded) error {
 	def := d.definition()
 	if def.err != nil {
@@ -195,6 +201,9 @@ func Check(d Defined, history []event.Recorded) error {
 	m.callLeft(time.Time{})
 	if m.halt != nil {
 		return m.halt.err
+	}
+	if d := m.inputs.firstChange(); d != nil {
+		return d
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // DefaultRequestTimeout is the default of RequestOptions.Timeout.
@@ -73,7 +74,7 @@ func (r Request[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	if o.done {
 		return &Future[Out]{o}
 	}
-	data, err := encode("data of request "+r.typ, in)
+	data, err := m.encodeSent("data of request "+r.typ, in, lossless.OwnType)
 	options := r.options
 	options.Timeout = min(max(minRequestTimeout, options.Timeout), maxRequestTimeout)
 	if err == nil && options.Timeout != r.options.Timeout && !m.replay.recorded(KindRequestSent, o.seq) {

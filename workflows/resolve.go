@@ -99,7 +99,7 @@ func (m *machine) stillBlocks() {
 func (r *live) endResolved() {
 	for seq, t := range r.tasks {
 		if r.m.ops[seq] == nil {
-			t.cancel(errGone)
+			t.drop()
 		}
 	}
 }

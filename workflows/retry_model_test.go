@@ -227,6 +227,7 @@ func playJob(t *testing.T, seed uint64, fails bool) (result string, books map[st
 		w := &world{T: t, Cluster: workflowstest.NewCluster(), flows: []workflows.Defined{workflows.Define("job", 1, r.run, options)}}
 		w.cfg.Logger = slog.New(slog.DiscardHandler)
 		w.Handle("quote", func(request event.Event) (any, error) {
+			r.book("", string(request.Data), 1) // without a key: an answered request must not come again
 			time.Sleep(3 * time.Minute)
 			return string(request.Data), nil
 		})

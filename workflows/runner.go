@@ -32,7 +32,8 @@ type Config struct {
 	// CacheSize is how many runs stay in memory between their inputs; default 1000. If a workflow
 	// has several versions, the limit applies to each. A run that is not in memory needs a replay.
 	CacheSize int
-	// Steps is how many step functions run at a time; default 100.
+	// Steps is how many step functions run at a time; default 100. As many again may go on after their
+	// timeouts, if they ignore their contexts.
 	Steps int
 	// StuckAfter is how long a workflow's code may run, or block, without waiting for an operation
 	// of this package; default 10 s. Then the run is blocked, and the goroutine is abandoned.
@@ -68,8 +69,9 @@ type Runner struct {
 	defs  []*definition // by version, ascending
 	slots chan struct{} // one for each step function that runs
 	// wanted are the steps that have a slot or want one.
-	wanted atomic.Int64
-	stats  stats
+	wanted    atomic.Int64
+	abandoned abandoned
+	stats     stats
 }
 
 // Stats count a Runner's work since it was made.
@@ -91,6 +93,8 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 		return nil, err
 	}
 	r := &Runner{cfg: cfg, slots: make(chan struct{}, cfg.Steps)}
+	r.abandoned.withoutSlot = make(chan struct{}, cfg.Steps)
+	r.abandoned.slots = make(chan struct{})
 	if len(workflows) == 0 {
 		return nil, event.Errorf(event.CodeInvalid, "a runner needs a workflow; pass at least one to NewRunner")
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -30,8 +31,9 @@ func SignalRun(ctx Context, run, name string, in any) error {
 }
 
 func sendSignal(ctx Context, run, name string, in any) *op {
-	return send(ctx, KindSignalSent, func(_ *op, c *Send, r *sendRecord) error {
-		input, err := encode("input of signal "+name, in)
+	return send(ctx, KindSignalSent, func(o *op, c *Send, r *sendRecord) error {
+		input, err := ctx.s.m.encodeSent("input of signal "+name, in, lossless.OwnType)
+		o.m.identify(o, input, KindSignalSent, name, run)
 		c.Run, c.Signal, r.ID, r.Name = run, &Signal{name, input}, run, name
 		return cmp.Or(err, checkRunID(run), checkName("signal", name))
 	})
@@ -62,6 +64,7 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 		if err != nil {
 			return refusal(err)
 		}
+		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
 		if s := start.Signal; s != nil {
 			err = checkName("signal", s.Name)
 		}
@@ -80,7 +83,7 @@ func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 	m := ctx.s.m
 	return send(ctx, KindEventDelayed, func(o *op, c *Send, r *sendRecord) error {
 		var effects managers.Effects
-		effects.EmitAt(at, stream, typ, data)
+		effects.EmitAt(at, stream, typ, m.eventData(typ, data))
 		c.Later, r.Type = &effects.Appends[0], typ
 		e := &c.Later.Event
 		// The time is left out: code that runs again after a restore reads a later clock.

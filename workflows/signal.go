@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
 )
 
 // Channel receives the signals with one name. Signals are kept in order until the code receives
@@ -25,7 +26,11 @@ func (c Channel[T]) index() int {
 	return slices.IndexFunc(c.m.signals(), func(s SignalReceived) bool { return s.Name == c.name })
 }
 
-func (c Channel[T]) ready() bool    { return c.index() >= 0 }
+func (c Channel[T]) ready() bool {
+	i := c.index()
+	return 0 <= i && i < c.m.timely()
+}
+
 func (c Channel[T]) failure() error { return nil }
 func (c Channel[T]) signal() string { return c.name }
 
@@ -89,13 +94,14 @@ func (c Channel[T]) Receive(ctx Context) (T, error) {
 	co := c.m.enterChanging()
 	if !c.ready() {
 		co.signals = []string{c.name}
-		co.park(func() bool { return s.err != nil || c.ready() })
+		co.park(func() bool { return s.isOver() || c.ready() })
 		co.signals = nil
 	}
-	value, ok, err := c.take()
-	if !ok {
-		return value, s.err
+	if !c.ready() {
+		var none T
+		return none, s.err
 	}
+	value, _, err := c.take()
 	return value, err
 }
 
@@ -106,7 +112,7 @@ func (c Channel[T]) TryReceive(Context) (value T, ok bool, err error) {
 }
 
 // ReceiveFor waits up to d for a signal, with a durable timer; ok reports whether one arrived. It
-// returns the errors of Receive and of the timer.
+// returns the errors of Receive and of the timer. A signal that came after the timer had fired stays in the channel.
 func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, err error) {
 	c.m.enterChanging()
 	if !c.ready() {
@@ -114,7 +120,7 @@ func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, 
 		if _, err := First(ctx, c, &Future[struct{}]{timer}); err != nil {
 			return value, false, err
 		}
-		if !c.ready() && timer.err != nil { // with ctx the timer is canceled: no time has passed
+		if !c.ready() { // the timer has fired, or is canceled with ctx
 			return value, false, timer.err
 		}
 		c.m.cancelTimer(timer)
@@ -124,9 +130,13 @@ func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, 
 
 // Len returns how many signals are waiting.
 func (c Channel[T]) Len() int {
-	c.m.enter()
+	co := c.m.enter()
+	signals := c.m.signals()
+	if co.poll { // the condition of Await
+		signals = signals[:c.m.timely()]
+	}
 	n := 0
-	for _, s := range c.m.signals() {
+	for _, s := range signals {
 		if s.Name == c.name {
 			n++
 		}
@@ -140,9 +150,12 @@ func (c Channel[T]) take() (value T, ok bool, err error) {
 		return value, false, nil
 	}
 	signal := c.m.unread[i]
+	if late := i - c.m.timely(); late >= 0 {
+		c.m.arrivals.late = slices.Delete(c.m.arrivals.late, late, late+1)
+	}
 	c.m.unread = slices.Delete(c.m.unread, i, i+1)
 	if err := decode(signal.Input, &value); err != nil {
-		made := undecodable("input of signal "+c.name, err)
+		made := c.m.cannotDecode(foreign.OfSignal, "input of signal "+c.name, err)
 		made.signal = c.name
 		return value, true, made
 	}

@@ -1,12 +1,14 @@
 package workflows
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
@@ -25,7 +27,7 @@ type StepOptions struct {
 	ScheduleToStart time.Duration
 	// StartToClose is how long an attempt may run. Its context ends then.
 	StartToClose time.Duration
-	// ScheduleToClose is how long all attempts may take together, with the waits between.
+	// ScheduleToClose is how long all attempts may take together, with the waits for retries, permits and slots.
 	ScheduleToClose time.Duration
 	// Heartbeat is the longest time allowed between calls of the function Heartbeat. Heartbeat
 	// details are kept even without this timeout.
@@ -35,6 +37,8 @@ type StepOptions struct {
 	Queue    *Queue
 	Key      string
 	Priority int
+	// RecordInput keeps the input in the history, for people to read. By default only its digest is kept.
+	RecordInput bool
 }
 
 // stepSpec is a Step without its types.
@@ -74,7 +78,7 @@ func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error),
 		if err != nil {
 			return nil, err
 		}
-		return encode("result of step "+name, out)
+		return encodeResult(ctx, "result of step "+name, out, lossless.ReaderOf[Out]())
 	}
 	s.check = func(result json.RawMessage) error {
 		var out Out
@@ -107,7 +111,8 @@ func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 }
 
 // Start starts the step without waiting for it. If ctx is canceled, the context of the step's
-// function is canceled too. The result is still whatever the function returns.
+// function is canceled too. The result is still whatever the function returns. After a timeout
+// of ctx, the function has one second for that. Then the step fails as canceled, and may still take effect.
 func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	m := ctx.s.m
 	m.enterChanging()
@@ -115,7 +120,7 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	if o.done {
 		return &Future[Out]{o}
 	}
-	input, err := encode("input of step "+s.spec.name, in)
+	input, err := m.encodeSent("input of step "+s.spec.name, in, lossless.ReaderOf[In]())
 	if s.spec.err != nil {
 		err = refusal(s.spec.err)
 	}
@@ -161,7 +166,7 @@ func (o *op) limit() {
 
 // emitStarted says of a step that runs at most once that it begins.
 func (m *machine) emitStarted(o *op) {
-	m.emitOpen(o, KindStepStarted, appendStep(nil, &StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
+	m.emitOpen(o, KindStepStarted, o.stepData(&StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
 	o.lost = o.opened.at != 0
 }
 
@@ -185,6 +190,11 @@ func (m *machine) applyStep(in input, r StepRecord) {
 		m.beginFirst(o) // its turn came earlier, by another maxSteps
 	}
 	o.attempt = r.Attempt
+	o.replayed = in.at != 0
+	m.replay.matched = max(m.replay.matched, o.seq)
+	if r.Input != nil {
+		o.inputRecorded = bytes.Equal(r.Input, o.step.input)
+	}
 	if r.Heartbeat != nil {
 		o.heartbeat = r.Heartbeat
 	}

@@ -27,6 +27,8 @@ type taped struct {
 	inputs, asked int
 	at            time.Time
 	live, held    bool
+	ordered       bool
+	undecoded     int
 	notes         int // events that say so
 }
 
@@ -85,7 +87,7 @@ func (t *tape) join(r recorded) error {
 	if err := json.Unmarshal(r.data, &record); err != nil {
 		return fmt.Errorf("read history: revision %d: decode %s: %w", r.revision, r.kind, err)
 	}
-	joined := taped{inputs: len(t.inputs), asked: len(t.asked), at: record.Time, held: record.Held, notes: 1}
+	joined := taped{inputs: len(t.inputs), asked: len(t.asked), at: record.Time, held: record.Held, ordered: record.Ordered, undecoded: record.Undecoded, notes: 1}
 	for more := true; more && len(t.calls) > 0; {
 		last := len(t.calls) - 1
 		joined.notes += t.calls[last].notes
@@ -111,6 +113,17 @@ func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.T
 }
 
 func (m *machine) replayHistory(history iter.Seq2[event.Recorded, error], now time.Time) error {
+	if err := m.playHistory(history, now); err != nil {
+		return err
+	}
+	m.judgeDoubt()
+	if len(m.left) == 0 { // else a reset among them may void some digests
+		m.compareInputs()
+	}
+	return nil
+}
+
+func (m *machine) playHistory(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	var t tape
 	canceling := false
 	for e, err := range history {
@@ -201,6 +214,7 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 	m.left = t.inputs[begin:]
 	for _, c := range t.calls[called:] {
 		m.call.notes += c.notes
+		m.call.wasUndecoded += c.undecoded
 	}
 }
 
@@ -229,8 +243,10 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	}
 	_, asked := t.begins(from)
 	m.replay.expected, m.replay.more = t.asked[asked:t.calls[to-1].asked], next
+	skipped := 0
 	if m.code != nil {
 		m.code.marks = marksOf(m.replay.expected)
+		skipped = m.skipValuesMark()
 	}
 	for i := from; i < to; i++ {
 		begin, _ := t.begins(i)
@@ -242,9 +258,15 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 		}
 		c := &t.calls[i]
 		m.call.at, m.call.live, m.call.notes = c.at, c.live, c.notes
+		m.call.wasUndecoded = c.undecoded
+		m.arrivals.ordered = c.ordered
+		if !c.live {
+			m.call.replays = t.inputs[c.inputs-1].revision
+		}
 		m.giveAll(t.inputs[begin:c.inputs])
 		m.callCode()
 	}
+	m.events += skipped
 	if m.halt == nil && len(m.replay.expected) > 0 {
 		m.diverge(m.replay.expected[0], "", nil)
 	}
@@ -267,6 +289,7 @@ func (m *machine) giveAll(inputs []recorded) {
 // callAt begins a call at a time of the cluster, with the inputs that a replay left.
 func (m *machine) callAt(now time.Time) {
 	m.call.at, m.call.live = now, true
+	m.arrivals.ordered = m.ordersInputs()
 	m.giveAll(m.left)
 	m.left = nil
 }

@@ -62,7 +62,10 @@ type task struct {
 	once   sync.Once // the report
 
 	state   atomic.Int32 // taskWaits and so on
-	hasSlot bool
+	hasSlot atomic.Bool
+	// called is set after began, and returned is closed at the end of run. See abandon.go.
+	called, abandoned atomic.Bool
+	returned          chan struct{}
 
 	effects managers.Effects
 	trace   spans.Context // of the run, and of the attempt once its span has begun
@@ -130,6 +133,7 @@ func (r *live) begin(o *op, again *again) {
 
 func (r *live) newTask(o *op) *task {
 	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, ids: o.m.effectIDs(o), asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
+	t.returned = make(chan struct{})
 	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
 	return t
 }
@@ -143,6 +147,7 @@ func (r *live) start(t *task) {
 // run is the goroutine of a task.
 func (t *task) run() {
 	growStack()
+	defer close(t.returned)
 	defer t.cancel(nil)
 	if t.after > 0 && !sleep(t.ctx, t.after) {
 		t.began = t.r.h.clock.now()
@@ -157,6 +162,7 @@ func (t *task) run() {
 	stats.steps.Add(1)
 	defer stats.steps.Add(-1)
 	t.began = t.r.h.clock.now().Add(-t.age)
+	t.called.Store(true)
 	ctx, release := t.limited()
 	defer release()
 	defer t.stopHeartbeats()
@@ -175,55 +181,9 @@ func (t *task) run() {
 		t.endSpan(span, err)
 	}
 	t.freeSlot() // before the result takes the news of it to the leader
-	t.report(out, err)
-}
-
-// acquire waits for a slot, and reports whether the step can begin.
-func (t *task) acquire() bool {
-	if t.attached { // it runs already, with a slot or without
-		select {
-		case t.r.h.slots <- struct{}{}:
-			t.hasSlot = true
-		default:
-		}
-		return true
+	if !t.report(out, err) && err == nil {
+		t.r.h.cfg.Logger.Warn("a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
 	}
-	if !t.awaitSlot() {
-		return false
-	}
-	t.hasSlot = true
-	if !t.state.CompareAndSwap(taskWaits, taskBegun) {
-		t.freeSlot()
-		return false
-	}
-	return true
-}
-
-func (t *task) awaitSlot() bool {
-	slots := t.r.h.slots
-	select {
-	case slots <- struct{}{}:
-		return true
-	default:
-	}
-	t.r.waits.Add(1)
-	defer t.r.waits.Add(-1)
-	var late <-chan time.Time
-	if d := t.step.options.ScheduleToStart; d > 0 {
-		timer := time.NewTimer(d)
-		defer timer.Stop()
-		late = timer.C
-	}
-	t.began = t.r.h.clock.now()
-	select {
-	case slots <- struct{}{}:
-		return true
-	case <-late:
-		t.report(nil, timeoutError(timeoutScheduleToStart))
-	case <-t.ctx.Done():
-		t.report(nil, context.Cause(t.ctx))
-	}
-	return false
 }
 
 // limited returns the context of the function. When one of its timeouts is over, the
@@ -256,6 +216,7 @@ func (t *task) limited() (context.Context, func()) {
 	stop := context.AfterFunc(ctx, func() {
 		if cause := context.Cause(ctx); errors.As(cause, new(timeoutError)) {
 			t.report(nil, cause)
+			t.abandon(stopTime)
 		}
 	})
 	return ctx, func() {
@@ -335,9 +296,10 @@ func (t *task) complete() error {
 	return nil
 }
 
-// report gives the result to the run, once.
-func (t *task) report(out json.RawMessage, err error) {
+// report gives the result to the run, unless the attempt has one already.
+func (t *task) report(out json.RawMessage, err error) (first bool) {
 	t.once.Do(func() {
+		first = true
 		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.said(), foreign: t.foreign}
 		if err == nil {
 			res.out, res.effects = out, t.effects
@@ -358,6 +320,7 @@ func (t *task) report(out json.RawMessage, err error) {
 			t.r.results = append(t.r.results, res)
 		})
 	})
+	return first
 }
 
 // leave takes the task out of those of the run.

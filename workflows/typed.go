@@ -3,6 +3,8 @@ package workflows
 import (
 	"context"
 	"time"
+
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // SignalOf declares a signal's name and input type. The workflow's code and the senders share it.
@@ -14,6 +16,9 @@ func NewSignal[In any](name string) SignalOf[In] { return SignalOf[In]{name} }
 // Send sends the signal, once, to the last run of an ID.
 func (s SignalOf[In]) Send(ctx context.Context, c Client, run string, in In) error {
 	message, err := s.Message(in)
+	if err == nil { // not in Message, which a replay may call
+		err = checkOutside("input of signal "+s.name, in, lossless.ReaderOf[In]())
+	}
 	if err != nil {
 		return err
 	}
@@ -80,6 +85,9 @@ func (u UpdateOf[In, Out]) Handle(ctx Context, handle func(Context, In) (Out, er
 func ask[Out, In any](what string, in In, send func([]byte) ([]byte, error)) (Out, error) {
 	var none Out
 	input, err := encodeOutside("input of "+what, in)
+	if err == nil {
+		err = checkOutside("input of "+what, in, lossless.SameType)
+	}
 	if err != nil {
 		return none, err
 	}

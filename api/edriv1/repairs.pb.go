@@ -111,7 +111,9 @@ type RepairPreview struct {
 	// The work that is done again, as lines for people.
 	Repeats []string `protobuf:"bytes,1,rep,name=repeats,proto3" json:"repeats,omitempty"`
 	// Work that a retry must name, in repeat or results. Without that it is refused.
-	Undecided     []*UndecidedWork `protobuf:"bytes,2,rep,name=undecided,proto3" json:"undecided,omitempty"`
+	Undecided []*UndecidedWork `protobuf:"bytes,2,rep,name=undecided,proto3" json:"undecided,omitempty"`
+	// What a retry cannot make up for, as lines for people.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -160,13 +162,22 @@ func (x *RepairPreview) GetUndecided() []*UndecidedWork {
 	return nil
 }
 
+func (x *RepairPreview) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // UndecidedWork is a step or a child that may have taken effect.
 type UndecidedWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// RUN#SEQ.
+	// RUN#SEQ, or with repeat_only a step's name or a run's id.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// For people.
-	Why           string `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
+	Why string `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
+	// It takes no result: it is a cleanup step, or a child whose parent has gone on.
+	RepeatOnly    bool `protobuf:"varint,3,opt,name=repeat_only,json=repeatOnly,proto3" json:"repeat_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -215,6 +226,13 @@ func (x *UndecidedWork) GetWhy() string {
 	return ""
 }
 
+func (x *UndecidedWork) GetRepeatOnly() bool {
+	if x != nil {
+		return x.RepeatOnly
+	}
+	return false
+}
+
 var File_edriv1_repairs_proto protoreflect.FileDescriptor
 
 const file_edriv1_repairs_proto_rawDesc = "" +
@@ -223,13 +241,16 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\x14PreviewRepairRequest\x12)\n" +
 	"\x05retry\x18\x01 \x01(\v2\x11.edri.v1.RetryRunH\x00R\x05retry\x12)\n" +
 	"\x05reset\x18\x02 \x01(\v2\x11.edri.v1.ResetRunH\x00R\x05resetB\b\n" +
-	"\x06repair\"_\n" +
+	"\x06repair\"{\n" +
 	"\rRepairPreview\x12\x18\n" +
 	"\arepeats\x18\x01 \x03(\tR\arepeats\x124\n" +
-	"\tundecided\x18\x02 \x03(\v2\x16.edri.v1.UndecidedWorkR\tundecided\"5\n" +
+	"\tundecided\x18\x02 \x03(\v2\x16.edri.v1.UndecidedWorkR\tundecided\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"V\n" +
 	"\rUndecidedWork\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
-	"\x03why\x18\x02 \x01(\tR\x03why2K\n" +
+	"\x03why\x18\x02 \x01(\tR\x03why\x12\x1f\n" +
+	"\vrepeat_only\x18\x03 \x01(\bR\n" +
+	"repeatOnly2K\n" +
 	"\aRepairs\x12@\n" +
 	"\aPreview\x12\x1d.edri.v1.PreviewRepairRequest\x1a\x16.edri.v1.RepairPreviewB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"
 

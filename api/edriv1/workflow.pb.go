@@ -1257,7 +1257,9 @@ type ResetRun struct {
 	// The attributes that changed after revision, with their values there.
 	Attributes string `protobuf:"bytes,10,opt,name=attributes,proto3" json:"attributes,omitempty"`
 	// Makes it a retry, and says how the open work goes on. Only nodes know its format.
-	Retry         []byte `protobuf:"bytes,11,opt,name=retry,proto3" json:"retry,omitempty"`
+	Retry []byte `protobuf:"bytes,11,opt,name=retry,proto3" json:"retry,omitempty"`
+	// Only of the operation: 8 bytes for each spawn that a reset has cut off. From feature level 5 on.
+	Spawns        []byte `protobuf:"bytes,12,opt,name=spawns,proto3" json:"spawns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1365,6 +1367,13 @@ func (x *ResetRun) GetAttributes() string {
 func (x *ResetRun) GetRetry() []byte {
 	if x != nil {
 		return x.Retry
+	}
+	return nil
+}
+
+func (x *ResetRun) GetSpawns() []byte {
+	if x != nil {
+		return x.Spawns
 	}
 	return nil
 }
@@ -3199,7 +3208,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\tRetryStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\xbf\x02\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\xd7\x02\n" +
 	"\bResetRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
@@ -3214,7 +3223,8 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"attributes\x18\n" +
 	" \x01(\tR\n" +
 	"attributes\x12\x14\n" +
-	"\x05retry\x18\v \x01(\fR\x05retry\"\xb8\x01\n" +
+	"\x05retry\x18\v \x01(\fR\x05retry\x12\x16\n" +
+	"\x06spawns\x18\f \x01(\fR\x06spawns\"\xb8\x01\n" +
 	"\fCompleteStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -27,7 +28,7 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 	lock := write(writer)
 	holds := client.CompareKeyOp(client.KeyAt("default", "lock", lock))
 	readNothing := func(c *client.Client) {
-		for e, err := range c.Read(ctx, client.Query{Stream: "account", From: lock}) {
+		for e, err := range c.Read(ctx, client.Query{Stream: "account", From: lock, To: lock}) {
 			t.Errorf("got %v and %v, want no event", e, err)
 		}
 	}
@@ -47,13 +48,13 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 			for w.Next() && len(w.Changes()) == 0 {
 			}
 		}, holds},
-		"stream":     {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 7, booked)},
-		"empty read": {readNothing, client.AppendOp("account", 7, booked)},
+		"stream":     {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 1, booked)},
+		"empty read": {readNothing, client.AppendOp("account", 1, booked)},
 		"read": {func(c *client.Client) {
 			for e, err := range c.Read(ctx, client.Query{Stream: "account"}) {
 				sure(e, err)
 			}
-		}, client.AppendOp("", 7, booked)},
+		}, client.AppendOp("", 1, booked)},
 	}
 	clients := map[string]*client.Client{}
 	for name, c := range cases {
@@ -93,6 +94,36 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 		if _, err := clients[name].Commit(ctx, c.op); err != nil && event.CodeOf(err) != event.CodeRevisionConflict {
 			t.Errorf("after the %s: %v", name, err)
 		}
+	}
+}
+
+func TestEarlierRevisionsAllowNoLaterOneAfterARestore(t *testing.T) {
+	r, ctx := newRestorable(t), t.Context()
+	booked := event.Event{Source: "/bank", Type: "booked"}
+	r.says(exitOK, "subscriptions create billing --type order")
+	c := r.client(io.Discard)
+	sure(c.Epoch(ctx))
+	r.restore(r.backup())
+	r.says(exitOK, "events append --type booked --stream account")
+	sure(c.Stream(ctx, "account", client.ReadOptions{}))
+	sure(c.Commit(ctx, client.AppendOp("account", 1, booked), client.AppendOp("account", 2, booked)))
+	r.says(exitOK, "events append --type booked --stream account")
+	if _, err := c.Append(ctx, "account", 4, booked); event.CodeOf(err) != event.CodeEpochChanged {
+		t.Fatalf("an append: %v", err)
+	}
+
+	r.says(exitOK, "events append --type order --stream orders")
+	ctx, stop := context.WithTimeout(ctx, time.Minute)
+	defer stop()
+	var refusal error
+	err := c.Consume(ctx, "billing", managers.Consumer{
+		Handle: func(context.Context, managers.Delivery) managers.Settlement {
+			return managers.Settlement{Effects: managers.Effects{Appends: []managers.Append{{Stream: "account", Expected: 4, Event: booked}}}}
+		},
+		Refused: func(_ managers.Delivery, err error) { refusal = err; stop() },
+	})
+	if event.CodeOf(refusal) != event.CodeEpochChanged {
+		t.Errorf("a handler's effect: %v; the member: %v", refusal, err)
 	}
 }
 
@@ -167,6 +198,8 @@ func TestACursorIsToldOfPurgedEventsAfterIt(t *testing.T) {
 			t.Errorf("after the purge of %s, the log is %q", stream, &log)
 		}
 	}
+	r.says(exitOK, "events query --stream-prefix order/ --from 2", "may be missing")
+	r.says(exitOK, "events query --type placed --from 2", "may be missing")
 
 	for query, last := range map[string]string{"stream=order/2": "", "stream_prefix=order/": sure(c.Epoch(t.Context())).String() + "-1"} {
 		request := sure(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.address+"/v1/events?follow=true&"+query, nil))

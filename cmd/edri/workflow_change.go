@@ -139,7 +139,8 @@ updates and timers wait until the run is resumed.`,
 func (a *app) workflowResumeCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "resume RUN", short: "Resume a paused run", reason: "note", done: "goes on",
-		about:   "This works for any kind of pause. A step with no attempts left is retried.",
+		about: `A step with no attempts left is retried. An at-most-once step that may have taken
+effect needs 'edri workflow retry --repeat' or 'edri workflow complete' instead.`,
 		example: `  edri workflow resume --filter 'paused = true and type = "fulfil"'`,
 		do:      simple((*client.Client).ResumeRun),
 	})

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +20,7 @@ import (
 func (a *app) workflowCheckCommand() *cobra.Command {
 	var filter, dir string
 	var limit uint64
+	var check replayCheck
 	cmd := &cobra.Command{
 		Use:   "check [--dir DIR] [-- PROGRAM [ARGUMENT...]]",
 		Short: "Replay the histories of open runs with new code before it is deployed",
@@ -28,7 +30,9 @@ replays the histories instead, and is then stopped. No step runs. Its calls thro
 packages do not reach the cluster.
 
 The exit code is 1 if a run could not continue: the code diverges from the history,
-panics, or lacks the run's workflow.
+panics, cannot decode a recorded value, or lacks the run's workflow. It is also 1 if the
+code passes another input to a recorded step. Such a run would continue. If you meant the
+change, such as a new field, give --allow-changed-inputs.
 
 --dir saves the histories as DIR/TYPE/NUMBER.jsonl. Without PROGRAM, the command only
 saves them. A test can then replay them:
@@ -53,6 +57,8 @@ output lists each run with its file and any error.
 	cmd.Flags().StringVar(&dir, "dir", "", "folder in which to save the histories")
 	cmd.Flags().StringVar(&filter, "filter", `status = "running"`, "only runs that match")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of runs; 0 for all")
+	cmd.Flags().BoolVar(&check.allowChanged, "allow-changed-inputs", false, "list runs whose steps get other inputs, but do not fail for them")
+	cmd.Flags().DurationVar(&check.startWithin, "start-timeout", time.Minute, "how long PROGRAM may take to begin its work")
 	cmd.RunE = a.does(func(ctx context.Context, program []string) error {
 		if dir == "" && len(program) == 0 {
 			return usagef("give a program after --, or give --dir")
@@ -72,7 +78,7 @@ output lists each run with its file and any error.
 		if len(program) == 0 {
 			return a.tellKept(runs)
 		}
-		return a.replayWith(ctx, into, program, runs)
+		return a.replayWith(ctx, into, program, runs, check)
 	})
 	return cmd
 }

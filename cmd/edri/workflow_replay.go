@@ -23,10 +23,18 @@ import (
 // killCheckedAfter is how long a program may take to end after SIGTERM.
 const killCheckedAfter = 5 * time.Second
 
+// replayCheck has the options of a check.
+type replayCheck struct {
+	allowChanged bool
+	startWithin  time.Duration
+}
+
+var errNeverBegan = errors.New("a worker has to call Runner.Run, App.run or work")
+
 // replayWith has a program replay the histories in a folder, and tells the result of each.
 // runs names the runs of some files. Only the results file counts, not the program's own
 // output or exit code: it may end before it reports.
-func (a *app) replayWith(ctx context.Context, dir string, program []string, runs map[string]client.RunID) error {
+func (a *app) replayWith(ctx context.Context, dir string, program []string, runs map[string]client.RunID, check replayCheck) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
@@ -35,7 +43,7 @@ func (a *app) replayWith(ctx context.Context, dir string, program []string, runs
 	if err := os.Remove(results); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	ended, err := a.runChecked(ctx, dir, program)
+	ended, err := a.runChecked(ctx, dir, program, check.startWithin)
 	if err != nil {
 		return err
 	}
@@ -45,27 +53,28 @@ func (a *app) replayWith(ctx context.Context, dir string, program []string, runs
 		if !ended.Success() {
 			how = "with " + ended.String()
 		}
-		return fmt.Errorf("%s replayed nothing, and ended %s: a worker has to call Runner.Run, App.run or work", program[0], how)
+		return fmt.Errorf("%s replayed nothing, and ended %s: %w", program[0], how, errNeverBegan)
 	}
 	if err != nil {
 		return err
 	}
-	replayed := map[string]string{}
+	replayed := map[string]workflows.CheckResult{}
 	for line := range bytes.Lines(b) {
 		var r workflows.CheckResult
 		if err := json.Unmarshal(line, &r); err != nil {
 			return fmt.Errorf("read the results of %s: %w", program[0], err)
 		}
-		replayed[r.File] = r.Error
+		replayed[r.File] = r
 	}
-	return a.tellReplayed(dir, replayed, runs)
+	return a.tellReplayed(dir, replayed, runs, check.allowChanged)
 }
 
 // runChecked runs a program until it has replayed the histories in a folder. A program in Go does
 // that by itself, and then ends. A program in another language connects to a temporary node, whose
 // host does it.
-func (a *app) runChecked(ctx context.Context, dir string, program []string) (_ *os.ProcessState, err error) {
-	ctx, stop := context.WithCancel(ctx)
+func (a *app) runChecked(ctx context.Context, dir string, program []string, startWithin time.Duration) (_ *os.ProcessState, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	stop := func() { cancel(nil) }
 	defer stop()
 	node, err := testnode.Start(ctx, testnode.Config{Values: checking.NewHosted(dir, stop).Into, Logger: a.logger()})
 	if err != nil {
@@ -76,7 +85,17 @@ func (a *app) runChecked(ctx context.Context, dir string, program []string) (_ *
 	cmd.Env = append(os.Environ(), workflows.CheckEnv+"="+dir, checking.URLEnv+"="+node.URL)
 	cmd.Stdout, cmd.Stderr = a.stderr, a.stderr
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, killCheckedAfter
-	if err := cmd.Run(); cmd.ProcessState == nil {
+	timer := time.AfterFunc(startWithin, func() {
+		if _, err := os.Stat(filepath.Join(dir, workflows.CheckResults)); err != nil {
+			cancel(errNeverBegan)
+		}
+	})
+	defer timer.Stop()
+	err = cmd.Run()
+	if errors.Is(context.Cause(ctx), errNeverBegan) {
+		return nil, fmt.Errorf("%s replayed nothing within %v: %w; if it starts slowly, raise --start-timeout", program[0], startWithin, errNeverBegan)
+	}
+	if cmd.ProcessState == nil {
 		return nil, fmt.Errorf("run %s: %w", program[0], err) // it never began
 	}
 	return cmd.ProcessState, nil
@@ -88,6 +107,8 @@ type checkedJSON struct {
 	Number uint64 `json:"number,omitempty,string"`
 	File   string `json:"file"`            // within the folder
 	Error  string `json:"error,omitempty"` // why the run could not go on; empty: it could
+	// GoesOn says that Error is only about a changed input.
+	GoesOn bool `json:"goes_on,omitempty"`
 }
 
 func newCheckedJSON(file, failed string, runs map[string]client.RunID) checkedJSON {
@@ -97,8 +118,8 @@ func newCheckedJSON(file, failed string, runs map[string]client.RunID) checkedJS
 
 // tellReplayed writes the results of the histories in a folder: for people only of runs that
 // cannot go on, for programs of all. The error says how many runs could not go on.
-func (a *app) tellReplayed(dir string, replayed map[string]string, runs map[string]client.RunID) error {
-	good, bad := uint64(0), uint64(0)
+func (a *app) tellReplayed(dir string, replayed map[string]workflows.CheckResult, runs map[string]client.RunID, allowChanged bool) error {
+	var good, bad, changed uint64
 	out := newListWriter(a.stdout, a.output)
 	walk := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || filepath.Ext(path) != ".jsonl" {
@@ -108,11 +129,15 @@ func (a *app) tellReplayed(dir string, replayed map[string]string, runs map[stri
 		if err != nil {
 			return err
 		}
-		failed, known := replayed[file]
+		result, known := replayed[file]
+		failed := result.Error
 		if !known {
 			failed = "the program has no code for it"
 		}
-		if failed == "" {
+		if result.GoesOn {
+			changed++
+		}
+		if failed == "" || result.GoesOn {
 			good++
 		} else {
 			bad++
@@ -121,6 +146,7 @@ func (a *app) tellReplayed(dir string, replayed map[string]string, runs map[stri
 			return nil
 		}
 		checked := newCheckedJSON(file, failed, runs)
+		checked.GoesOn = result.GoesOn
 		return out.item(
 			func(b []byte) ([]byte, error) {
 				name := printable(file)
@@ -137,6 +163,9 @@ func (a *app) tellReplayed(dir string, replayed map[string]string, runs map[stri
 	}
 	if bad > 0 {
 		return fmt.Errorf("%s cannot continue with this code, %d can", event.FormatCount(bad, "run"), good)
+	}
+	if changed > 0 && !allowChanged {
+		return fmt.Errorf("%s would continue with other inputs than recorded; if you meant that, give --allow-changed-inputs", event.FormatCount(changed, "run"))
 	}
 	if a.output != outputText {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 
@@ -25,8 +26,9 @@ func (a *app) workflowRetryCommand() *cobra.Command {
 		about: `The run goes on as if the failed step, request or child had only taken longer. A failed
 run does so as a new run. Children, timers and waits continue, and effect ids stay.
 
-An at-most-once step that may have taken effect needs --repeat or --result. A retry is
-refused if the workflow reacted to the failure with more work, such as compensation.
+An at-most-once step that may have taken effect needs --repeat or --result. Steps that
+cleaned up after the failure need --repeat, and so does a child whose parent has gone on.
+A retry is refused if the workflow reacted with other work, such as compensation.
 Use 'edri workflow reset' then, or to repeat work with new effect ids.
 
 With --now, steps that wait for their next attempt make it at once.`,
@@ -120,7 +122,14 @@ func (l *repeatList) around(run client.RunID, preview client.RepairPreview, repl
 		fmt.Fprintf(&text, "%s %s %s\n", printable(run.ID), verb, printable(line))
 	}
 	for _, u := range preview.Undecided {
-		fmt.Fprintf(&text, "%s needs --repeat or --result: %s\n", printable(u.Name), printable(u.Why))
+		needs := "--repeat or --result"
+		if u.RepeatOnly {
+			needs = "--repeat"
+		}
+		fmt.Fprintf(&text, "%s needs %s: %s\n", printable(u.Name), needs, printable(u.Why))
+	}
+	for _, line := range preview.Warnings {
+		fmt.Fprintf(&text, "warning: %s\n", printable(line))
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -138,6 +147,13 @@ func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
 	switch {
 	case advice.Refusal != "":
 		fmt.Fprintf(out, "\nno retry  %s\n", printable(advice.Refusal))
+	case slices.ContainsFunc(advice.Undecided, func(u client.UndecidedWork) bool { return u.RepeatOnly }):
+		var why, flags string
+		for _, u := range advice.Undecided {
+			why += printable(u.Why) + ". "
+			flags += " --repeat " + shellWord(u.Name)
+		}
+		fmt.Fprintf(out, "\nno retry  %sIf all this may run again, retry with%s\n", why, flags)
 	case len(advice.Undecided) > 0:
 		fmt.Fprintln(out, "\nnext  check what has happened:")
 		repeat, result := command, command

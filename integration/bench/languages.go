@@ -49,13 +49,17 @@ func (b *bench) languages(ctx context.Context) error {
 	return nil
 }
 
-// otherLanguages compiles the TypeScript SDK where it lies, and returns the programs of both SDKs.
+// otherLanguages returns the programs of this module's SDKs.
 func otherLanguages(ctx context.Context) ([]language, error) {
 	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}").Output()
 	if err != nil {
 		return nil, fmt.Errorf("find the module's root: %w", err)
 	}
-	sdk := filepath.Join(strings.TrimSpace(string(root)), "sdk")
+	return languagesIn(ctx, filepath.Join(strings.TrimSpace(string(root)), "sdk"))
+}
+
+// languagesIn compiles the TypeScript SDK where it lies, and returns the programs of both SDKs.
+func languagesIn(ctx context.Context, sdk string) ([]language, error) {
 	python, typescript := filepath.Join(sdk, "python"), filepath.Join(sdk, "typescript")
 	if out, err := exec.CommandContext(ctx, "npm", "run", "--prefix", typescript, "prepack").CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("compile the TypeScript SDK, which needs Node and npm: %w\n%s", err, out)

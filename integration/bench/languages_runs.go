@@ -42,20 +42,10 @@ func (l *languageBench) runSteps(ctx context.Context, waiter *client.RunWaiter, 
 }
 
 func (l *languageBench) threeSteps(ctx context.Context) error {
-	waiter := l.client.RunWaiter()
-	three := func(int) error {
-		_, err := l.runSteps(ctx, waiter, 3)
-		return err
-	}
 	for _, inFlight := range []int{1, underWay} {
 		err := l.rates(fmt.Sprintf("runs of three steps, %d in flight", inFlight), func(lang language) (rate float64, err error) {
 			err = l.withWorker(ctx, lang, l.cluster.URLs(), func() (err error) {
-				if err = three(0); err == nil { // until the worker is there
-					_, err = closedLoop(inFlight, l.duration/10, three)
-				}
-				if err == nil {
-					rate, err = closedLoop(inFlight, l.duration, three)
-				}
+				rate, err = l.runRate(ctx, inFlight)
 				return err
 			})
 			return rate, err
@@ -65,6 +55,24 @@ func (l *languageBench) threeSteps(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// runRate waits for a worker, warms it up, and returns its runs of three steps a second.
+func (l *languageBench) runRate(ctx context.Context, inFlight int) (float64, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*l.duration+time.Minute)
+	defer cancel()
+	waiter := l.client.RunWaiter()
+	three := func(int) error {
+		_, err := l.runSteps(ctx, waiter, 3)
+		return err
+	}
+	if err := three(0); err != nil {
+		return 0, err
+	}
+	if _, err := closedLoop(inFlight, l.duration/10, three); err != nil {
+		return 0, err
+	}
+	return closedLoop(inFlight, l.duration, three)
 }
 
 // heldRuns tells the memory of a follower that is the host of runs which wait for a signal.

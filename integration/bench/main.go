@@ -25,6 +25,7 @@ type settings struct {
 	binaries, dir string
 	sample        float64
 	old, postgres string
+	oldSDK        string
 	only          string
 	rounds        int
 	duration      time.Duration
@@ -48,7 +49,8 @@ type settings struct {
 
 func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
-	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and deliveries")
+	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions, runs and deliveries")
+	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions and runs compare Python and TypeScript too")
 	flags.Float64Var(&s.sample, "sample", 1, "share of the traces that are recorded, for traces")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
@@ -177,6 +179,7 @@ var all = []struct {
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
 	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
+	{"runs", (*bench).versionRuns, "as versions, but only the runs of workflows"},
 	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},
 	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
 	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},

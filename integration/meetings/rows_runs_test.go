@@ -163,7 +163,7 @@ func requestsOfRuns() row {
 func queues() row {
 	return runs("queues", goWorker(func(s *site) []workflows.Defined {
 		one := workflows.Limits{AtOnce: 1}
-		charge := s.charge(workflows.StepOptions{Queue: workflows.NewQueue("charges", one)})
+		charge := s.charge(workflows.StepOptions{Queue: workflows.NewQueue("charges", one), ScheduleToClose: 365 * day})
 		return []workflows.Defined{s.paying(fulfil, charge.Do, workflows.Options{Queue: workflows.NewQueue("runs", one)})}
 	}))
 }

@@ -31,10 +31,13 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 		p, err = explain.PreviewPaused(v.ctx, v.client, r, client.RunRetry{})
 	}
 	d.Repeats = p.Repeats
+	for _, line := range p.Warnings {
+		d.Text += " Warning: " + line + "."
+	}
 	for _, u := range p.Undecided {
 		d.Harmful = true
 		d.Fields = append(d.Fields, field{Name: repeatField + u.Name, Label: "Run " + u.Name + " again: " + u.Why, Check: true})
-		if r.Status == workflows.Failed {
+		if r.Status == workflows.Failed && !u.RepeatOnly {
 			d.Fields = append(d.Fields, field{Name: resultField + u.Name, Label: "Or the result of " + u.Name, Hint: "JSON, if it is done"})
 		}
 	}

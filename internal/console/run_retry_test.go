@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -36,4 +37,37 @@ func TestDialogsListWhatARetryOrResetRepeats(t *testing.T) {
 	}
 	h.expect(h.do("run.retry", "run", run, "result:p#1", `"by phone"`), http.StatusOK)
 	h.await("run?id=p", "by phone")
+}
+
+func TestADialogConfirmsTheRetryOfAChildThatCleanedUp(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	mail := workflows.NewStep("mail", func(context.Context, string) (string, error) { return "", errors.New("no mail") },
+		workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
+	tidy := workflows.NewStep("tidy", func(context.Context, string) (string, error) { return "", nil })
+	letter := workflows.Define("letter", 1, func(ctx workflows.Context, _ string) (string, error) {
+		workflows.NextEvent(ctx, workflows.Match{Type: "paid"})
+		_, err := mail.Do(ctx, "")
+		_, _ = tidy.Do(ctx, "")
+		return "", err
+	})
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ string) (string, error) {
+		_, _ = letter.RunChild(ctx, "", workflows.ChildOptions{ID: "c"})
+		return "", workflows.Sleep(ctx, time.Hour)
+	})
+	runner, err := workflows.NewRunner(workflows.Config{}, order, letter)
+	h.must(err)
+	var worker sync.WaitGroup
+	worker.Go(func() { _ = runner.Run(t.Context(), h.client) })
+	t.Cleanup(worker.Wait)
+	_, err = order.Start(t.Context(), h.client, "", workflows.StartOptions{ID: "o"})
+	h.must(err)
+	h.await("run?id=c", "Retry the failed steps")
+
+	run := fmt.Sprint("c/", h.run("c").Number)
+	h.expect(h.await("do/run.retry?run="+run, "Run tidy again"), http.StatusOK, "Run c again", "has stood still since the failure")
+	if r := h.do("run.retry", "run", run, "repeat:tidy", "on"); r.Status == http.StatusOK {
+		t.Errorf("a retry with half a decision: %s", r.Text())
+	}
+	h.expect(h.do("run.retry", "run", run, "repeat:tidy", "on", "repeat:c", "on"), http.StatusOK)
 }

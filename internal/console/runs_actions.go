@@ -52,7 +52,7 @@ var runChanges = []runChange{
 	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun,
 		text: "Running steps finish. No new step starts, and signals and timers wait until you resume."},
 	{verb: "resume", done: "Resumed", flag: "note", do: (*client.Client).ResumeRun,
-		text: "This ends any kind of pause. A step with no attempts left is retried."},
+		text: "A step with no attempts left is retried. For an at-most-once step that may have taken effect, use Retry."},
 	{verb: "cancel", done: "Canceled", flag: "reason", harmful: true, do: (*client.Client).CancelRun,
 		text: "The workflow's code is asked to clean up and end. A paused run sees this when it is resumed."},
 	{verb: "terminate", done: "Terminated", flag: "reason", harmful: true, do: (*client.Client).TerminateRun,

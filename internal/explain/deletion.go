@@ -63,6 +63,12 @@ func unreachedText(u client.Unreached) string {
 	case "delayed":
 		return fmt.Sprintf("not reached: %s for purged streams; see 'edri events delayed ls' and 'edri events delayed cancel'",
 			event.FormatCount(int(u.Count), "delayed event"))
+	case "requests":
+		return fmt.Sprintf("not reached: no response was found for %s, the first at position %s; if a handler chose its response's type and correlation, purge that stream too",
+			event.FormatCount(int(u.Count), "old request"), u.Name)
+	case "responses":
+		return fmt.Sprintf("not reached: %s to deleted requests of unknown streams, the first at position %s; read from there, and purge what must go",
+			event.FormatCount(int(u.Count), "response"), u.Name)
 	case "hidden":
 		return fmt.Sprintf("not reached: %s that you may not read", event.FormatCount(int(u.Count), "stream"))
 	case "queue":

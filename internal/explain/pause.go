@@ -81,7 +81,7 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		}
 		repeat := ""
 		for _, s := range steps {
-			if s.Error != nil && s.Error.Type == workflows.ErrorTimeout { // it may run at most once
+			if s.Error != nil && leavesDoubt[s.Error.Type] { // it may run at most once
 				repeat += " --repeat " + ShellWord(s.Name)
 			}
 		}

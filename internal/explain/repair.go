@@ -15,6 +15,11 @@ const (
 	ResetMakesIDs = "Repeated work has new effect ids, so a bank books it again."
 )
 
+// leavesDoubt has the errors after which a retry must name an at-most-once step.
+var leavesDoubt = map[string]bool{
+	workflows.ErrorTimeout: true, workflows.ErrorUnknown: true, workflows.ErrorCanceled: true, workflows.ErrorWorkerLost: true,
+}
+
 // OrAllWork returns a preview, or the worst case if the node is too old to make one.
 func OrAllWork(p client.RepairPreview, err error) (client.RepairPreview, error) {
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -52,14 +57,4 @@ func PreviewPaused(ctx context.Context, c *client.Client, r client.Run, with cli
 		return client.RepairPreview{}, nil
 	}
 	return p, err
-}
-
-// checkDecided refuses the retry of a paused run that would repeat a step which the person must name.
-func checkDecided(ctx context.Context, c *client.Client, r client.Run, with client.RunRetry) error {
-	p, err := PreviewPaused(ctx, c, r, with)
-	if len(p.Undecided) > 0 {
-		u := p.Undecided[0]
-		return event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat '%s', or complete the step", u.Why, u.Name)
-	}
-	return err
 }

@@ -69,10 +69,7 @@ func Retry(ctx context.Context, c *client.Client, run client.RunID, with client.
 		return client.RunID{}, err
 	}
 	if r.Status != workflows.Failed && with.Step == "" && len(with.Results) == 0 {
-		if err := checkDecided(ctx, c, r, with); err != nil {
-			return client.RunID{}, err
-		}
-		return client.RunID{}, c.RetryRun(ctx, run, with.Note)
+		return client.RunID{}, c.RetryRunRepeating(ctx, run, with.Repeat, with.Note)
 	}
 	return c.RetryFailedRunWith(ctx, r.RunID, with)
 }

@@ -87,6 +87,9 @@ func (t *Timeline) add(e *event.Recorded) {
 	case workflows.KindPermitRefused:
 		if i, ok := t.bySeq[d.Seq]; ok {
 			t.finish(i, at, failedState(d.Error, "failed"))
+			if d.Blocks {
+				t.Items[i].next, t.Items[i].Blocks = ", blocks the run", true
+			}
 		}
 	case workflows.KindRunStarted:
 		t.ask("start", d.Type+" "+d.ID, &d, at).Child = d.ID
@@ -122,6 +125,8 @@ func (t *Timeline) add(e *event.Recorded) {
 		t.unblock()
 	case workflows.KindReset:
 		t.reset(&d, at)
+	case workflows.KindInputChanged:
+		t.moment("input changed", d.Name, fmt.Sprintf("a replay passed another input to %s %d", d.Kind, d.First), at)
 	case workflows.KindMoved:
 		t.moment("moved", "", fmt.Sprintf("to version %d", d.Version), at)
 	default:
@@ -264,6 +269,9 @@ func (t *Timeline) step(kind string, d *told, at time.Time) {
 	item := t.ask("step", d.Name, d, d.Started)
 	item.Tries = d.Attempt
 	item.attempt(kind, d, at)
+	if d.Input != nil || d.InputBytes > 0 {
+		item.Input, item.InputBytes = d.Input, d.InputBytes
+	}
 	switch {
 	case kind == workflows.KindStepStarted:
 		item.once = true

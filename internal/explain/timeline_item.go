@@ -24,6 +24,7 @@ type Item struct {
 	Child      string    // the id of a child run
 
 	Input, Result json.RawMessage
+	InputBytes    int              // of a step's input that was too large to record
 	Err           *workflows.Error // of the last attempt
 
 	// Position is where the item's first event is. A reset to the revision Before repeats the item.
@@ -67,6 +68,9 @@ type told struct {
 	Version int              `json:"version"`
 	Queue   string           `json:"queue"`
 	At      string           `json:"at"`
+
+	First      uint64 `json:"first"`
+	InputBytes int    `json:"input_bytes"`
 
 	Input    json.RawMessage `json:"input"`
 	Result   json.RawMessage `json:"result"`

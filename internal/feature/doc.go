@@ -186,11 +186,15 @@ const (
 	TellLosses = 5
 	// EraseQueueKeys makes an erasure replace the idle keys of queues by hashes.
 	EraseQueueKeys = 5
+	// PermitTimeouts ends a step's wait for a permit when its total time is over.
+	PermitTimeouts = 5
 	// SpareOldStreams makes a forgotten tunnel leave users' events in streams whose names are now reserved.
 	SpareOldStreams = 5
 	// RetryContinues makes a retry continue the open work of a run. It makes a reset restore attributes and
 	// wait for children that clean up, and tells a schedule that its run is under way again.
 	RetryContinues = 5
+	// CancelChains hands a pause, and a cancel that the code has seen, to the run that continues as new.
+	CancelChains = 5
 	// RunKeys adds the causes of starts, the keys of runs, hashed ids of their calls, and the operation
 	// that sets a run's replay rules.
 	RunKeys = 5

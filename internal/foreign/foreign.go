@@ -72,6 +72,8 @@ type Attempt struct {
 	EffectID  string
 	Input     json.RawMessage
 	Heartbeat json.RawMessage // details of earlier attempts
+	// Rules are the run's replay rules, or 0 before replayrules.Lossless.
+	Rules uint32
 	// TraceParent and TraceState name the parent of the SDK's span.
 	TraceParent, TraceState string
 	// Forgotten belongs to the Run.

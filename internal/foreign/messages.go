@@ -40,6 +40,9 @@ type Workflow struct {
 	CrashFails     bool              `json:"crashFails"`
 	Queue          *Queue            `json:"queue"`
 	KeyAttribute   string            `json:"keyAttribute"`
+	RecordInputs   bool              `json:"recordInputs"`
+	// ExactReplay says that the SDK sends Did.Undecoded, and reads after which timer a signal came.
+	ExactReplay bool `json:"exactReplay"`
 }
 
 // Queue is a workflows.Queue.
@@ -78,12 +81,29 @@ type Did struct {
 	Awaits List[string]    `json:"awaits"`
 	Value  json.RawMessage `json:"value"`
 	Error  *Error          `json:"error"`
+	// Undecoded has the values that the code could not decode in the turn.
+	Undecoded List[Undecoded] `json:"undecoded"`
 
 	// Stuck is set instead of the rest if the SDK's watchdog has answered.
 	Stuck *Crash `json:"-"`
+	// TooLarge is set instead of the rest if the answer exceeds the budget of a run.
+	TooLarge bool `json:"-"`
 	// Bytes is about the memory that the commands take.
 	Bytes int `json:"-"`
 }
+
+// Undecoded is a value that does not fit the code's type.
+type Undecoded struct {
+	Of      string `json:"of"`
+	Message string `json:"message"`
+}
+
+// Values of Undecoded.Of.
+const (
+	OfSignal = "signal"
+	OfUpdate = "update"
+	OfOther  = ""
+)
 
 // Crash says that a copy is stuck.
 type Crash struct {
@@ -94,14 +114,15 @@ type Crash struct {
 
 // Command has the fields of all commands. An option is added here, and where workflows makes the call.
 type Command struct {
-	Op      string          `json:"op"`
-	At      string          `json:"at"`
-	Name    string          `json:"name"`
-	ID      string          `json:"id"`
-	Seq     uint64          `json:"seq"`
-	Value   json.RawMessage `json:"value"`
-	Error   *Error          `json:"error"`
-	Message string          `json:"message"`
+	Op       string          `json:"op"`
+	At       string          `json:"at"`
+	Name     string          `json:"name"`
+	ID       string          `json:"id"`
+	Seq      uint64          `json:"seq"`
+	TimedOut bool            `json:"timedOut"`
+	Value    json.RawMessage `json:"value"`
+	Error    *Error          `json:"error"`
+	Message  string          `json:"message"`
 
 	Ms          Ms    `json:"ms"`
 	TimeoutMs   Ms    `json:"timeoutMs"`
@@ -109,6 +130,7 @@ type Command struct {
 	WaitMs      Ms    `json:"waitMs"`
 	HeartbeatMs Ms    `json:"heartbeatMs"`
 	Retry       Retry `json:"retry"`
+	RecordInput bool  `json:"recordInput"`
 
 	Queue    *Queue `json:"queue"`
 	Key      string `json:"key"`

@@ -38,6 +38,7 @@ type committer struct {
 
 	// mark is the handler's mark, and marked the mark that is committed.
 	mark, marked Mark
+	place        Place // the last of NextPlace
 	// began is when the last batch with frames began.
 	began time.Time
 	// Frames go without a wait up to the number urgent, and if they may answer a message.

@@ -178,6 +178,7 @@ func (r *run) keepLocked(a *foreign.Attempt, key string) *call {
 	}
 	k := &call{key: key, attempt: a, result: make(chan *foreign.Result, 1)}
 	r.kept[a] = k
+	r.c.attempts++
 	return k
 }
 
@@ -202,6 +203,7 @@ type stepMessage struct {
 	Input     json.RawMessage `json:"input,omitempty"`
 	Heartbeat json.RawMessage `json:"heartbeat,omitempty"`
 	Attach    bool            `json:"attach,omitempty"`
+	Rules     uint32          `json:"rules,omitempty"`
 
 	TraceParent string `json:"traceparent,omitempty"`
 	TraceState  string `json:"tracestate,omitempty"`
@@ -248,7 +250,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 		k = r.keepLocked(a, fmt.Sprintf("%s%d/%d/%d/%d/%s%d@%x/%s", keyPrefix(c.epoch), r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, c.epoch[:], r.workflow.Type))
 	}
 	c.calls[id] = k
-	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.TraceParent, a.TraceState})
+	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.Rules, a.TraceParent, a.TraceState})
 	return id, k
 }
 
@@ -296,6 +298,7 @@ func (r *run) forgetLocked(a *foreign.Attempt) {
 	a.Forgotten = true
 	if k := r.kept[a]; k != nil {
 		delete(r.kept, a)
+		r.c.attempts--
 		k.forgotten = true
 		r.c.keep(-k.resultSize)
 		r.c.forget(k.key, !k.done)

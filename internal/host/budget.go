@@ -14,6 +14,8 @@ type limits struct {
 	host int64
 }
 
+func (l limits) run() int64 { return l.conn / 4 }
+
 var defaultLimits = limits{conn: 256 << 20, host: 1 << 30}
 
 const (

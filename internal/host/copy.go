@@ -16,9 +16,10 @@ type codeCopy struct {
 	kept  int           // of the machine's goroutine
 
 	// Under c.mu.
-	open    int // turns and looks without an answer
-	answers []*foreign.Did
-	stuck   bool
+	open        int // turns and looks without an answer
+	answers     []*foreign.Did
+	answerBytes int  // of all lines of the answer that is coming
+	stuck       bool // further answers are ignored
 }
 
 // Open implements foreign.Worker.
@@ -59,7 +60,15 @@ func (c *conn) did(d *foreign.Did) (answers bool, err error) {
 		k.open--
 		c.pulse.answered.Store(true)
 	}
-	k.answers, k.stuck = append(k.answers, d), d.Stuck != nil
+	// The reader may be far ahead of the machine. One run's answer must not use up the connection's budget.
+	k.answerBytes += d.Bytes
+	if int64(k.answerBytes) > c.host.limits.run() && len(d.Do) > 0 {
+		d = &foreign.Did{TooLarge: true}
+	}
+	if !d.More {
+		k.answerBytes = 0
+	}
+	k.answers, k.stuck = append(k.answers, d), d.Stuck != nil || d.TooLarge
 	c.keep(d.Bytes)
 	select {
 	case k.ready <- struct{}{}:
@@ -97,7 +106,7 @@ func (k *codeCopy) pop() (d *foreign.Did) {
 
 // Keep implements foreign.Copy.
 func (k *codeCopy) Keep(bytes int) bool {
-	if bytes += copyBytes; int64(bytes) > k.c.host.limits.conn/4 {
+	if bytes += copyBytes; int64(bytes) > k.c.host.limits.run() {
 		return false
 	}
 	k.c.keep(bytes - k.kept)
@@ -121,6 +130,7 @@ func (k *codeCopy) Drop() {
 	c.mu.Lock()
 	_, open := c.copies[k.id]
 	delete(c.copies, k.id)
+	unfinished := k.open > 0
 	c.mu.Unlock()
 	if !open {
 		return
@@ -130,4 +140,7 @@ func (k *codeCopy) Drop() {
 	c.keep(-k.kept)
 	var space [48]byte
 	c.queue(strconv.AppendUint(append(space[:0], `{"drop":{"copy":`...), k.id, 10), []byte("}}\n"))
+	if unfinished { // the SDK still works for it
+		c.flush()
+	}
 }

@@ -5,6 +5,7 @@
 //	socket ───┼── write: the queued lines, as one message
 //	          └── watch: pings, silence, the budget
 //	Serve ────┬── Runner.Run, on a cluster that session.go wraps
+//	          ├── watchCluster: sends the worker on if the host is cut off
 //	          └── Members.Run, for each subscription
 //
 // Serve owns these goroutines and waits for them.

@@ -81,10 +81,11 @@ type conn struct {
 	// replays has a token for each replay of a large history.
 	replays chan struct{}
 
-	mu     sync.Mutex
-	last   uint64 // number of a copy or an attempt
-	copies map[uint64]*codeCopy
-	calls  map[uint64]*call // attempts without a result, by id
+	mu       sync.Mutex
+	last     uint64 // number of a copy or an attempt
+	copies   map[uint64]*codeCopy
+	calls    map[uint64]*call // attempts without a result, by id
+	attempts int              // that the SDK keeps for the assigned runs
 	// takesHeld says that the hello has attempts which are not in held yet.
 	takesHeld bool
 	held      map[uint64][]claim // attempts from another host, until their run is assigned
@@ -121,6 +122,9 @@ func (h *Host) Serve(ctx context.Context, socket io.ReadWriteCloser, cluster wor
 	err := c.greet(lines)
 	if err == nil {
 		tasks.Go(func() { c.end(c.read(lines)) })
+		if len(c.hello.Workflows) > 0 {
+			tasks.Go(func() { c.watchCluster(cluster) })
+		}
 		err = c.work(c.stopping, cluster)
 	}
 	c.end(err)

@@ -19,7 +19,7 @@ func TestTheRecipesOfRunsNeverChange(t *testing.T) {
 		key.String(), RunKey(event.Epoch{2}, []byte("invoice 7"), []byte("fulfil"), input).String(),
 		KeylessRun(7, 9).String(), ContinuedCause(key), CountedCause(key, 2, []byte("o/1")),
 		Step("o/1", call), StartCause(call, "", 3), StartCause(call, "3", 0),
-		FormatCalls([]RecordedCall{{2, call, NameSum("ship")}}),
+		FormatCalls([]RecordedCall{{2, call, NameSum("ship"), InputSum(call)}}),
 	}, "\n")
 	const want = `06800d3c3d7656672377a9e584162f8e
 36001b3d4afe4f8ff557db8c8907bcc3
@@ -29,7 +29,7 @@ a8b67a8fe25e4d6d2364ba8e4b09ac5b
 o/0124d5e994a30b0b9fe8366d0a52fe63
 0124d5e994a30b0b9fe8366d0a52fe63/3
 0124d5e994a30b0b9fe8366d0a52fe63/id/3
-2:0124d5e994a30b0b9fe8366d0a52fe63:fa30eb24`
+2:0124d5e994a30b0b9fe8366d0a52fe63:fa30eb24:124d5e994a30b0b`
 	if got != want {
 		t.Errorf("the recipes give\n%s\nwant\n%s", got, want)
 	}
@@ -74,7 +74,7 @@ func FuzzCanonical(f *testing.F) {
 }
 
 func TestTheLongestListOfCallsIsReadAgain(t *testing.T) {
-	calls := slices.Repeat([]RecordedCall{{Seq: 1<<64 - 1, Hash: Hash{1}, Name: 1<<32 - 1}}, MaxRecordedCalls)
+	calls := slices.Repeat([]RecordedCall{{Seq: 1<<64 - 1, Hash: Hash{1}, Name: 1<<32 - 1, Input: 1<<64 - 1}}, MaxRecordedCalls)
 	text := FormatCalls(calls)
 	e := event.Event{Extensions: map[string]event.Value{CallsAttribute: event.String(text)}}
 	if got := slices.Collect(CallsOf(&e)); !ValidCalls(text) || !slices.Equal(got, calls) {

@@ -47,6 +47,7 @@ type forwarder struct {
 	from, to requestSide
 	// streamPrefix and prefix are the link's settings.
 	streamPrefix, prefix string
+	older                *olderSide
 	// reach returns an error if the link cannot take requests now.
 	reach func(context.Context) error
 	// leave ends the membership, so that the requests go to other members.
@@ -59,9 +60,13 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 		return f.decline(ctx, &d)
 	}
 	r, left, err := f.begin(ctx, &d)
+	if event.CodeOf(err) == event.CodeAlreadyAnswered && r != nil {
+		return f.lookLate(ctx, &d, r)
+	}
 	if err != nil {
 		return f.abandon(ctx, err)
 	}
+	responseID := forward.ResponseID(d.Generation, d.Position, r) // before send renames the request
 	timed, cancel := context.WithTimeout(ctx, left)
 	defer cancel()
 	response, err := f.send(timed, r)
@@ -80,8 +85,31 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 		return managers.Settlement{Verb: managers.Park,
 			Reason: fmt.Sprintf("subscription %q of cluster %s gave it up: %s", problem.Subscription, f.to.id, problem.Detail)}
 	}
-	// The same manager at two sites makes responses with the same source and id.
-	response.ID = fmt.Sprintf("%d/%d/response", d.Generation, d.Position)
+	response.ID = responseID
+	return managers.Settlement{Verb: managers.Ack, Effects: managers.Effects{Response: &response.Event}}
+}
+
+// lookLate looks for the response to a request whose deadline has passed. It never makes the request.
+func (f *forwarder) lookLate(ctx context.Context, d *managers.Delivery, r *forward.Request) managers.Settlement {
+	ctx, cancel := context.WithTimeout(ctx, probeWithin)
+	defer cancel()
+	r.Key = forward.Key(r.Origin, &d.Event, d.EffectKey)
+	made, err := f.to.Withdraw(ctx, r)
+	if err != nil {
+		return giveBack
+	}
+	if made == 0 {
+		return managers.Settlement{Verb: managers.Skip}
+	}
+	outcome, err := f.to.client.RequestOutcome(ctx, made)
+	if err != nil || len(outcome.Responses) == 0 {
+		return giveBack
+	}
+	response := &outcome.Responses[0]
+	if client.AsProblem(response) != nil {
+		return managers.Settlement{Verb: managers.Skip}
+	}
+	response.ID = forward.ResponseID(d.Generation, d.Position, r)
 	return managers.Settlement{Verb: managers.Ack, Effects: managers.Effects{Response: &response.Event}}
 }
 
@@ -152,6 +180,7 @@ func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.
 // send returns the response to a request. If it returns an error other than compacted before ctx ends,
 // the request has no effect at the other side and never will.
 func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorded, error) {
+	f.older.notice(ctx, r.Key)
 	for renamed := false; ; {
 		response, err := f.to.Forward(ctx, r)
 		switch code := event.CodeOf(err); {

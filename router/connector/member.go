@@ -62,12 +62,14 @@ func (r *requests) member(s event.Subscription, from, to requestSide, concurrenc
 
 // run is a member whenever the link can take requests, until ctx ends.
 func (m *member) run(ctx context.Context) {
+	older := m.newOlderSide()
+	defer older.clear()
 	alarm := fmt.Sprintf("requests %q of link %q", m.subscription.Name, m.link.Name)
 	mended := func() { m.cfg.Node.ClearAlarms(alarm, nil) }
 	defer mended()
 	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
 		works := time.AfterFunc(greetEvery, mended)
-		err := m.serve(ctx)
+		err := m.serve(ctx, older)
 		if !works.Stop() {
 			wait = firstRetry
 		}
@@ -88,7 +90,7 @@ func (m *member) run(ctx context.Context) {
 }
 
 // serve is a member until something fails.
-func (m *member) serve(ctx context.Context) error {
+func (m *member) serve(ctx context.Context, older *olderSide) error {
 	if err := m.subscribe(ctx); err != nil {
 		return err
 	}
@@ -101,7 +103,7 @@ func (m *member) serve(ctx context.Context) error {
 	}
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
-	f := &forwarder{from: m.from, to: m.to, streamPrefix: m.link.Config.StreamPrefix, prefix: m.link.Config.Prefix, reach: m.prober.reach, leave: leave}
+	f := &forwarder{from: m.from, to: m.to, streamPrefix: m.link.Config.StreamPrefix, prefix: m.link.Config.Prefix, older: older, reach: m.prober.reach, leave: leave}
 	err := m.from.client.Consume(ctx, m.subscription.Name, managers.Consumer{
 		Member: forward.WithStreams(forward.Member(m.to.id, m.cfg.NodeName), f.streamPrefix), Concurrency: m.concurrency,
 		Handle: f.handle, Timeout: longestRequest, Grace: memberGrace, Refused: m.refused,

@@ -56,6 +56,7 @@ func (w *work) advanceRun(o advanceOp) ([]byte, error) {
 	r.advance, r.nonce, r.dirty, r.came = o.advance, o.nonce, true, r.last
 	r.marks &= markKept
 	w.trace = o.trace
+	w.lateEvent = 0
 	r.set(flagBusy, o.busy)
 	r.unreceived, r.unreceivedBytes, r.signals = o.unreceived, o.unreceivedBytes, o.signals
 	for i := range o.records {
@@ -80,6 +81,9 @@ func (w *work) advanceBy(r *run, o *record) error {
 		return event.Errorf(event.CodeInvalid, "records: there is one after the end")
 	}
 	if o.entry != 0 {
+		if err := w.passLateEvent(r, o.entry); err != nil {
+			return err
+		}
 		return w.consume(r, o)
 	}
 	if o.do == doEnd {
@@ -153,11 +157,11 @@ func (w *work) do(r *run, o *record) error {
 	case doDropRequest:
 		return w.dropRequest(r, o.seq)
 	case doDropEvent:
-		return w.dropAwait(r, o.seq)
+		return first(w.dropLateWait(r, o.seq), w.dropAwait(r, o.seq))
 	case doDropPermit:
 		return w.dropPermit(r, o.seq)
 	case doAskPermit:
-		return command(w, r, o, decodeAskPermit, (*work).askPermit)
+		return command(w, r, o, decodeAskPermit, func(w *work, r *run, c askPermit) error { return w.askPermit(r, c, o.data) })
 	case doSend:
 		return command(w, r, o, decodeSending, (*work).send)
 	case doSetAttributes:
@@ -167,7 +171,7 @@ func (w *work) do(r *run, o *record) error {
 	case doSendRequest:
 		return command(w, r, o, decodeSendRequest, (*work).sendRequest)
 	case doAwaitEvent:
-		return command(w, r, o, decodeAwaitEvent, (*work).awaitEvent)
+		return command(w, r, o, decodeAwaitEvent, func(w *work, r *run, c awaitEvent) error { return w.awaitNext(r, c, o.data) })
 	case doStartChild:
 		return w.askChild(r, o.command, false)
 	case doCancelChild:

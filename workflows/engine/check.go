@@ -200,6 +200,8 @@ func checkReset(o resetOp) error {
 	switch {
 	case o.revision == 0:
 		return invalid("revision: is missing")
+	case len(o.spawns)%spawnBytes != 0 || len(o.spawns) > maxEvents*spawnBytes:
+		return invalid("spawns: are not those of a run")
 	case o.drop && len(o.signals) > 0:
 		return invalid("signals: are to be dropped")
 	case !o.drop && o.through < o.revision:

@@ -19,7 +19,7 @@ var kinds = map[string]doing{
 	workflows.KindUpdateCompleted: doFinishUpdate, workflows.KindVersionMarked: doNothing, workflows.KindCalled: doNothing,
 	workflows.KindPermitAsked: doAskPermit, workflows.KindPermitDropped: doDropPermit,
 	workflows.KindRunStarted: doSend, workflows.KindSignalSent: doSend, workflows.KindEventDelayed: doSend,
-	workflows.KindAttributesSet: doSetAttributes, workflows.KindIDsRecorded: doNothing,
+	workflows.KindAttributesSet: doSetAttributes, workflows.KindIDsRecorded: doNothing, workflows.KindInputChanged: doNothing,
 	workflows.KindCompleted: doEnd, workflows.KindFailed: doEnd, workflows.KindCanceled: doEnd, workflows.KindContinued: doEnd,
 }
 
@@ -63,7 +63,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 
 func (m *Machine) checkRecord(r *record) error {
 	if len(r.calls) > 0 && !ids.ValidCalls(string(r.calls)) {
-		return invalid("call_ids: is no list of SEQ:HASH:NAME within %d bytes", ids.MaxRecordedBytes)
+		return invalid("call_ids: is no list of SEQ:HASH:NAME:INPUT within %d bytes", ids.MaxRecordedBytes)
 	}
 	if r.entry != 0 {
 		if len(r.kind) > 0 || len(r.data) > 0 || r.do != doNothing {

@@ -65,6 +65,9 @@
 //	'p' BE8 position                   the same by its position: BE8 number, BE8 seq
 //	'c' BE8 number, BE8 seq            child: BE8 number, BE8 close policy
 //	'g' BE8 number, BE8 seq            work that a retry has kept: BE8 mode, BE8 value; see retry.go
+//	'L' BE8 number, BE8 seq            a late wait: BE8 selector, BE8 position, BE8 pause; see retry_waits.go
+//	'J' BE8 number, BE8 selector       where the next wait begins: BE8 time, BE8 position
+//	'N' BE8 number, 8 bytes            a spawn that a reset has cut off, see spawn_again.go
 //	'a' BE8 number, BE8 seq            start of a child that waits for another's end, see child_again.go
 //	'u' BE8 number, update id          update and its answer
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by

@@ -60,6 +60,7 @@ func (w *work) end(r *run, c endRun) error {
 	}
 	w.unindexStatus(r)
 	r.status, r.ended, r.signals = c.status, w.tx.Stamp(), nil
+	paused := r.is(flagPaused) && !r.is(flagBlocked)
 	r.flags &^= flagBusy | flagPaused | flagDelayed
 	w.indexStatus(r)
 	if c.outcome.result != nil || c.outcome.failure != nil {
@@ -84,10 +85,15 @@ func (w *work) end(r *run, c endRun) error {
 	if err := w.passUnread(r, next); err != nil {
 		return err
 	}
-	if err := w.keepEnded(r); err != nil || next == nil || !next.is(flagCanceling) || !w.idle(next) {
+	if err := w.keepEnded(r); err != nil || next == nil {
 		return err
 	}
-	return w.cancelIdle(next, []byte("the run before it was asked to end"))
+	if paused {
+		if err := w.carryPause(r, next); err != nil {
+			return err
+		}
+	}
+	return w.carryCancel(r, next)
 }
 
 // continueAs starts the run that goes on in the place of another.

@@ -94,7 +94,7 @@ func (f *failures) add(revision event.Revision, e *event.Event) error {
 		r = readRecord(e.Data)
 	}
 	switch kind {
-	case workflows.KindPaused, workflows.KindResumed, workflows.KindUnhandled, workflows.KindMoved, workflows.KindIDsRecorded:
+	case workflows.KindPaused, workflows.KindResumed, workflows.KindUnhandled, workflows.KindMoved, workflows.KindIDsRecorded, workflows.KindInputChanged:
 		return nil
 	case workflows.KindFailed:
 		f.err = r.errorType

@@ -2,15 +2,22 @@ package engine
 
 import (
 	"context"
+	"math"
+	"slices"
+	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
 // query is one that a worker was asked.
 type query struct {
-	session *Session
-	done    chan answer // has room for one
+	id uint64
+	// The run's number, its last advance, and the last entry that the answer has to reflect.
+	run, advance, through uint64
+	session               *Session
+	done                  chan answer // has room for one
 }
 
 type answer struct {
@@ -34,49 +41,83 @@ func (e *Engine) Query(ctx context.Context, id string, number uint64, name strin
 	if err != nil {
 		return nil, nil, err
 	}
-	q, asked, err := d.ask(target{[]byte(id), number}, name, input)
-	if err != nil {
-		return nil, nil, err
-	}
-	select {
-	case a := <-q.done:
-		return a.result, a.failure, a.err
-	case <-ctx.Done():
-		d.mu.Lock()
-		delete(d.queries, asked)
-		d.mu.Unlock()
-		return nil, nil, ctx.Err()
+	t, through := target{[]byte(id), number}, uint64(math.MaxUint64)
+	for {
+		q, err := d.ask(t, name, input, through)
+		if err != nil {
+			return nil, nil, err
+		}
+		a := d.awaitAnswer(ctx, q)
+		if a.failure == nil || a.failure.Type != replayrules.TooEarly {
+			return a.result, a.failure, a.err
+		}
+		// Later entries are left out, or a steady flow of signals would keep the query waiting.
+		t.number, through = q.run, q.through
+		if err := d.awaitAdvance(ctx, t, q.advance); err != nil {
+			return nil, nil, err
+		}
 	}
 }
 
-func (d *dispatcher) ask(t target, name string, input []byte) (*query, uint64, error) {
+func (d *dispatcher) awaitAnswer(ctx context.Context, q *query) answer {
+	select {
+	case a := <-q.done:
+		return a
+	case <-ctx.Done():
+		d.mu.Lock()
+		delete(d.queries, q.id)
+		d.mu.Unlock()
+		return answer{err: ctx.Err()}
+	}
+}
+
+// awaitAdvance waits about four seconds for a run's next advance.
+func (d *dispatcher) awaitAdvance(ctx context.Context, t target, after uint64) error {
+	for wait := time.Millisecond; wait < time.Second; wait += wait / 4 {
+		v := d.node.View()
+		r, err := findRun(v, t)
+		v.Close()
+		if err != nil || r.advance > after {
+			return err
+		}
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return event.Errorf(event.CodeUnavailable, "the answer depends on the time at which run %s goes on, and it has not yet; see 'edri workflow show'", t.id)
+}
+
+// ask sends a query to a worker, with the unread entries up to a number.
+func (d *dispatcher) ask(t target, name string, input []byte, through uint64) (*query, error) {
 	v := d.node.View()
 	defer v.Close()
 	r, err := findRun(v, t)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
-		return nil, 0, event.Errorf(event.CodeNotLeader, "this node no longer leads")
+		return nil, event.Errorf(event.CodeNotLeader, "this node no longer leads")
 	}
 	s := d.knower(r)
 	if s == nil {
-		return nil, 0, event.Errorf(event.CodeUnavailable, "no worker of workflow %s, version %d, is there to ask", r.typ, r.version)
+		return nil, event.Errorf(event.CodeUnavailable, "no worker of workflow %s, version %d, is there to ask", r.typ, r.version)
 	}
 	entries, err := entriesOf(v, r.number, r.read+1)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	entries = firstEntries(entries)
+	entries = firstEntries(slices.DeleteFunc(entries, func(e workflows.Entry) bool { return e.Number > through }))
 	d.asked++
-	q := &query{session: s, done: make(chan answer, 1)}
+	q := &query{id: d.asked, run: r.number, advance: r.advance, through: min(through, r.last), session: s, done: make(chan answer, 1)}
 	d.queries[d.asked] = q
 	state := stateOf(r)
 	state.Feature = v.Feature
 	s.tell(workflows.Message{Query: &workflows.Query{ID: d.asked, Run: state, Name: name, Input: input, Entries: entries}})
-	return q, d.asked, nil
+	return q, nil
 }
 
 // maxQueried bounds the entries that go with a query: a worker reads no message of much more.

@@ -115,6 +115,9 @@ func (w *work) looked(o looked) ([]byte, error) {
 		return nil, nil
 	}
 	w.tx.Delete(key)
+	if err := w.catchUp(o.number, o.seq); err != nil {
+		return nil, err
+	}
 	if row, err = w.tx.Get(waiter); err != nil {
 		return nil, err
 	}

@@ -61,7 +61,16 @@ func (o *looked) lookIn(v *core.View, after event.Position) error {
 	if err != nil {
 		return err
 	}
-	return o.find(v, query, selects)
+	beginning, err := o.beginning(v)
+	if err != nil {
+		return err
+	}
+	return o.find(v, query, func(rec *log.Record) (bool, error) {
+		if rec.Stamp < beginning {
+			return false, nil
+		}
+		return selects(rec)
+	})
 }
 
 // find executes a search. If events are missing, the wait fails.

@@ -91,6 +91,8 @@ type work struct {
 	// ended are chains of runs that have, by the numbers of their first.
 	ended []uint64
 	trace trace // of the advance in execution
+	// lateEvent is the position of the last late event that the advance has consumed; see retry_waits.go.
+	lateEvent uint64
 }
 
 // run returns a run, nil if there is none of the number.
@@ -208,6 +210,7 @@ const (
 	timerVoid     = 'v' // BE8 number, BE8 0: the inbox of a run that never came
 	timerQueue    = 'Q' // texts: queue, nothing: it may grant again
 	timerKey      = 'K' // texts: queue, key: the key's rate allows a permit
+	timerClaim    = 'P' // BE8 number, BE8 seq: the total time of a step with a claim is over
 	timerDropKeys = 'D' // BE8 id, BE8 0: the keys of a queue that was deleted
 )
 
@@ -229,6 +232,8 @@ func (w *work) fire(kind byte, payload []byte) error {
 	switch kind {
 	case timerStep:
 		return w.timerFired(r, number, seq)
+	case timerClaim:
+		return w.claimTimerFired(r, number, seq)
 	case timerDelay:
 		return w.begin(r)
 	case timerTimeout:

@@ -74,6 +74,7 @@ type resetOp struct {
 	failures   []uint64   // revisions of failures that count no more
 	children   [][]byte   // data of the ends of children that are not started again
 	attributes []byte     // that changed after revision, with their values there
+	spawns     []byte     // that are cut off; see spawn_again.go
 	retry      *retryPlan // nil: it is a reset
 }
 
@@ -265,6 +266,8 @@ func decodeResetAt(b []byte, depth int) (resetOp, error) {
 			f.SetBytes(&o.attributes)
 		case f.Number == 11:
 			o.retry = decodePlan(&f, depth)
+		case f.Number == 12:
+			f.SetBytes(&o.spawns)
 		default:
 			f.Unknown()
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/workflows"
 )
 
 // Apply cannot read histories. So a node plans a retry or a reset, and proposes the plan as one operation.
@@ -22,13 +23,17 @@ type Plan struct {
 	Repeats []string
 	// Undecided is the work that a retry must name first.
 	Undecided []Undecided
-	op        *resetOp
+	// Warnings says what a retry cannot make up for.
+	Warnings []string
+	op       *resetOp
 }
 
 // Undecided is a step or a child that may have taken effect.
 type Undecided struct {
 	Name string // RUN#SEQ
 	Why  string
+	// RepeatOnly says that it takes no result. Name is then a step's name or a run's id.
+	RepeatOnly bool
 }
 
 // Op returns the encoded edri.v1.ResetRun; nil: the run is paused, and needs none. It is check_failed while
@@ -50,6 +55,13 @@ func (p *Plan) Op() ([]byte, error) {
 	}
 	if more := len(p.Undecided) - most; more > 0 {
 		list = append(list, fmt.Sprintf("and %d more", more))
+	}
+	if p.Undecided[0].RepeatOnly { // these come first
+		var flags string
+		for _, u := range p.Undecided {
+			flags += " --repeat '" + u.Name + "'"
+		}
+		return nil, event.Errorf(event.CodeCheckFailed, "%s. If all this may run again, retry with%s", strings.Join(list, "; "), flags)
 	}
 	return nil, event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat NAME to run it again, %s if it is done",
 		strings.Join(list, "; "), done)
@@ -109,6 +121,7 @@ type planner struct {
 	trials   []trial            // if there are any, the plan is void
 	counts   map[string]int     // of equal lines of plan.Repeats
 	depth    int
+	wentOn   *run // an ancestor that has gone on without the run; nil: none
 	plan     Plan
 }
 
@@ -157,6 +170,9 @@ func (p *planner) planReset(r *run, revision event.Revision, dropSignals bool, f
 	if err != nil {
 		return err
 	}
+	if o.spawns, err = p.cutSpawns(r, revision); err != nil {
+		return err
+	}
 	o.failures, p.plan.op = failures, o
 	for _, work := range open.open() {
 		ended := func(child []byte) bool { return numberOf(child, "seq") == work.seq }
@@ -166,6 +182,9 @@ func (p *planner) planReset(r *run, revision event.Revision, dropSignals bool, f
 		state := "had not finished"
 		if work.settled || work.failed {
 			state = "had ended"
+		}
+		if work.sort == openings[workflows.KindRunStarted] && len(o.spawns) > 0 {
+			state = "is left as it is; a new spawn that finds this id taken gets that run"
 		}
 		if work.once {
 			state += " and is meant to run at most once"

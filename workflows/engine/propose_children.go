@@ -71,7 +71,9 @@ func (p *planner) retryChild(parent *run, open *openWork, o *operation, child *r
 		cut = n.cancel.before
 		causes = slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision <= cut })
 	} else if child.status == statusFailed {
-		causes, cut = p.choose(child, n, "")
+		if causes, cut, err = p.chooseOrCutCleanup(child, n, ""); err != nil {
+			return k, err
+		}
 		switch doubtful, _ := n.causes(""); {
 		case cut != 0:
 		case n.compensated:
@@ -168,7 +170,7 @@ func (p *planner) checkStillWanted(r, child *run) error {
 	if parent == nil {
 		return nil
 	}
-	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent)); err != nil {
+	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent)); err != nil {
 		return err
 	}
 	return p.checkStillWanted(r, parent)

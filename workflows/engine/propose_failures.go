@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -32,7 +33,10 @@ type ending struct {
 	err         string         // the type of the run's error
 
 	begun, compensated bool
+	// stopping: since the last failure, the run has begun to stop its branches.
+	stopping bool
 
+	cleanup    cleanup
 	cancel     cancellation
 	uncanceled bool // the retry takes the cancel back
 }
@@ -76,6 +80,7 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 		n.cuts = append(n.cuts, n.last)
 	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped, workflows.KindPermitDropped,
 		workflows.KindAttributesSet, workflows.KindVersionMarked:
+		n.stopping = n.stopping || kind == workflows.KindVersionMarked && textIn(e.Data, "change") == replayrules.ChangeCleanup
 		n.cuts = append(n.cuts, n.last)
 	case workflows.KindCalled:
 	case workflows.KindSignal, workflows.KindUpdate, workflows.KindCancelRequested, workflows.KindRetryRequested,
@@ -121,11 +126,15 @@ func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) 
 		f.time = e.Time
 	}
 	n.failures = append(n.failures, f)
+	n.stopping = n.stopping && f.wasCanceled()
 }
 
 // addOperation takes an event about an operation, for which the code may have asked after a failure.
 func (n *ending) addOperation(revision event.Revision, kind string, e *event.Event) historyRecord {
 	r := readRecord(e.Data)
+	if n.stopping && kind == workflows.KindStepFailed && r.errorType == workflows.ErrorCanceled {
+		return r // the run's end has cut it off
+	}
 	if r.seq <= n.highest {
 		if kind == workflows.KindTimerSet { // a request's next attempt follows
 			n.remove(func(f failedWork) bool { return f.seq == r.seq })
@@ -202,13 +211,12 @@ func (n *ending) canceledBy(failure event.Revision) (list []failedWork) {
 // isFailure reports whether an event ends an operation, or the attempt of a request, by an error.
 func isFailure(kind string, r *historyRecord, data []byte) bool {
 	switch kind {
-	case workflows.KindStepFailed:
+	case workflows.KindStepFailed, workflows.KindPermitRefused:
 		return !r.retries && !r.blocks
 	case workflows.KindStepResolved:
 		return r.errorType != ""
 	case workflows.KindResponse:
 		return strings.HasPrefix(textIn(member(data, "response").raw, "datacontenttype"), "application/problem+json")
 	}
-	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed ||
-		kind == workflows.KindPermitRefused || kind == workflows.KindSendFailed
+	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed || kind == workflows.KindSendFailed
 }

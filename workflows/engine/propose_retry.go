@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/internal/jsonwrite"
@@ -31,13 +32,17 @@ func (p *planner) planRetry() error {
 	if err != nil {
 		return err
 	}
-	causes, cut := p.choose(r, n, p.ask.Step)
+	causes, cut, err := p.chooseOrCutCleanup(r, n, p.ask.Step)
 	switch {
+	case err != nil:
+		return err
 	case cut == 0 && p.verdicts[r.number].unheard:
 		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
 			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message)
 	case cut == 0:
 		return notRetried(r.name(), p.ask.Step, n.more)
+	case p.wentOn != nil:
+		p.confirm(string(r.id), fmt.Sprintf("run %s works for %s, which has gone on after the failure and may do this work another way", r.name(), p.wentOn.name()))
 	}
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
 	return err
@@ -54,6 +59,21 @@ func (p *planner) planPaused(r *run) error {
 			p.continueStep(r, open, o)
 		}
 	}
+	return err
+}
+
+// CheckResume is check_failed if resuming a run would repeat a step that a person must name. It leaves all
+// other refusals to the operation.
+func CheckResume(v *core.View, id string, number uint64) error {
+	r, err := ifKnown(findRun(v, target{[]byte(id), number}))
+	if r == nil || err != nil || r.status != statusRunning || !r.is(flagBlocked) {
+		return err
+	}
+	p := planner{v: v, counts: map[string]int{}}
+	if err := p.planPaused(r); err != nil {
+		return err
+	}
+	_, err = p.plan.Op()
 	return err
 }
 
@@ -142,6 +162,11 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 	if n.uncanceled {
 		n.cancel.takeBack(open)
 	}
+	if o.spawns, err = p.cutSpawns(r, r.history[len(r.history)-1].To); err != nil {
+		return nil, err
+	}
+	p.warnOfWaits(r, n, open)
+	n.cleanup.leaveOut(open)
 	o.retry, o.failures, o.children = plan, revisions(causes, cut), nil
 	for _, work := range open.open() {
 		k, err := p.continueOperation(r, open, work)
@@ -150,6 +175,9 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 		}
 		if work.settled && work.sort != sortStep {
 			k.mode = keptAsIs
+		}
+		if work.settled && work.sort == sortWait {
+			k.selector = selectorOf(work.data)
 		}
 		if k.mode != 0 {
 			k.seq = work.seq
@@ -170,6 +198,8 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 // continueOperation settles an operation, or says how it goes on. Without either, the code's next ask is executed.
 func (p *planner) continueOperation(r *run, open *openWork, o *operation) (keptWork, error) {
 	switch {
+	case o.settled && o.sort == sortWait:
+		return keptWork{value: cmp.Or(numberOf(o.data, "after"), uint64(o.position))}, nil
 	case o.settled:
 	case o.sort == sortStep:
 		p.continueStep(r, open, o)
@@ -224,7 +254,7 @@ func (p *planner) decide(r *run, o *operation, why string) (result []byte, repea
 			return nil, true
 		}
 	}
-	p.plan.Undecided = append(p.plan.Undecided, Undecided{exact, why})
+	p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: exact, Why: why})
 	return nil, false
 }
 
@@ -251,4 +281,16 @@ func (p *planner) continueWait(r *run, open *openWork, o *operation) (keptWork, 
 		after = found.through
 	}
 	return keptWork{mode: keptWait, value: after}, nil
+}
+
+// warnOfWaits warns if a run had other work beside the failed work; see retry_waits.go.
+func (p *planner) warnOfWaits(r *run, n *ending, open *openWork) {
+	unrecorded := uint64(len(open.ops)) < n.cancel.asked // a step under way has only its id
+	other := slices.ContainsFunc(open.open(), func(o *operation) bool {
+		return !o.failed && (len(n.cleanup.steps) == 0 || o.seq <= n.cleanup.asked)
+	})
+	if len(p.plan.Warnings) == 0 && (unrecorded || other) {
+		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the other work of run %s has stood still since the failure; "+
+			"if it comes to a new wait for an event that names no position, send that event again if it came meanwhile", r.id))
+	}
 }

@@ -109,6 +109,11 @@ func (w *work) shift(c *claim, then func(*permitQueue, *queueKey, *claim)) error
 
 // release ends a claim, in whatever state.
 func (w *work) release(c *claim) error {
+	if len(c.timer) > 0 {
+		if err := w.cancelTimer(c.timer); err != nil {
+			return err
+		}
+	}
 	return w.shift(c, func(*permitQueue, *queueKey, *claim) { w.tx.Delete(claimKey(c.number, c.seq)) })
 }
 

@@ -186,6 +186,7 @@ const (
 )
 
 // claim is the wish of a run or a step for a permit: version | state | the uvarints of numbers | texts: queue, key.
+// If it is limited, pauses and the text timer follow.
 type claim struct {
 	number, seq uint64 // of the row's key
 	state       claimState
@@ -194,6 +195,9 @@ type claim struct {
 	arrival     uint64
 	since       uint64
 	entry       uint64 // of a step's grant, in its run's inbox
+	limited     bool   // the step has a total timeout
+	pauses      bool   // which pauses the run
+	timer       []byte // of that timeout, until it has fired
 }
 
 func claimKey(number, seq uint64) []byte {
@@ -207,7 +211,11 @@ func (c *claim) numbers() []*uint64 { return []*uint64{&c.priority, &c.arrival, 
 
 func (c *claim) append(dst []byte) []byte {
 	dst = appendNumbers(append(dst, rowVersion, byte(c.state)), c.numbers())
-	return wire.AppendText(wire.AppendText(dst, c.queue), c.key)
+	dst = wire.AppendText(wire.AppendText(dst, c.queue), c.key)
+	if c.limited {
+		dst = wire.AppendText(append(dst, flag(c.pauses)), c.timer)
+	}
+	return dst
 }
 
 func parseClaim(number, seq uint64, row []byte) (*claim, error) {
@@ -216,6 +224,9 @@ func parseClaim(number, seq uint64, row []byte) (*claim, error) {
 	c := &claim{number: number, seq: seq, state: claimState(b.Byte())}
 	readNumbers(&b, c.numbers())
 	c.queue, c.key = b.Text(), b.Text()
+	if b.More() {
+		c.limited, c.pauses, c.timer = true, b.Byte() != 0, b.Text()
+	}
 	if c.priority < 1 || c.priority > priorities {
 		b.Fail()
 	}

@@ -51,7 +51,7 @@ func checkAskPermit(c askPermit) error {
 }
 
 // askPermit executes the command. A refusal is the step's failure, and not the advance's.
-func (w *work) askPermit(r *run, c askPermit) error {
+func (w *work) askPermit(r *run, c askPermit, data []byte) error {
 	r.marks |= markNewKinds
 	if err := w.dropPermit(r, c.seq); err != nil { // of an attempt that was lost
 		return err
@@ -72,7 +72,9 @@ func (w *work) askPermit(r *run, c askPermit) error {
 		return err
 	}
 	priority := cmp.Or(uint64(c.priority), d.priority, defaultPriority)
-	return w.ask(q, r, &claim{number: r.number, seq: c.seq, queue: q.name, key: clone(c.key), priority: priority})
+	asked := &claim{number: r.number, seq: c.seq, queue: q.name, key: clone(c.key), priority: priority}
+	w.limitClaim(asked, data)
+	return w.ask(q, r, asked)
 }
 
 // refusalData is the entry that tells the code why the cluster has refused an operation.
@@ -96,6 +98,9 @@ func (w *work) rejectGrant(r *run, e *entry) error {
 	c, err := w.claim(r.number, numberOf(e.data, "seq"))
 	if c == nil || err != nil || c.state != claimHolds || c.entry != r.read {
 		return err
+	}
+	if c.isOverdue() {
+		return w.refuseOverdue(r, c)
 	}
 	return w.waitAgain(c)
 }

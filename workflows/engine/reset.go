@@ -56,7 +56,7 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	next := &run{
 		number: w.tx.Incarnation(), status: statusRunning, version: r.version, started: w.tx.Stamp(),
 		id: r.id, typ: r.typ, correlation: r.correlation,
-		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ markFailing,
+		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markCancelCarried),
 	}
 	if w.tx.Feature() >= feature.ReplayRules {
 		if r.rules() == replayrules.EachInput {
@@ -185,6 +185,7 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	for _, child := range o.children {
 		w.deliver(next, workflows.KindChildCompleted, clone(child))
 	}
+	w.keepSpawns(next, o.spawns)
 	if o.retry == nil {
 		return nil
 	}

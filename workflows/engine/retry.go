@@ -26,6 +26,9 @@ func (w *work) continueWork(next *run, p *retryPlan) error {
 	for i := range p.work {
 		k := &p.work[i]
 		w.tx.Put(pairKey(kindKept, next.number, k.seq), pair(k.mode, k.value))
+		if k.selector != 0 {
+			w.putLateWait(next, k.seq, lateWait{selector: k.selector, after: k.value})
+		}
 		if k.child == 0 {
 			continue
 		}
@@ -78,6 +81,9 @@ func (w *work) askAgain(r *run, o *record) (bool, error) {
 	switch o.do {
 	case doSetTimer, doAwaitEvent, doStartChild, doSendRequest, doSend:
 	default:
+		if string(o.kind) == workflows.KindStepCompleted || string(o.kind) == workflows.KindStepFailed {
+			w.lateEvent = 0 // the next wait may be that of the retried step's branch, which is not late
+		}
 		return false, nil
 	}
 	key := pairKey(kindKept, r.number, numberOf(o.data, "seq"))
@@ -131,12 +137,12 @@ func (w *work) beginChild(r *run, seq uint64, due int64) error {
 	return w.beginAt(child, max(due, 1))
 }
 
-// clearKept deletes the rows 'g' and 'a' of a run that ends.
+// clearKept deletes the rows that a retry has made for a run that ends.
 func (w *work) clearKept(r *run) error {
 	if !r.marked(markRetried) {
 		return nil
 	}
-	for _, kind := range [...]byte{kindKept, kindNextChild} {
+	for _, kind := range [...]byte{kindKept, kindNextChild, kindLateWait, kindNextWait, kindCutSpawn} {
 		lo, hi := pairsOf(kind, r.number)
 		keys, err := w.keysIn(lo, hi, math.MaxInt)
 		if err != nil {

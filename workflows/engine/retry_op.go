@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"slices"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/wire"
@@ -9,7 +11,7 @@ import (
 
 // retryPlan makes a reset a retry: it says how the open work goes on. It is ResetRun.retry, in protobuf:
 //
-//	1 flags | 2 repeated work: 1 seq, 2 mode, 3 value, 4 child, 5 close policy, 6 ResetRun of the child |
+//	1 flags | 2 repeated work: 1 seq, 2 mode, 3 value, 4 child, 5 close policy, 6 ResetRun of the child, 7 selector |
 //	3 repeated entry: 1 kind, 2 data
 type retryPlan struct {
 	flags   uint64
@@ -26,6 +28,8 @@ const (
 // keptWork is an operation that was open at the cut.
 type keptWork struct {
 	seq, mode, value uint64
+	// Of a wait whose event has come: see selectorOf. It was for events after the position value.
+	selector uint64
 	// Of a child that goes on: its number, and its own retry if it has ended.
 	child, onClose uint64
 	retry          *resetOp
@@ -65,7 +69,7 @@ func (o *resetOp) encode() []byte {
 	if o.retry != nil {
 		b = wire.AppendBytes(b, 11, o.retry.encode())
 	}
-	return b
+	return wire.AppendBytes(b, 12, o.spawns)
 }
 
 func (p *retryPlan) encode() []byte {
@@ -78,7 +82,7 @@ func (p *retryPlan) encode() []byte {
 		if k.retry != nil {
 			m = wire.AppendBytes(m, 6, k.retry.encode())
 		}
-		b = wire.AppendMessage(b, 2, m)
+		b = wire.AppendMessage(b, 2, wire.AppendUint(m, 7, k.selector))
 	}
 	for _, e := range p.entries {
 		b = wire.AppendMessage(b, 3, wire.AppendBytes(wire.AppendBytes(nil, 1, e.kind), 2, e.data))
@@ -131,6 +135,8 @@ func decodeKept(b []byte, depth int) (keptWork, error) {
 			child, err := decodeResetAt(f.Bytes, depth+1)
 			f.Fail(err)
 			k.retry = &child
+		case f.Number == 7:
+			f.SetUint64(&k.selector)
 		default:
 			f.Unknown()
 		}
@@ -169,21 +175,47 @@ func checkPlan(p *retryPlan) error {
 	return nil
 }
 
-// rightsToReset returns the rights to control a run, and each ended child that its retry continues.
+// rightsToReset returns the right to control a run, and the rights to continue its children.
 func rightsToReset(v *core.View, o resetOp) ([]core.Right, error) {
 	rights, err := onRun(core.Control, v, o.target)
 	if o.retry == nil || err != nil {
 		return rights, err
 	}
+	more, err := rightsToContinue(v, &o)
+	return append(rights, more...), err
+}
+
+// rightsToContinue returns the rights to the ended children of a retry. Who controls a run may let its children
+// go on, since a reset would even repeat them. But any caller can write a plan. So one that gives a child
+// data needs the right to control that child.
+func rightsToContinue(v *core.View, o *resetOp) (rights []core.Right, err error) {
 	for _, k := range o.retry.work {
 		if k.retry == nil {
 			continue
 		}
-		more, err := rightsToReset(v, *k.retry)
+		child, err := findRun(v, k.retry.target)
 		if err != nil {
 			return rights, err
 		}
+		right := RightTo(core.Control, string(child.typ), string(k.retry.id), k.child)
+		switch {
+		case child.parent == 0 || child.parent != o.number:
+			rights = append(rights, right)
+		case k.retry.givesData():
+			right.Missing = nil // the parent's history names it
+			rights = append(rights, right)
+		}
+		more, err := rightsToContinue(v, k.retry)
 		rights = append(rights, more...)
+		if err != nil {
+			return rights, err
+		}
 	}
 	return rights, nil
+}
+
+// givesData reports whether a retry gives its run results, events, signals or attributes.
+func (o *resetOp) givesData() bool {
+	hasData := func(e entry) bool { return string(e.kind) != workflows.KindTimerFired }
+	return len(o.signals)+len(o.children)+len(o.attributes) > 0 || slices.ContainsFunc(o.retry.entries, hasData)
 }

@@ -110,3 +110,29 @@ func FuzzRetryPlansAreDecodedOrRefused(f *testing.F) {
 		}
 	})
 }
+
+func TestARetryNeedsARightToAChildOnlyToGiveItData(t *testing.T) {
+	p := plantAtLevel(t, feature.RetryContinues)
+	p.define("payout", 1)
+	p.begin(&edriv1.StartRun{Id: "r", Type: "report"})
+	p.begin(&edriv1.StartRun{Id: "stranger", Type: "payout"})
+	p.mustStep("r", childRecord(1, &edriv1.StartRun{Id: "c", Type: "payout"}, edriv1.StartChildRun_ABANDON))
+	v := p.View()
+	defer v.Close()
+	needs := func(id string, entries ...entry) string {
+		child := &resetOp{target: target{[]byte(id), p.run(id).Number}, retry: &retryPlan{entries: entries}}
+		plan := &retryPlan{work: []keptWork{{seq: 1, child: child.number, retry: child}}}
+		rights, err := rightsToReset(v, resetOp{target: target{[]byte("r"), p.run("r").Number}, retry: plan})
+		if err != nil {
+			t.Fatal(err)
+		}
+		last := rights[len(rights)-1]
+		if last.Missing != nil {
+			return last.Name + " or not_found"
+		}
+		return last.Name + " or denied"
+	}
+	equal(t, "to go on", needs("c"), "report or not_found")
+	equal(t, "with a result", needs("c", entry{kind: []byte(workflows.KindStepResolved)}), "payout or denied")
+	equal(t, "for another run", needs("stranger"), "payout or not_found")
+}

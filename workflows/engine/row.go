@@ -78,12 +78,15 @@ const (
 	markQueued               // its chain may have a claim of a permit
 	markNewKinds             // only workers that know rules 4 can replay its history
 	markHashed               // its calls have hashed ids, by rules 5
-	markRetried              // it may have rows 'g' and 'a'
+	markRetried              // it may have the rows of clearKept
 	markForgets              // only workers that know replayrules.Forgets can replay its history
+
+	markCancelCarried // the run before it has seen a cancel, and has continued
 )
 
 // markKept are those that hold for good.
-const markKept = markMoved | markRetried | markForgets | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds | markHashed
+const markKept = markMoved | markRetried | markForgets | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds | markHashed |
+	markCancelCarried
 
 // run is the row of a run, all that an advance changes:
 //

@@ -129,7 +129,7 @@ func (w *work) sendOp(r *run, c *sending) (uint64, error) {
 		if len(o.correlation) == 0 {
 			o.correlation = r.correlated()
 		}
-		other, _, err := w.start(o, origin{granted: w.tx.Granted(), sender: r, seq: c.seq})
+		other, err := w.spawn(r, c.seq, o)
 		if err != nil {
 			return 0, err
 		}

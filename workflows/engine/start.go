@@ -66,7 +66,8 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 			return nil, false, err
 		}
 	}
-	if from.queued = len(d.queue.name) > 0; from.queued && from.before == nil && !from.accepted {
+	from.queued = len(d.queue.name) > 0
+	if from.queued && from.before == nil && !from.accepted {
 		from.refused = w.refusal(d.queue.name, from.parent)
 	}
 	last, err := w.latest(o.id)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"math"
 	"testing"
 	"time"
 
@@ -173,7 +174,7 @@ func TestOldWorkersGetNoRunsOfNewerRules(t *testing.T) {
 	o.must(signalRun("o-1", "s", ""))
 	o.begin(&edriv1.StartRun{Id: "o-2", Type: "order"})
 	equal(t, "an older worker", o.told(older), "assign o-2@0 []+1")
-	if _, _, err := o.d.ask(target{[]byte("o-1"), 0}, "q", nil); event.CodeOf(err) != event.CodeUnavailable {
+	if _, err := o.d.ask(target{[]byte("o-1"), 0}, "q", nil, math.MaxUint64); event.CodeOf(err) != event.CodeUnavailable {
 		t.Errorf("an older worker is asked: %v", err)
 	}
 	equal(t, "a newer worker", o.told(join(2)), "assign o-1@1 [1:signal.received]+0")

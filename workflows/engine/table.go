@@ -127,7 +127,7 @@ func levelOfAdvance(o advanceOp) uint32 {
 
 // levelOfRecord ignores errors of decoding, since check refuses such a record.
 func levelOfRecord(r *record) uint32 {
-	if r.calls != nil || string(r.kind) == workflows.KindIDsRecorded {
+	if r.calls != nil || string(r.kind) == workflows.KindIDsRecorded || string(r.kind) == workflows.KindInputChanged {
 		return feature.RunKeys
 	}
 	switch r.do {
@@ -162,7 +162,7 @@ func levelOfRecord(r *record) uint32 {
 }
 
 func levelOfReset(o resetOp) uint32 {
-	if o.retry != nil || len(o.attributes) > 0 {
+	if o.retry != nil || len(o.attributes)+len(o.spawns) > 0 {
 		return feature.RetryContinues
 	}
 	if o.repairs() {

@@ -41,23 +41,29 @@ func (c *Cluster) Retry(id string) error {
 	v := c.state.View()
 	defer v.Close()
 	if r, err := engine.RunOf(v, id, 0); err != nil || r.Status != workflows.Failed {
+		if err := engine.CheckResume(v, id, 0); err != nil {
+			return err
+		}
 		_, err = c.execute(context.Background(), ops.RetryRun, &edriv1.RetryRun{Id: id})
 		return err
 	}
 	return c.RetryFailed(id, nil, nil)
 }
 
-// RetryFailed is Retry for a failed run with work that may have taken effect, such as a step that runs at
+// RetryFailed is Retry for a failed or blocked run with work that may have taken effect, such as a step that runs at
 // most once. Name that work by a step's name or a child's ID. Work in repeat runs again. Work in results
 // does not, and has that JSON as its result.
 func (c *Cluster) RetryFailed(id string, repeat []string, results map[string]string) error {
-	_, err := c.repair(func() (engine.Plan, error) {
+	next, err := c.repair(func() (engine.Plan, error) {
 		return c.engine.PlanRetry(context.Background(), c.state.View, engine.Retry{Run: id, Repeat: repeat, Results: results})
 	})
+	if next == 0 && err == nil {
+		_, err = c.execute(context.Background(), ops.RetryRun, &edriv1.RetryRun{Id: id})
+	}
 	return err
 }
 
-// repair executes a retry or a reset, and returns the new run's number.
+// repair executes a retry or a reset, and returns the new run's number; 0: the run is only blocked.
 func (c *Cluster) repair(plan func() (engine.Plan, error)) (uint64, error) {
 	for {
 		p, err := plan()
@@ -65,7 +71,7 @@ func (c *Cluster) repair(plan func() (engine.Plan, error)) (uint64, error) {
 			return 0, err
 		}
 		op, err := p.Op()
-		if err != nil {
+		if op == nil || err != nil {
 			return 0, err
 		}
 		r, err := c.commit(context.Background(), wire.AppendOp(nil, ops.ResetRun, op, nil))
@@ -111,6 +117,11 @@ func (c *Cluster) complete(ctx context.Context, m *edriv1.CompleteStep) error {
 
 // Resume resumes a blocked run, without giving its steps new attempts.
 func (c *Cluster) Resume(id string) error {
+	v := c.state.View()
+	defer v.Close()
+	if err := engine.CheckResume(v, id, 0); err != nil {
+		return err
+	}
 	_, err := c.execute(context.Background(), ops.PauseRun, &edriv1.PauseRun{Id: id})
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -24,6 +25,7 @@ var (
 // Execute runs a workflow in a cluster in memory and in virtual time, and returns its result. Pass
 // the workflows of its children as the last arguments. If the run does not complete, the error is a
 // *workflows.Error. Another error says why the run cannot end: its code panics, for example.
+// Each run is then replayed. If a call gets another input there, the error is a *workflows.Divergence.
 func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, with ...workflows.Defined) (out Out, err error) {
 	t.Helper()
 	test(t, func(ctx context.Context, c *Cluster, worker *workflows.Runner) {
@@ -48,6 +50,8 @@ func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, w
 		}
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
+		} else if differs := compareInputs(c.histories(), append(with, f)); differs != nil {
+			err = differs
 		}
 	}, append(with, f)...)
 	return out, err
@@ -66,10 +70,20 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // Test calls f with a cluster in memory and a worker of the workflows, in a bubble of
 // testing/synctest: while everything waits, the clock jumps to the next timer. Use ctx in f, and
 // not t.Context, which is outside the bubble. If the cluster loses its worker, a new one starts
-// with empty memory.
+// with empty memory. When the test ends, each run is replayed. The test fails if a call gets another input there.
 func Test(t *testing.T, f func(ctx context.Context, c *Cluster), flows ...workflows.Defined) {
 	t.Helper()
-	test(t, func(ctx context.Context, c *Cluster, _ *workflows.Runner) { f(ctx, c) }, flows...)
+	var histories [][]event.Recorded
+	test(t, func(ctx context.Context, c *Cluster, _ *workflows.Runner) {
+		f(ctx, c)
+		histories = c.histories()
+	}, flows...)
+	t.Cleanup(func() { // not before, since the test may count the calls of its code
+		t.Helper()
+		if err := compareInputs(histories, flows); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func test(t *testing.T, f func(context.Context, *Cluster, *workflows.Runner), flows ...workflows.Defined) {

@@ -75,6 +75,9 @@ func runMode(ctx context.Context, cfg Config, mode string, all []template, repor
 	var r *rig
 	defer func() { err = errors.Join(err, r.close()) }()
 	for i, t := range all {
+		if !t.playsIn(mode) {
+			continue
+		}
 		if r == nil {
 			if r, err = newRig(ctx, cfg, mode); err != nil {
 				return err

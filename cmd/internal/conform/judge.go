@@ -83,7 +83,7 @@ func (p *play) observe(ctx context.Context, history []event.Recorded) (o outcome
 	if err != nil {
 		return o, err
 	}
-	o = outcome{Status: string(r.Status), Result: valueOf(r.Result)}
+	o = outcome{Status: string(r.Status), Result: valueOf(r.Result), Inputs: countInputs(history)}
 	if r.Status == workflows.Failed && r.Err != nil {
 		o.Error = &failure{r.Err.Type, r.Err.Message, valueOf(r.Err.Details)}
 	}
@@ -124,8 +124,11 @@ func kindsOf(history []event.Recorded) (kinds []string) {
 		switch kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); kind {
 		case workflows.KindStarted, workflows.KindCalled, workflows.KindIDsRecorded, workflows.KindStepHeartbeat:
 		default:
-			var data struct{ Name string }
+			var data struct{ Name, Change string }
 			_ = json.Unmarshal(e.Data, &data) // without a name, the kind stands alone
+			if strings.HasPrefix(data.Change, "edri.") {
+				continue // each SDK marks its own changes
+			}
 			kinds = append(kinds, strings.TrimSpace(kind+" "+data.Name))
 		}
 	}

@@ -44,7 +44,7 @@ func (r *rig) play(ctx context.Context, t template, at int) (messages int, err e
 	if err == nil {
 		err = p.judge(ctx, lost != "")
 	}
-	if err == nil && r.cfg.Record != "" && r.mode == plain && !t.isLarge() && p.Status != statusPaused {
+	if err == nil && r.cfg.Record != "" && r.mode == plain && t.playsIn(replay) && !t.isLarge() && p.Status != statusPaused {
 		err = p.record(ctx)
 	}
 	if err != nil && lost != "" {
@@ -80,6 +80,9 @@ func (p *play) perform(ctx context.Context) error {
 
 // await waits for the moment of an action.
 func (p *play) await(ctx context.Context, a action) error {
+	if a.Tell != "" {
+		return nil
+	}
 	if a.During == "" {
 		return p.node.Pass(ctx, 0)
 	}
@@ -99,6 +102,12 @@ func (p *play) act(ctx context.Context, a action) (err error) {
 		}
 	case a.Signal != "":
 		err = p.client.SignalRun(ctx, run, workflows.Signal{Name: a.Signal, Input: a.Input})
+	case a.Pause:
+		err = p.pause(ctx)
+	case a.Resume:
+		err = p.client.ResumeRun(ctx, run, "")
+	case a.Tell != "":
+		err = p.tell(ctx, a)
 	case a.Query != "":
 		err = a.ask(ctx, func() ([]byte, error) { return p.client.QueryRun(ctx, run, a.Query, a.Input) })
 	case a.Update != "":

@@ -23,6 +23,7 @@ type scenario struct {
 	Do             []action
 	outcome
 	Unordered bool
+	Modes     []string
 	History   []string
 	Lost      []outcome
 }
@@ -35,6 +36,7 @@ type outcome struct {
 	Pause  string   `json:"pause,omitempty"`
 	Ledger []any    `json:"ledger,omitempty"`
 	Key    any      `json:"key,omitempty"`
+	Inputs int      `json:"inputs,omitempty"`
 }
 
 type failure struct {
@@ -44,6 +46,8 @@ type failure struct {
 }
 
 type action struct {
+	Pause, Resume                                                  bool
+	Tell                                                           string
 	During                                                         string
 	Pass, Signal, Query, Update, Cancel, Complete, Append, Respond string
 	Attributes                                                     map[string]any

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/edri-io/edri/client"
@@ -26,7 +27,7 @@ func run() error {
 		return err
 	}
 	defer c.Close()
-	runner, err := workflows.NewRunner(workflows.Config{}, all()...)
+	runner, err := workflows.NewRunner(workflows.Config{}, slices.Concat(all(), cleanupWorkflows(), replayFlows())...)
 	if err != nil {
 		return err
 	}

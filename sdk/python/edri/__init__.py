@@ -11,7 +11,9 @@ from ._blocking import Tunnel
 from ._caller import AsyncTunnel
 from ._calls_keys import Change
 from ._calls_queues import QueueInfo, QueueKey
+from ._calls_repair import RepairPreview
 from ._calls_runs import RunInfo
+from ._calls_uploads import Upload
 from ._client import Client
 from ._define import Queue, RetryPolicy, Step, Workflow
 from ._effects import Delivery, Handler, Reject, Retry
@@ -32,6 +34,7 @@ from ._ops import (
     Start,
     Terminate,
 )
+from ._raised import Timeout
 from ._schema import json_schema
 from ._served import HandlerTunnel
 from ._subscribe import Target
@@ -72,6 +75,7 @@ __all__ = [
     "QueueKey",
     "Recorded",
     "Reject",
+    "RepairPreview",
     "Respond",
     "Retry",
     "RetryPolicy",
@@ -83,7 +87,9 @@ __all__ = [
     "Step",
     "Target",
     "Terminate",
+    "Timeout",
     "Tunnel",
+    "Upload",
     "Workflow",
     "attempt",
     "event",

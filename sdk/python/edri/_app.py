@@ -9,17 +9,30 @@ import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
 from concurrent.futures import Future, wait
 from contextlib import asynccontextmanager, suppress
+from datetime import datetime
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
 
 from ._async_client import AsyncClient
 from ._attempts import Attempts
 from ._copies import Copies
-from ._define import Queue, RetryPolicy, Step, Workflow, encode_queue, milliseconds, present, step_options
+from ._define import (
+    Queue,
+    RetryPolicy,
+    Step,
+    Workflow,
+    attribute_type,
+    either_name,
+    encode_queue,
+    milliseconds,
+    present,
+    step_options,
+)
 from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members
 from ._parts import Part
+from ._raised import checked_classes
 from ._servers import TLS, Server, Token, find_servers
 from ._signals import stopping_on_signals
 from ._transport import logger
@@ -27,6 +40,8 @@ from ._worker import Worker
 
 if TYPE_CHECKING:
     from ._define import P
+
+    _AttributeType = Literal["string", "number", "bool", "time"] | type[str | int | float | datetime]
 
 # A web server starts after this time even if the cluster is away.
 _CONNECT_SECONDS = 30
@@ -106,24 +121,30 @@ class App(Handlers):
         *,
         timeout: float | None = None,
         total_timeout: float | None = None,
+        slot_timeout: float | None = None,
         queue_timeout: float | None = None,
         heartbeat: float | None = None,
         retry: RetryPolicy | None = None,
         queue: Queue | None = None,
         priority: int | None = None,
+        raises: Sequence[type[Exception]] = (),
+        record_input: bool = False,
     ) -> _StepDecorator:
         """Makes a step of a function, which is async or runs on a thread. The default name is the function's.
 
-        timeout limits an attempt, total_timeout all attempts, and queue_timeout the wait for a free slot.
+        timeout limits an attempt, total_timeout all attempts and waits, and slot_timeout the wait for a free slot
+        on a worker. queue_timeout is another name of slot_timeout, and has nothing to do with queue.
         heartbeat is the longest time between two heartbeats. By default a step has no limit, and is retried for ever.
         With a queue, each attempt waits for a permit. priority is 1, the highest, to 5; by default the run's.
+        An exception of a class in raises is not retried, and the workflow can catch it by that class.
+        With record_input, the history keeps the arguments, and the console shows them.
         """
         _check_name(name, "step")
-        options = step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)
-        options.update(present(queue=encode_queue(queue), priority=priority))
+        options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
+        options.update(present(queue=encode_queue(queue), priority=priority, recordInput=record_input or None))
 
         def declare(function: Callable[..., Any], /) -> Step[..., Any]:
-            step: Step[..., Any] = Step(name or function.__name__, function, options)
+            step: Step[..., Any] = Step(name or function.__name__, function, options, checked_classes(raises))
             if self._steps.setdefault(step.name, step) is not step:
                 raise ValueError(f"the App has a step {step.name!r} already: pass another name")
             return step
@@ -136,27 +157,31 @@ class App(Handlers):
         *,
         version: int = 1,
         description: str = "",
-        attributes: Mapping[str, Literal["string", "number", "bool", "time"]] | None = None,
+        attributes: Mapping[str, _AttributeType] | None = None,
         retention: float | None = None,
         retention_count: int | None = None,
         crash_fails: bool = False,
         queue: Queue | None = None,
         key_attribute: str = "",
+        record_inputs: bool = False,
     ) -> _WorkflowDecorator:
         """Makes a workflow of a function with one parameter or none. The default name is the function's.
 
         attributes declares what flow.upsert may set. Ended runs are deleted after retention (default: 7 days), or
         if there are more than retention_count. With crash_fails, a bug fails the run instead of pausing it.
         With a queue, each run waits for a permit. The value of key_attribute is its key there.
+        record_inputs sets record_input for all its steps.
         """
         _check_name(name, "workflow")
+        declared = {key: attribute_type(key, kind) for key, kind in (attributes or {}).items()}
         options = {
             "description": description,
-            "attributes": {**({key_attribute: "string"} if key_attribute else {}), **(attributes or {})},
+            "attributes": {**({key_attribute: "string"} if key_attribute else {}), **declared},
             "keyAttribute": key_attribute,
             "retentionMs": milliseconds(retention),
             "retentionCount": retention_count,
             "crashFails": crash_fails,
+            "recordInputs": record_inputs,
         }
 
         def declare(function: Callable[..., Any], /) -> Workflow[Any, Any]:

@@ -17,7 +17,9 @@ from ._calls import EventCalls
 from ._calls_define import DefiningCalls
 from ._calls_keys import KeyCalls
 from ._calls_queues import QueueCalls
+from ._calls_repair import RepairCalls
 from ._calls_runs import RunCalls
+from ._calls_uploads import UploadCalls
 from ._consumer import Consumer
 from ._effects import Handler
 from ._errors import Error
@@ -27,7 +29,7 @@ from ._transport import Transport, Tries, decode_error
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
 
 
-class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, QueueCalls):
+class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, RepairCalls, QueueCalls, UploadCalls):
     """The calls that both clients share."""
 
 

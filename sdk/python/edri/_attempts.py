@@ -14,13 +14,14 @@ from queue import Empty, SimpleQueue
 from typing import Any
 
 from . import _traces
-from ._define import Step
+from ._define import Function, Step
 from ._errors import Failure
 from ._failure import describe, encode_failure
-from ._json import to_json
+from ._json import encode_as, to_json
 from ._link import start_thread
 from ._ops import Append, AppendLater, Delete, Put, Signal, Start, worker_effects
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
+from ._raised import Classes, as_failure
 from ._transport import logger
 from ._values import Message
 
@@ -53,6 +54,9 @@ class Attempt:
         self.canceled = threading.Event()
         """Set when the function should stop. An async function is canceled as a task, too."""
         self._name = step.get("name", "")
+        self._raises: Classes = ()
+        self._code: Function | None = None
+        self._has_earlier_rules = not step.get("rules")
         self._span = _traces.executing(step)
         self._began, self._ended = time.monotonic(), 0.0
         self._task: asyncio.Task[None] | None = None
@@ -119,7 +123,9 @@ class Attempt:
         try:
             with self._lock:
                 effects = [f',"{kind}":[{",".join(items)}]' for kind, items in self._effects.items()]
-            result = f'"value":{to_json(value)}{"".join(effects)}'.encode()
+            hint = self._code.result_type if self._code else Any
+            text = encode_as(value, hint, "", any_is_json=self._has_earlier_rules)
+            result = f'"value":{text}{"".join(effects)}'.encode()
         except Exception as error:  # noqa: BLE001
             return self._fail(Failure("edri.invalid", f"result of step {self._name}: {describe(error)}", final=True))
         if len(result) > MAX_LINE_BYTES - 100:
@@ -127,6 +133,8 @@ class Attempt:
         self._finish(result)
 
     def _fail(self, error: BaseException) -> None:
+        if isinstance(error, self._raises):
+            error = as_failure(error)
         if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
@@ -197,6 +205,8 @@ class Attempts(Part):
         if held:
             return
         step, arguments = self._steps.get(begun._name), message.get("input") or {}
+        begun._raises = step._origin.raises if step else ()
+        begun._code = step._code if step else None
         if message.get("attach"):
             begun._fail(Failure("edri.outcome_unknown", "the worker no longer has the attempt", final=True))
         elif step is None:

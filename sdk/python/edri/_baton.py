@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import contextvars
+import sys
 import threading
 from collections.abc import Awaitable, Callable
 from queue import SimpleQueue
+from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 if TYPE_CHECKING:
@@ -21,14 +23,24 @@ class _Baton:
         self.to_loop: SimpleQueue[tuple[Awaitable[Any] | None, Any, BaseException | None]] = SimpleQueue()
         """What the code waits for, or else its result or its exception."""
         self.to_code: SimpleQueue[tuple[Any, BaseException | None]] = SimpleQueue()
+        self.frame: FrameType | None = None
+        """Where the code waits."""
+
+
+def waiting_frame(frame: FrameType) -> FrameType | None:
+    """If the frame is of call_on_thread, it returns the innermost frame of the thread."""
+    baton: _Baton | None = frame.f_locals.get("baton") if frame.f_code is call_on_thread.__code__ else None
+    return baton.frame if baton else None
 
 
 def block_on(awaitable: Callable[[], Awaitable[T]]) -> T:
     baton: _Baton | None = getattr(_own, "baton", None)
     if baton is None:
         raise RuntimeError("get() works only in a workflow that is not async: use await")
+    baton.frame = sys._getframe(1)
     baton.to_loop.put((awaitable(), None, None))
     value, error = baton.to_code.get()
+    baton.frame = None
     if error is not None:
         raise error
     return cast(T, value)

@@ -76,7 +76,8 @@ class KeyCalls(Base):
                         unread += piece
                         while (message := take_message(unread)) is not None:
                             for change in message.get("changes", []):
-                                self._transport.epochs.saw(attempt.epoch, key_name(bucket, change.get("key", "")))
+                                name = key_name(bucket, change.get("key", ""))
+                                self._transport.epochs.saw(attempt.epoch, name, int(change.get("revision", 0)))
                                 yield _decode_change(change)
                             place, tries = {"cursor": message["cursor"]}, Tries(math.inf)
                     raise Error("unavailable", "the watch was cut")

@@ -8,7 +8,7 @@ import uuid
 from collections.abc import AsyncGenerator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, cast, overload
 
 from ._calls import Base
 from ._errors import Error, Failure, RunFailed
@@ -19,7 +19,10 @@ from ._typed import from_plain
 from ._values import Message, Result, Run, decode_time, nanoseconds
 
 if TYPE_CHECKING:
-    from ._define import Workflow
+    from typing_extensions import Unpack
+
+    from ._define import In, Workflow
+    from ._starts import StartOptions, TakesNone
 
 # A long wait for a run is made of several calls, so that a silent node is noticed.
 _WAIT_SECONDS = 10
@@ -44,9 +47,17 @@ class RunInfo:
 
 
 class RunCalls(Base):
+    @overload
+    async def start(
+        self, workflow: Workflow[In, Result], input: In, **options: Unpack[StartOptions]
+    ) -> Run[Result]: ...
+    @overload
+    async def start(self, workflow: TakesNone[Result], **options: Unpack[StartOptions]) -> Run[Result]: ...
+    @overload
+    async def start(self, workflow: str, input: Any = None, **options: Unpack[StartOptions]) -> Run[Any]: ...
     async def start(
         self,
-        workflow: str | Workflow[Any, Result],
+        workflow: Any,
         input: Any = None,
         *,
         id: str = "",
@@ -61,7 +72,7 @@ class RunCalls(Base):
         signal: tuple[str, Any] | None = None,
         priority: int = 0,
         cause: str = "",
-    ) -> Run[Result]:
+    ) -> Run[Any]:
         """Starts a run. A workflow that is given by its name must be known to the cluster. See Start."""
         start = Start(
             workflow,
@@ -87,7 +98,7 @@ class RunCalls(Base):
                 raise
             await self._define(workflow)  # only now: a definition could move new runs to a version without workers
             started = await self._execute(op)
-        run: Run[Result] = Run(op["startRun"]["id"], int(started["runStarted"]["number"]))
+        run: Run[Any] = Run(op["startRun"]["id"], int(started["runStarted"]["number"]))
         if not isinstance(workflow, str):  # no field, so that a run stays plain data
             object.__setattr__(run, "_result_type", workflow.result_type)
         return run

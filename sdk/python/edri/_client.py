@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from ._async_client import Calls, opening
 from ._blocking import Tunnel, consume
@@ -18,7 +18,10 @@ from ._values import AnyEvent, Result, Run
 
 T = TypeVar("T")
 if TYPE_CHECKING:
-    from typing_extensions import Concatenate, ParamSpec
+    from typing_extensions import Concatenate, ParamSpec, Unpack
+
+    from ._define import In, Workflow
+    from ._starts import StartOptions, TakesNone
 
     P = ParamSpec("P")
 
@@ -84,6 +87,7 @@ class Client:
     read_batches = _iterator(Calls.read_batches)
     follow_batches = _iterator(Calls.follow_batches)
     call = _call(Calls.call)
+    read_upload = _iterator(Calls.read_upload)
     apply_types = _call(Calls.apply_types)
 
     get = _call(Calls.get)
@@ -102,7 +106,20 @@ class Client:
     trigger_schedule = _call(Calls.trigger_schedule)
     delete_schedule = _call(Calls.delete_schedule)
 
-    start = _call(Calls.start)
+    if TYPE_CHECKING:  # _call would lose the overloads
+
+        @overload
+        def start(
+            self, workflow: Workflow[In, Result], input: In, **options: Unpack[StartOptions]
+        ) -> Run[Result]: ...
+        @overload
+        def start(self, workflow: TakesNone[Result], **options: Unpack[StartOptions]) -> Run[Result]: ...
+        @overload
+        def start(self, workflow: str, input: Any = None, **options: Unpack[StartOptions]) -> Run[Any]: ...
+        def start(self, workflow: Any, input: Any = None, **options: Any) -> Run[Any]: ...
+
+    else:
+        start = _call(Calls.start)
     signal = _call(Calls.signal)
     query = _call(Calls.query)
     update = _call(Calls.update)
@@ -110,6 +127,14 @@ class Client:
     terminate = _call(Calls.terminate)
     describe = _call(Calls.describe)
     runs = _iterator(Calls.runs)
+    history = _iterator(Calls.history)
+    pause = _call(Calls.pause)
+    resume = _call(Calls.resume)
+    retry = _call(Calls.retry)
+    retry_now = _call(Calls.retry_now)
+    reset = _call(Calls.reset)
+    preview_retry = _call(Calls.preview_retry)
+    preview_reset = _call(Calls.preview_reset)
 
     set_queue = _call(Calls.set_queue)
     set_queue_key = _call(Calls.set_queue_key)

@@ -116,7 +116,8 @@ class Consumer:
             event = decode_recorded(message["event"])
             key = message.get("effectKey") or f"{message['generation']}/{event.position}"
             keys = Keys(message["generation"], message.get("eventKey", "")) if "effectKey" in message else Keys()
-            delivery = Delivery(event, message["attempt"], f"{self._subscription}/{key}", _keys=keys)
+            effect_id = f"{self._subscription}/{key}"
+            delivery = Delivery(event, message["attempt"], effect_id, _keys=keys, subscription=self._subscription)
             held = {"position": event.position, "token": message["token"]}
             lease = _Lease(held, delivery, time.monotonic() + self._timeout)
             self._leases[asyncio.create_task(self._deliver(lease))] = lease
@@ -156,6 +157,9 @@ class Consumer:
             trace = _traces.trace_of(lease.delivery.event.attributes)
             effects = await _traces.carry_in_starts(effects, trace, self._transport)
         ops = [encode({"settle": {"subscription": self._subscription, **lease.held, **failure}}), *map(encode, effects)]
+        epochs = self._transport.epochs
+        if self._runner.shares_client and (refusal := epochs.refusal(epochs.current, ops)):
+            raise refusal
         while True:
             try:
                 await (self._commit([ops]) if failure else self._acks.write(ops))  # a failure must be alone
@@ -175,7 +179,10 @@ class Consumer:
             await asyncio.sleep(1)
 
     async def _commit(self, settlements: list[list[bytes]]) -> list[Message]:
-        await self._transport.call("Events/Commit", with_ops({}, [op for ops in settlements for op in ops]))
+        ops = [op for settlement in settlements for op in settlement]
+        epoch = self._transport.epochs.current
+        result = await self._transport.call("Events/Commit", with_ops({}, ops))
+        self._transport.epochs.saw_result(epoch, ops, result)
         return [{}] * len(settlements)
 
     async def _renew(self) -> None:

@@ -7,14 +7,15 @@ import threading
 import traceback
 from asyncio.events import _get_running_loop, _set_running_loop
 from collections.abc import AsyncGenerator, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from queue import SimpleQueue
 from typing import Any
 
 from ._copy import Copy
 from ._define import Step, Workflow
 from ._guard import guard_thread
+from ._interrupt import interrupt
 from ._link import start_thread
 from ._loop import Dropped, Loop
 from ._parts import Outbox, Part, Wire
@@ -24,7 +25,7 @@ from ._values import Message
 _UNWIND_SECONDS = 1
 
 
-@dataclass
+@dataclass(eq=False)
 class _Job:
     kind: str
     copy: Copy
@@ -46,8 +47,9 @@ class Copies(Part):
         self._copies: dict[int, Copy] = {}  # of this connection; the link's thread owns the dict
         self._jobs: SimpleQueue[_Job | None] = SimpleQueue()
         self._thread: threading.Thread | None = None
-        self._lock = threading.Lock()
-        self._playing: _Job | None = None
+        # The job that is played, with the event of its thread's end. Whoever pops it answers it: that thread
+        # or the watchdog. They share no lock, since an interrupted thread could leave it held.
+        self._playing: dict[_Job, threading.Event] = {}
 
     def start(self, wire: Wire) -> None:
         self._wire = wire
@@ -76,7 +78,7 @@ class Copies(Part):
 
     def tick(self, seconds: float) -> None:
         """Only the SDK knows which run is stuck. The others merely wait behind it."""
-        job = self._playing
+        job = next(iter(self._playing.copy()), None)
         frame = sys._current_frames().get(job.copy.thread) if job else None
         self._wire.debugging = _pydevd_is_attached() or bool(frame and is_in_debugger(frame))
         if not job or not frame:
@@ -86,32 +88,36 @@ class Copies(Part):
             return
         text = f"the workflow has run for {self._stuck_after:g} s without waiting: move slow work into a step"
         message, stack = with_place(place_of_frame(frame), text), "".join(traceback.format_stack(frame))
-        with self._lock:
-            if self._playing is not job:
-                return
-            self._playing, job.copy.unwanted, job.copy.dropped = None, True, True
-            _interrupt(job.copy.thread)
+        ended = self._playing.pop(job, None)
+        if ended is None:
+            return
+        job.copy.unwanted = job.copy.dropped = True
+        start_thread("interrupt", partial(interrupt, job.copy, ended))
         self._thread = start_thread("workflows", self._work)  # a call in C may block the old thread for ever
         job.outbox.send("crash", {"copy": job.copy.number, "message": message, "stack": stack[-16000:]})
 
     def _work(self) -> None:
         sys.set_asyncgen_hooks(firstiter=_keep_generator)
+        ended = threading.Event()
         try:
-            while (job := self._jobs.get()) and self._do(job):
+            while (job := self._jobs.get()) and self._do(job, ended):
                 pass
         except Dropped:  # the watchdog's came late
             pass
         except BaseException as error:  # noqa: BLE001
             self._wire.fail(error)
+        finally:
+            ended.set()
 
-    def _do(self, job: _Job) -> bool:
+    def _do(self, job: _Job, ended: threading.Event) -> bool:
         """Returns False if the watchdog has replaced this thread."""
         copy = job.copy
         if copy.dropped or (copy.unwanted and job.kind != "drop"):
             return True
         guard_thread()
         _set_running_loop(copy)
-        copy.thread, self._playing = threading.get_ident(), job
+        copy.thread = threading.get_ident()
+        self._playing[job] = ended
         answer = b""
         if job.kind == "turn":
             answer = copy.play(job.message)
@@ -119,9 +125,7 @@ class Copies(Part):
             answer = copy.look(job.message, self._steps)
         else:
             copy.unwind()
-        with self._lock:
-            replaced = self._playing is not job
-            self._playing = self._playing if replaced else None
+        replaced = self._playing.pop(job, None) is None
         if replaced:
             copy.unwind()
         elif answer:
@@ -142,17 +146,3 @@ def _pydevd_is_attached() -> bool:
     """The debuggers of VS Code and PyCharm are built on pydevd. They stop all threads."""
     find = getattr(sys.modules.get("pydevd"), "get_global_debugger", None)
     return bool(find and find())
-
-
-def _interrupt(thread: int) -> None:
-    """Raises Dropped in a thread, as soon as it runs Python code."""
-    with suppress(ImportError, AttributeError, Dropped):  # not each Python has this function
-        import ctypes
-
-        raise_in = ctypes.pythonapi.PyThreadState_SetAsyncExc
-        raise_in(ctypes.c_ulong(thread), ctypes.py_object(Dropped))
-        # Until some thread has got such an exception, Python 3.11 spins in each thread with a profile function.
-        # The stuck thread may never get it, so this thread takes one too.
-        if raise_in(ctypes.c_ulong(threading.get_ident()), ctypes.py_object(Dropped)):
-            while True:
-                pass

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import random
 import traceback
 from asyncio.events import _set_running_loop
+from bisect import bisect_right
 from collections import deque
 from collections.abc import Callable, Mapping
 from functools import cached_property, partial
@@ -13,12 +15,15 @@ from itertools import accumulate
 from typing import Any
 
 from ._baton import call_on_thread
+from ._branches import Branches
+from ._cleanup import CHANGE
+from ._corrections import MARK
 from ._define import Function, Step, Workflow, present
 from ._errors import Failure
 from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
-from ._futures import Task
+from ._futures import Command, Task
 from ._guard import guard_thread
-from ._json import to_json
+from ._json import encode_input, encode_public, to_json
 from ._loop import Dropped, Loop
 from ._places import place_of_error, with_place
 from ._values import Message
@@ -42,11 +47,14 @@ class Copy(Loop):
     def __init__(self, number: int, workflow: Workflow[Any, Any], start: Message) -> None:
         super().__init__()
         self.number, self.workflow, self.start = number, workflow, start
+        self.rules = start.get("rules", 0)
         self.unwanted = False
         """The host has dropped the copy, so its waiting turns are skipped."""
         self.mailbox: dict[str, deque[Any]] = {}
         self.versions: dict[str, int] = {}
+        self.corrects_values = False
         self.compensations: list[Callable[[], Any]] = []
+        self._canceled = False
         self.queries: dict[str, Function] = {}
         self.updates: dict[str, tuple[Function, Function | None]] = {}
         self.updating: dict[str, Task[None]] = {}
@@ -67,20 +75,23 @@ class Copy(Loop):
         """Gives the code the news one at a time, so that the history decides each race. Returns the answer."""
         self.begin_turn(turn)
         try:
-            for signal in turn.get("signals", ()):
-                self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
+            late = self._take_signals(turn["signals"]) if "signals" in turn else None
             if "start" in turn:
                 self._main = self.create_task(self._run())
-            if self.ready or self.watches:
+            if self.ready or self.watches.due or self.watches.idle:
                 self.run_until_waiting()
             for news in turn.get("news", ()):
                 if not self.ended:
                     self._give(news)
+                    while late and late[0]["after"] == news.get("seq"):
+                        self._deliver(late.popleft())
                     self.run_until_waiting()
             if self.failed:
                 self._report_lost_bugs()
         except BaseException as error:  # noqa: BLE001 - of a callback
             self._crash_by(error)
+        if "marks" in turn and MARK in turn["marks"]:  # new code may not have asked for it
+            self.corrects_values = True
         commands, self.commands = self.commands or [], None
         return self._answer(commands)
 
@@ -105,6 +116,20 @@ class Copy(Loop):
         _set_running_loop(self)
         guard_thread()
 
+    def _take_signals(self, signals: list[Message]) -> deque[Message]:
+        """Returns the signals that came after a timer of the turn, and delivers the others."""
+        late: deque[Message] = deque()
+        for signal in signals:
+            if "after" in signal:
+                late.append(signal)
+            else:
+                self._deliver(signal)
+        return late
+
+    def _deliver(self, signal: Message) -> None:
+        self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
+        self.watches.offer(signal["name"])
+
     def _give(self, news: Message) -> None:
         if "seq" in news:
             if settle := self.operations.pop(news["seq"], None):
@@ -112,6 +137,7 @@ class Copy(Loop):
         elif "update" in news:
             self.updating[news["update"]["id"]] = self.create_task(self._update(news["update"]))
         elif "cancel" in news:
+            self._canceled = True
             for task in [self._main, *self.updating.values()]:
                 task.cancel()
 
@@ -119,29 +145,50 @@ class Copy(Loop):
         code = self.workflow._code
         try:
             arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
-            self.end(f'{{"op":"return","value":{to_json(await self.call(code.call, *arguments))}}}')
+            result = self.workflow._encode_result(await self.call(code.call, *arguments))
+            self._finish(f'{{"op":"return","value":{result}}}')
         except BaseException as error:
             if self.dropped:
                 raise
             try:
                 if isinstance(first := leaves(error)[0], ContinueAsNew):
-                    self.end({"op": "continue", "value": first.input, **present(version=first.version)})
+                    same = first.version in (None, self.workflow.version)
+                    value = encode_input(self.workflow, first.input) if same else first.input
+                    self._finish({"op": "continue", "value": value, **present(version=first.version)})
                 elif self._is_failure(error):
                     self.create_task(self._fail(first))  # a task of its own, which no cancel reaches
             except Exception as unsent:  # noqa: BLE001
                 self._crash_by(unsent)
 
+    def _finish(self, command: Command) -> None:
+        """Ends a run whose function has not failed. If it was canceled, its other tasks clean up first."""
+
+        async def after_cleanup() -> None:
+            await Branches(self, self._canceled).stop()
+            self.end(command)
+
+        if self._canceled and len(self._tasks) > 1 and self.adopts(CHANGE):
+            self.create_task(after_cleanup()).add_done_callback(Task.result)  # an error pauses the run
+        else:
+            self.end(command)
+
     async def _fail(self, failure: BaseException) -> None:
-        error, undo, failed = encode_code_failure(failure), self.compensations[::-1], []
-        if undo:
-            self.do({"op": "undo"})
-        for compensation in undo:
-            try:
-                await compensation()
-            except BaseException as raised:  # noqa: BLE001
-                if not self._is_failure(raised):
-                    return
-                failed.append(describe(leaves(raised)[0]))
+        error, failed = encode_code_failure(failure), []
+        branches, undoing = Branches(self, self._canceled), False
+        await branches.stop()
+        while (self.compensations and (not undoing or self.adopts(CHANGE))) or branches.release():
+            undo, self.compensations = self.compensations[::-1], []
+            if undo and not undoing:
+                self.do({"op": "undo"})
+                undoing = True
+            for compensation in undo:
+                try:
+                    await compensation()
+                except BaseException as raised:  # noqa: BLE001
+                    if not self._is_failure(raised):
+                        return
+                    failed.append(describe(leaves(raised)[0]))
+            await branches.stop()
         if failed:
             error["message"] += "; compensation: " + "\n".join(failed)
         self.end({"op": "fail", "error": error})
@@ -150,8 +197,12 @@ class Copy(Loop):
         try:
             handler, _ = _handler(self.updates, "update", update["name"])
             arguments = handler.arguments(update.get("input"), "input of update " + update["name"])
-            self.do({"op": "answer", "id": update["id"], "value": await self.call(handler.call, *arguments)})
+            result = await self.call(handler.call, *arguments)
+            answer = encode_public(result, handler.result_type, "result of update " + update["name"])
+            self.do({"op": "answer", "id": update["id"], "value": answer})
         except BaseException as error:  # noqa: BLE001
+            if self.stopping and not self._canceled and isinstance(error, asyncio.CancelledError):
+                return  # the run's end answers it
             if self._is_failure(error):
                 self.do({"op": "answer", "id": update["id"], "error": encode_code_failure(leaves(error)[0])})
         finally:
@@ -161,7 +212,7 @@ class Copy(Loop):
         what = f"input of {kind} {name}"
         if kind == "query":
             query = _handler(self.queries, kind, name)
-            return query.call(*query.arguments(value, what))
+            return encode_public(query.call(*query.arguments(value, what)), query.result_type, "result of query " + name)
         if kind == "update":
             handler, validate = _handler(self.updates, kind, name)
             arguments = handler.arguments(value, what)
@@ -198,17 +249,23 @@ class Copy(Loop):
 
     def _answer(self, commands: list[bytes]) -> bytes:
         lines, joined = [], b",".join(commands)
-        while len(joined) > _MAX_LINE_BYTES or len(commands) > _MAX_LINE_COMMANDS:
-            sizes = accumulate(map(len, commands[:_MAX_LINE_COMMANDS]))
-            fitting = sum(size <= MAX_VALUE_BYTES for size in sizes)
-            lines.append(b'{"did":{"copy":%d,"more":true,"do":[%b]}}\n' % (self.number, b",".join(commands[:fitting])))
-            commands = commands[fitting:]
-            joined = b",".join(commands)
+        sent = sent_bytes = 0
+        while len(joined) - sent_bytes > _MAX_LINE_BYTES or len(commands) - sent > _MAX_LINE_COMMANDS:
+            sizes = accumulate(map(len, commands[sent : sent + _MAX_LINE_COMMANDS]))
+            fitting = bisect_right(list(sizes), MAX_VALUE_BYTES)
+            part = b",".join(commands[sent : sent + fitting])
+            lines.append(b'{"did":{"copy":%d,"more":true,"do":[%b]}}\n' % (self.number, part))
+            sent += fitting
+            sent_bytes += len(part) + 1
         awaits = b""
-        if self.watches and not self.ended:
-            names = sorted({watch._signal for watch in self.watches.values() if watch._signal})
+        if self.watches.idle and not self.ended:
+            names = sorted(self.watches.idle)
             awaits = b',"awaits":' + to_json([describe(name) for name in names[:20]]).encode()
-        last = b'{"did":{"copy":%d,"do":[%b]%b}}\n' % (self.number, joined, awaits)
+        undecoded = b""
+        if self.undecoded:
+            undecoded = b',"undecoded":' + to_json(self.undecoded).encode()
+            self.undecoded = []
+        last = b'{"did":{"copy":%d,"do":[%b]%b%b}}\n' % (self.number, joined[sent_bytes:], awaits, undecoded)
         return b"".join([*lines, last]) if lines else last
 
 

@@ -7,12 +7,16 @@ import functools
 import inspect
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from ._errors import Failure
 from ._futures import Future, Operation
-from ._json import to_json
+from ._hints import variadic
+from ._json import encode_as, to_json
 from ._loop import running_loop
+from ._raised import Classes, Origin
+from ._replay import report_undecoded
 from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
 
@@ -88,6 +92,13 @@ def present(**fields: Any) -> Message:
     return {name: value for name, value in fields.items() if value is not None and value != ""}
 
 
+def attribute_type(name: str, kind: str | type) -> str:
+    names: dict[object, str] = {str: "string", int: "number", float: "number", bool: "bool", datetime: "time"}
+    if not isinstance(kind, str) and kind not in names:
+        raise TypeError(f"attribute {name} has the type {kind!r}: use str, int, float, bool or datetime")
+    return kind if isinstance(kind, str) else names[kind]
+
+
 def encode_retry(retry: RetryPolicy | None) -> Message | None:
     if retry is None:
         return None
@@ -104,10 +115,16 @@ def encode_retry(retry: RetryPolicy | None) -> Message | None:
     )
 
 
+def either_name(slot_timeout: float | None, queue_timeout: float | None) -> float | None:
+    if slot_timeout is not None and queue_timeout is not None:
+        raise TypeError("slot_timeout and queue_timeout are the same option: give only slot_timeout")
+    return queue_timeout if slot_timeout is None else slot_timeout
+
+
 def step_options(
-    timeout: float | None, total: float | None, queue: float | None, heartbeat: float | None, retry: RetryPolicy | None
+    timeout: float | None, total: float | None, slot: float | None, heartbeat: float | None, retry: RetryPolicy | None
 ) -> Message:
-    limits = {"timeoutMs": timeout, "totalMs": total, "waitMs": queue, "heartbeatMs": heartbeat}
+    limits = {"timeoutMs": timeout, "totalMs": total, "waitMs": slot, "heartbeatMs": heartbeat}
     if any(limit is not None and limit <= 0 for limit in limits.values()):
         raise ValueError("a step's timeouts must be above 0, or None for no limit")
     return present(retry=encode_retry(retry), **{name: milliseconds(limit) for name, limit in limits.items()})
@@ -118,6 +135,7 @@ def decode(value: Any, annotation: Any, what: str) -> Any:
     try:
         return value if type(value) is annotation and annotation in _SCALARS else from_plain(value, annotation)
     except ValueError as error:
+        report_undecoded(f"{what}: {error}")
         raise Failure("edri.invalid", f"{what}: {error}", final=True) from None
 
 
@@ -136,6 +154,15 @@ class Function:
     def types(self) -> dict[str, Any]:
         """Are resolved at their first use, since a module may define a class below the function."""
         return hints(self.call)
+
+    @functools.cached_property
+    def argument_types(self) -> dict[str, Any]:
+        """The types of a step's bound arguments, in which *args is one array and **kwargs one object."""
+        found = {}
+        for name, parameter in self.signature.parameters.items():
+            hint = self.types.get(name, Any)
+            found[name] = variadic(hint, parameter.kind is parameter.VAR_KEYWORD) if parameter.kind in _VARIADIC else hint
+        return found
 
     @functools.cached_property
     def positional(self) -> list[str] | None:
@@ -172,9 +199,10 @@ else:
 class Step(_Generic[P, Out]):
     """Work that a workflow starts by calling it. Its arguments and its result travel as JSON."""
 
-    def __init__(self, name: str, function: Callable[P, Any], options: Message) -> None:
+    def __init__(self, name: str, function: Callable[P, Any], options: Message, raises: Classes = ()) -> None:
         functools.update_wrapper(self, function, updated=())
         self.name = name
+        self._origin = Origin("step " + name, raises)
         self.function = function
         """The undecorated function, for calls outside a workflow."""
         self._code = Function(function)
@@ -189,22 +217,26 @@ class Step(_Generic[P, Out]):
             arguments = dict(zip(names, args))
         else:
             arguments = self._code.signature.bind(*args, **kwargs).arguments
-        return Operation(loop, f'{self._command},"value":{to_json(arguments)}}}', self._result, reports=True)
+        return Operation(loop, f'{self._command},"value":{self._encode(arguments)}}}', self._result, True, self._origin)
 
     def with_(
         self,
         *,
         timeout: float | None = None,
         total_timeout: float | None = None,
+        slot_timeout: float | None = None,
         queue_timeout: float | None = None,
         heartbeat: float | None = None,
         retry: RetryPolicy | None = None,
         queue: Queue | None = None,
         key: str = "",
         priority: int | None = None,
+        record_input: bool | None = None,
     ) -> Step[P, Out]:
         """Returns the same step with these options replaced. key is its key in its queue. See App.step."""
-        step, options = copy.copy(self), step_options(timeout, total_timeout, queue_timeout, heartbeat, retry)
+        step = copy.copy(self)
+        options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
+        options.update(present(recordInput=record_input))
         step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
         return step
 
@@ -217,14 +249,21 @@ class Step(_Generic[P, Out]):
         step._code, code.signature, code.types = code, self._code.signature, self._code.types
         return step
 
+    def _encode(self, arguments: Message) -> str:
+        """An argument that does not fit is sent, and fails the step."""
+        types, text = self._code.argument_types, ""
+        for name, value in arguments.items():
+            encoded = encode_as(value, types[name], f"argument {name} of step {self.name}", must_fit=False)
+            text += f',"{name}":{encoded}'
+        return f"{{{text[1:]}}}"
+
     def _result(self, value: Any) -> Any:
         return decode(value, self._code.result_type, f"result of step {self.name}")
 
     def _call(self, arguments: Message) -> Any:
         code, decoded = self._code, {}
         for name, value in arguments.items():
-            variadic = code.positional is None and code.signature.parameters[name].kind in _VARIADIC
-            decoded[name] = value if variadic else decode(value, code.types.get(name, Any), f"argument {name}")
+            decoded[name] = decode(value, code.argument_types.get(name, Any), f"argument {name}")
         if code.positional is not None and len(decoded) == len(code.positional):
             return code.call(*[decoded[name] for name in code.positional])
         bound = code.signature.bind_partial()
@@ -240,7 +279,7 @@ class Workflow(Generic[In, Out]):
         self.function = function
         """The undecorated function. Another workflow may call it as a part of its own code."""
         self._code = Function(function)
-        self._hello = present(name=name, version=version, queue=encode_queue(queue), **options)
+        self._hello = present(name=name, version=version, queue=encode_queue(queue), exactReplay=True, **options)
         if version < 1:
             raise ValueError(f"workflow {name}: versions count from 1")
         try:
@@ -248,10 +287,18 @@ class Workflow(Generic[In, Out]):
         except TypeError:
             raise TypeError(f"workflow {name} must take one input or none: use a dataclass for several") from None
 
+    if TYPE_CHECKING:
+
+        def _types(self, input: In, /) -> Out: ...
+
     @property
     def result_type(self) -> Any:
         """The annotation of the function's result."""
         return self._code.result_type
+
+    def _encode_result(self, value: Any) -> str:
+        hint = self._code.result_type
+        return encode_as(value, hint, "result of workflow " + self.name, any_is_json=True)
 
     @property
     def _definition(self) -> Message:

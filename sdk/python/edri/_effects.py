@@ -33,6 +33,7 @@ class Delivery:
     lost: threading.Event = field(default_factory=threading.Event)
     """Set when the lease is lost or the handler's time is over. The handler should then stop."""
     _keys: Keys = field(default_factory=Keys, repr=False, compare=False)
+    subscription: str = ""
 
 
 class Reject(Exception):

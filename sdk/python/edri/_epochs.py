@@ -1,13 +1,14 @@
 """Notices when a client moves to another epoch, and guards its expected revisions from then on.
 
-A restored cluster gives old revisions to new changes. So a client that has moved may expect a revision
-only of a stream or key that it has seen in the new epoch.
+A restored cluster gives old revisions to new changes. So a client that has moved may expect no higher revision
+of a stream or key than it has seen in the new epoch. The cluster itself refuses a lower one.
 """
 
 from __future__ import annotations
 
 import json
 import logging
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -28,8 +29,8 @@ class _Visit:
 
     epoch: str
     moves: int
-    seen: set[str] = field(default_factory=set)
-    older: set[str] = field(default_factory=set)
+    seen: dict[str, int] = field(default_factory=dict)
+    older: dict[str, int] = field(default_factory=dict)
 
 
 class Epochs:
@@ -60,51 +61,53 @@ class Epochs:
                 )
         return epoch or before.epoch
 
-    def saw(self, epoch: str, name: str) -> None:
+    def saw(self, epoch: str, name: str, revision: int) -> None:
         """Notes that the program gets a revision from an epoch."""
         visit = self._visit
         if visit.moves and visit.epoch == epoch:
             if len(visit.seen) >= _MAX_SEEN:
-                visit.older, visit.seen = visit.seen, set()
-            visit.seen.add(name)
+                visit.older, visit.seen = visit.seen, {}
+            visit.seen[name] = max(revision, self._highest(epoch, name))
 
-    def saw_read(self, epoch: str, stream: str) -> None:
-        """Notes a read that may find nothing, as after a snapshot.
+    def saw_empty_read(self, epoch: str, stream: str) -> None:
+        """Notes a read that finds nothing, as after a snapshot.
 
-        That counts only after a refusal: the snapshot may be from the old epoch, so the program must hear of it once.
+        That allows only a revision which was refused before: the snapshot may be from the old epoch.
         """
-        if self._has_seen(epoch, _REFUSED + stream_name(stream)):
-            self.saw(epoch, stream_name(stream))
+        self.saw(epoch, stream_name(stream), self._highest(epoch, _REFUSED + stream_name(stream)))
 
     def saw_answer(self, epoch: str, procedure: str, request: bytes, answer: Message) -> None:
         if self.moves:
-            for name in _names_in(procedure, json.loads(request), answer):
-                self.saw(epoch, name)
+            for name, entry in _entries_in(procedure, json.loads(request), answer):
+                self.saw(epoch, name, int(entry.get("revision", 0)))
 
     def saw_result(self, epoch: str, ops: list[bytes], result: Message) -> None:
         if self.moves:
             for op, done in zip(ops, result.get("results", [])):
-                if "revision" in done.get("appended", done.get("keyChanged", {})):
-                    self.saw(epoch, _expectation(op)[0])
+                if revision := done.get("appended", done.get("keyChanged", {})).get("revision"):
+                    self.saw(epoch, _expectation(op)[0], int(revision))
 
     def refusal(self, epoch: str, ops: list[bytes]) -> Error | None:
         """Returns an error if a commit for an epoch expects a revision that may be from another."""
         if not self.moves:
             return None
         error = None
+        earlier: Counter[str] = Counter()  # appends of this commit
         for name, revision in map(_expectation, ops):
-            if revision and not self._has_seen(epoch, name):
-                self.saw(epoch, _REFUSED + name)
+            if revision > self._highest(epoch, name) + earlier[name]:
+                self.saw(epoch, _REFUSED + name, revision)
                 error = Error(
                     "epoch_changed",
                     f"the cluster was restored or replaced, so revision {revision} of {name} may mean another state; "
                     "read it again with this client",
                 )
+            elif name.startswith("stream "):
+                earlier[name] += 1
         return error
 
-    def _has_seen(self, epoch: str, name: str) -> bool:
+    def _highest(self, epoch: str, name: str) -> int:
         visit = self._visit
-        return visit.epoch == epoch and (name in visit.seen or name in visit.older)
+        return visit.seen.get(name, visit.older.get(name, 0)) if visit.epoch == epoch else 0
 
 
 def stream_name(stream: str) -> str:
@@ -128,10 +131,12 @@ def _expectation(op: bytes) -> tuple[str, int]:
     return name, int(body.get("revision") or 0)
 
 
-def _names_in(procedure: str, request: Message, answer: Message) -> Iterator[str]:
+def _entries_in(procedure: str, request: Message, answer: Message) -> Iterator[tuple[str, Message]]:
+    """Yields the keys and events of an answer, each after its name."""
     if procedure == "Keys/Get":
-        yield key_name(request["bucket"], request["key"])
+        yield key_name(request["bucket"], request["key"]), answer
     elif procedure == "Keys/List":
-        yield from (key_name(request["bucket"], entry["key"]) for entry in answer.get("keys", []))
+        yield from ((key_name(request["bucket"], entry["key"]), entry) for entry in answer.get("keys", []))
     elif procedure == "Subscriptions/Fetch":
-        yield from (stream_name(delivery["event"].get("stream", "")) for delivery in answer.get("deliveries", []))
+        for delivery in answer.get("deliveries", []):
+            yield stream_name(delivery["event"].get("stream", "")), delivery["event"]

@@ -11,6 +11,9 @@ from ._values import Message
 MAX_VALUE_BYTES = 2 << 20
 """The host refuses values from 1 MiB on. Far larger values must not reach it, since they would end the connection."""
 
+RECORDED = "_edri_failure"
+"""The attribute in which a declared exception keeps its Failure, since its own fields may have the same names."""
+
 _MAX_TEXT_CHARACTERS = 16 << 10
 
 
@@ -30,6 +33,7 @@ def decode_failure(error: Message) -> Failure:
 
 def encode_failure(error: BaseException) -> Message:
     """Returns an error of the protocol. It can always be sent."""
+    error = vars(error).get(RECORDED, error)
     if isinstance(error, asyncio.CancelledError):
         return {"type": "edri.canceled", "message": "canceled", "final": True}
     if not isinstance(error, Failure):
@@ -46,8 +50,8 @@ def encode_failure(error: BaseException) -> Message:
 
 
 def encode_code_failure(error: BaseException) -> Message:
-    """Is encode_failure for workflow code, in which every timeout is a durable timer's."""
-    if isinstance(error, (asyncio.TimeoutError, TimeoutError)):
+    """Is encode_failure for workflow code, in which every other timeout is a durable timer's."""
+    if isinstance(error, (asyncio.TimeoutError, TimeoutError)) and not isinstance(error, Failure):
         return {"type": "edri.timeout", "message": describe(error) or "a wait timed out"}
     return encode_failure(error)
 

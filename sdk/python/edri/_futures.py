@@ -6,11 +6,15 @@ asyncio keeps futures in sets. So their hashes are numbers that are equal in eac
 from __future__ import annotations
 
 import asyncio
+import sys
+from bisect import bisect_left
 from collections.abc import Callable, Coroutine
+from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar, Union
 
 from ._baton import block_on
-from ._failure import decode_failure
+from ._cleanup import CHANGE, cleanup_depth
+from ._raised import UNNAMED, Origin
 from ._values import Message
 
 if TYPE_CHECKING:
@@ -26,11 +30,24 @@ class WaitTimeout(*{asyncio.TimeoutError: 0, TimeoutError: 0}):  # type: ignore[
     """Has both bases, which are two classes before Python 3.11."""
 
 
-class Future(asyncio.Future[T]):
+if TYPE_CHECKING:
+
+    class _Future(asyncio.Future[T], Coroutine[Any, Any, T]):
+        """create_task takes a Future in a workflow, but its stubs want a coroutine."""
+
+        def send(self, value: Any, /) -> Any: ...
+        def throw(self, *error: Any) -> Any: ...
+
+else:
+    _Future = asyncio.Future
+
+
+class Future(_Future[T]):
     """An asyncio.Future of a workflow. Await it, or call get in a workflow that is not async."""
 
     _loop: Loop
     _number = 0
+    _name = ""
 
     def __hash__(self) -> int:
         if not self._number:  # late, since the versions of asyncio create different numbers of private futures
@@ -41,6 +58,17 @@ class Future(asyncio.Future[T]):
     def get(self, timeout: float | None = None) -> T:
         """Waits for the result. After the timeout it cancels the future, as asyncio.wait_for does."""
         return block_on(lambda: self if timeout is None else asyncio.wait_for(self, timeout))
+
+    # create_task returns the future itself, so it has these methods of tasks and coroutines.
+
+    def get_name(self) -> str:
+        return self._name
+
+    def set_name(self, name: object) -> None:
+        self._name = "" if name is None else str(name)
+
+    def close(self) -> None:
+        self.cancel()
 
 
 class Task(asyncio.Task[T]):
@@ -53,6 +81,20 @@ class Task(asyncio.Task[T]):
     _cancels = 0
     _level: tuple[object, int] = None, 0
     """The last wait that was canceled, and how many cancels the task had before."""
+    _depths: tuple[float, ...] = ()
+    """For each cancel since then, the depth of cleanup code that it may interrupt. Ascending."""
+    _gather: asyncio.Future[Any] | None = None
+    """A canceled gather. The cancel is owed only if a branch's failure ends it instead."""
+    _blocks = 0
+    """How many blocks of without_cancel are open."""
+    _creator: Task[Any] | None = None
+    _creates = False
+    _group_depth = 0
+    """The depth of cleanup code in which the task was added to its TaskGroup."""
+    _shielded = False
+    """It was created by asyncio.shield, or in without_cancel."""
+    _stopped = False
+    """It has got a cancel that no timeout or group takes back."""
 
     def __init__(self, coroutine: Coroutine[Any, Any, T], loop: Loop, number: int, **options: Any) -> None:
         self._number = number
@@ -69,39 +111,114 @@ class Task(asyncio.Task[T]):
     def cancel(self, msg: Any = None) -> bool:
         if self._level[0] is not self._fut_waiter:
             self._level = self._fut_waiter, self._cancels
+            self._depths = ()
         self._cancels += 1
+        if self.done():
+            return False
+        depth = self._depth_of_cancel(sys._getframe(1))
+        self._depths = tuple(sorted((*self._depths, depth)))
+        if self._defers(depth):
+            self._owe()
+            return True
         return self._cancel(msg)
 
     def cancelling(self) -> int:
-        return self._cancels
+        """Leaves out cancels that wait for the end of cleanup code, so that a timeout in there raises TimeoutError."""
+        if self._gather or self not in self._loop.owing or not (self._blocks or self._loop.would_adopt(CHANGE)):
+            return self._cancels
+        return self._cancels - bisect_left(self._depths, self._depth())
 
     def uncancel(self) -> int:
         """A timeout or a group takes its cancel back. Then the next wait is no longer owed that cancel."""
+        self._loop.timing_out = False
         self._cancels = max(0, self._cancels - 1)
+        self._depths = self._depths[:-1]
         if self._cancels <= self._level[1]:
             self._loop.owing.pop(self, None)
-        return self._cancels
+            self._gather = None
+        return self.cancelling()
+
+    def _depth(self) -> int:
+        return self._blocks + cleanup_depth(self.get_coro())
+
+    def _depth_of_cancel(self, caller: FrameType) -> float:
+        """A timeout or a group inside cleanup code may interrupt that code."""
+        module = caller.f_globals.get("__name__")
+        if module in ("asyncio.timeouts", f"{__package__}._wait_for"):
+            return self._loop.take_timeout_depth()
+        if module == "asyncio.taskgroups" and caller.f_code.co_name == "_on_task_done":
+            return getattr(caller.f_locals.get("task"), "_group_depth", 0)
+        self._stopped = True
+        return 0
+
+    def _defers(self, depth: float) -> bool:
+        """Reports whether a new cancel is left to a later wait."""
+        wait = self._fut_waiter
+        has_result = isinstance(wait, Operation) and wait._works and wait.done() and not wait.cancelled()
+        if (has_result or self is self._loop.current_task()) and self._loop.adopts(CHANGE):
+            return True  # asyncio would drop the result, or cancel the next wait even in cleanup code
+        return (self._blocks > 0 or _is_work(wait)) and self._is_protected(depth)
+
+    def _is_protected(self, depth: float) -> bool:
+        return self._depth() > depth and (self._blocks > 0 or self._loop.adopts(CHANGE))
+
+    def _owe(self) -> None:
+        """Leaves the cancel to the next wait."""
+        self._loop.owing[self] = self._fut_waiter
+        self._gather = None
+        self._level = self._fut_waiter, self._level[1]
+
+    def _is_owed(self) -> bool:
+        """Is called once, after the wait that has absorbed a cancel."""
+        gather, self._gather = self._gather, None
+        return not gather or (not isinstance(gather.exception(), asyncio.CancelledError) and self._loop.adopts(CHANGE))
+
+    def _cancel_as_owed(self) -> None:
+        depths, wait = self._depths or (0,), self._fut_waiter
+        if self._is_protected(depths[0]):
+            self._owe()
+        if not self._is_protected(depths[-1]) and not (isinstance(wait, Operation) and wait._withdraw()):
+            self._cancel()
 
     def _cancel(self, msg: Any = None) -> bool:
         if isinstance(self._fut_waiter, (Task, Operation)):
             self._fut_waiter._canceler = self
+        elif hasattr(self._fut_waiter, "_children") and self not in self._loop.owing:
+            self._gather = self._loop.owing[self] = self._fut_waiter
         self._level = self._fut_waiter, self._level[1]
         return super().cancel(msg)
+
+
+def _is_work(wait: object) -> bool:
+    """Reports whether a task waits for steps, requests or children, also through gather."""
+    return wait._works if isinstance(wait, Operation) else any(map(_is_work, getattr(wait, "_children", ())))
 
 
 class Operation(Future[T]):
     """A step, timer, request, event or child. A step or a child reports its end, also after a cancel."""
 
     _canceler: Task[Any] | None = None
+    _works = True
+    """It is no timer, and no wait for an event."""
+    _on_close = ""
 
-    def __init__(self, loop: Loop, command: Command, decode: Callable[[Any], T], reports: bool = False) -> None:
+    def __init__(
+        self, loop: Loop, command: Command, decode: Callable[[Any], T], reports: bool = False, origin: Origin = UNNAMED
+    ) -> None:
         super().__init__(loop=loop)
+        self._origin = origin
         self._decode, self._reports, self._asked = decode, reports, False
+        self._creator = loop.current_task() if loop.branched else None
+        if type(command) is dict:
+            self._works = command["op"] not in ("timer", "event")
+            self._on_close = command.get("onClose", "")
         self._number = loop.begin(command, self._settle)
 
     def cancel(self, msg: Any = None) -> bool:
         if self.done():
             return False
+        if self._loop.stopping and self._loop.stopping.spares(self):
+            return True
         if not self._asked:
             self._loop.cancel_operation(self._number, forget=not self._reports)
             self._asked = True
@@ -119,7 +236,7 @@ class Operation(Future[T]):
         self._loop.pass_cancel_on(self)
         try:
             if error:
-                raise decode_failure(error)
+                raise self._origin.exception(error, self._loop)
             self.set_result(self._decode(news.get("value")))
         except Exception as failure:  # noqa: BLE001
             self.set_exception(failure)
@@ -151,16 +268,29 @@ class Watch(Future[T]):
             self._set_timer()
 
     def add_done_callback(self, fn: Callable[[Any], object], /, *, context: Any = None) -> None:
-        self._loop.watches[self._number] = self
+        if not self.done():
+            self._loop.watches.add(self)
         super().add_done_callback(fn, context=context)
+
+    def remove_done_callback(self, fn: Callable[[Any], object], /) -> int:
+        removed = super().remove_done_callback(fn)
+        if not self._callbacks:
+            self._loop.watches.discard(self)
+        return removed
+
+    def set_result(self, result: T, /) -> None:
+        self._loop.watches.discard(self)
+        super().set_result(result)
+
+    def set_exception(self, exception: type | BaseException, /) -> None:
+        self._loop.watches.discard(self)
+        super().set_exception(exception)
 
     def cancel(self, msg: Any = None) -> bool:
         if self._timer:
             self._timer.cancel()
+        self._loop.watches.discard(self)
         return super().cancel(msg)
-
-    def _is_awaited(self) -> bool:
-        return not self.done() and bool(self._callbacks)
 
     def _test(self) -> bool:
         """Reports whether the wait has ended."""

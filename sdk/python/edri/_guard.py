@@ -18,8 +18,9 @@ from asyncio.events import _get_running_loop
 from types import FrameType
 from typing import Any
 
+from ._interrupt import raise_if_stuck, stuck
 from ._loop import Dropped, Loop
-from ._places import is_in_debugger, modules_of, place_of_frame, with_place
+from ._places import is_in_debugger, is_in_observer, place_of_frame, with_place
 
 _CLOCK = "reads the clock, which differs in a replay: use flow.now()"
 _RANDOM = "uses randomness, which differs in a replay: use flow.random() or flow.new_id()"
@@ -37,9 +38,6 @@ _FUNCTIONS = {
 _METHODS = {"now", "utcnow", "today", "random", "getrandbits", "seed", "connect", "connect_ex"}
 _NAMES = frozenset(_METHODS.union(name for _, name in _FUNCTIONS))
 _SHARED_RANDOM = getattr(random.random, "__self__", None)
-
-# What these packages read does not reach the workflow.
-_OBSERVERS = {"importlib", "logging", "loguru", "structlog", "opentelemetry", "sentry_sdk", "prometheus_client"}
 
 unchecked = contextvars.ContextVar("edri.unchecked", default=False)
 _collector = threading.local()
@@ -59,6 +57,8 @@ def _note_collection(phase: str, _: object) -> None:
 
 
 def _profile(frame: FrameType, event: str, function: Any) -> None:
+    if stuck:
+        raise_if_stuck(frame, event, function)
     if event == "c_call" and function.__name__ in _NAMES:
         _check(frame, function)
 
@@ -68,7 +68,7 @@ def _check(frame: FrameType, function: Any) -> None:
     if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or getattr(_collector, "runs", False):
         return
     offense = _offense(frame, function)
-    if offense and not modules_of(frame) & _OBSERVERS and not is_in_debugger(frame):
+    if offense and not is_in_observer(frame) and not is_in_debugger(frame):
         message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {offense}")
         loop.crash(message, "".join(traceback.format_stack(frame)))
         raise Dropped

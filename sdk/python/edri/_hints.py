@@ -16,6 +16,9 @@ MAPPINGS = (dict, abc.Mapping, abc.MutableMapping)
 SETS = (set, frozenset, abc.Set, abc.MutableSet)
 SEQUENCES = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
 
+Form = tuple[Any, tuple[Any, ...]]
+"""The class or special form of an annotation, and its arguments."""
+
 
 class Field(NamedTuple):
     """A field of a dataclass, a TypedDict or a NamedTuple."""
@@ -25,8 +28,8 @@ class Field(NamedTuple):
     required: bool
 
 
-def split(hint: Any) -> tuple[Any, tuple[Any, ...]]:
-    """Returns the class or special form of an annotation, and its arguments. Aliases are resolved."""
+def split(hint: Any) -> Form:
+    """Takes an annotation apart. Aliases are resolved."""
     while True:
         origin = get_origin(hint)
         if origin is Annotated or getattr(origin, "_name", "") in ("Final", "Required", "NotRequired", "ReadOnly"):
@@ -39,6 +42,25 @@ def split(hint: Any) -> tuple[Any, tuple[Any, ...]]:
             return Any, ()
         else:
             return origin or (type(None) if hint is None else hint), get_args(hint)
+
+
+def alternatives(hint: Any) -> list[Form]:
+    """Splits each member of a union, or else the annotation itself."""
+    cls, args = split(hint)
+    return [form for arg in args for form in alternatives(arg)] if cls in UNIONS else [(cls, args)]
+
+
+def variadic(hint: Any, by_name: bool) -> Any:
+    """Returns the annotation of all *args or **kwargs together."""
+    if getattr(get_origin(hint), "_name", "") == "Unpack":
+        whole = get_args(hint)[0]
+        return Any if type(whole).__name__ == "TypeVarTuple" else whole
+    item = Any if type(hint).__name__ in ("ParamSpecArgs", "ParamSpecKwargs") else hint
+    return types.GenericAlias(dict, (str, item)) if by_name else types.GenericAlias(tuple, (item, ...))
+
+
+def name_of(hint: Any) -> str:
+    return hint.__name__ if isinstance(hint, type) and not get_origin(hint) else repr(hint).replace("typing.", "")
 
 
 def scalar_base(cls: Any) -> type | None:
@@ -55,18 +77,32 @@ def is_row(cls: type) -> bool:
     return issubclass(cls, tuple) and hasattr(cls, "_fields")
 
 
-def fields(cls: Any, args: tuple[Any, ...]) -> list[Field]:
-    """Returns the fields that make an instance. args fill the type variables of a generic class."""
+@functools.lru_cache(maxsize=1024)
+def _annotations(cls: Any) -> dict[str, Any]:
     try:
         names = {**getattr(sys.modules.get(cls.__module__), "__dict__", {}), cls.__name__: cls}
         found = typing.get_type_hints(cls, localns={cls.__name__: cls}, include_extras=True)
-        found = {name: _evaluate(hint, names) for name, hint in found.items()}
+        return {name: _evaluate(hint, names) for name, hint in found.items()}
     except (NameError, TypeError) as error:
         raise TypeError(
             f"read the annotations of {cls.__qualname__}: {error}; define their classes at the top of a module"
         ) from error
+
+
+def _filled_annotations(cls: Any, args: tuple[Any, ...]) -> dict[str, Any]:
     given = dict(zip(getattr(cls, "__parameters__", ()), args))
-    found = {name: _fill(hint, given) for name, hint in found.items()}
+    return {name: _fill(hint, given) for name, hint in _annotations(cls).items()}
+
+
+def late_fields(cls: Any, args: tuple[Any, ...]) -> list[Field]:
+    """Returns the fields of a dataclass that have init=False."""
+    late = [f.name for f in dataclasses.fields(cls) if not f.init] if dataclasses.is_dataclass(cls) else []
+    return [Field(name, _filled_annotations(cls, args)[name], False) for name in late]
+
+
+def fields(cls: Any, args: tuple[Any, ...]) -> list[Field]:
+    """Returns the fields that make an instance. args fill the type variables of a generic class."""
+    found = _filled_annotations(cls, args)
     if dataclasses.is_dataclass(cls):
         none = dataclasses.MISSING
         made = [f for f in dataclasses.fields(cls) if f.init]

@@ -1,96 +1,133 @@
-"""JSON that never changes a value. The module json rounds numbers, and makes strings of other keys."""
+"""Writes a value as JSON only if it comes back: the sender decodes it as its reader will, and compares.
+
+Each function raises Unsendable, with the path and the remedy.
+"""
 
 from __future__ import annotations
 
-import json
-import math
-from contextlib import suppress
-from decimal import Decimal
+from collections.abc import Callable, Mapping
 from typing import Any
 
-from ._plain import to_plain
+from ._changes import find_change, parts
+from ._corrections import corrects, has_earlier_rules, outside_workflow
+from ._hints import alternatives, name_of
+from ._mismatch import Ambiguous, Unsendable
+from ._plain import is_model, to_plain
+from ._simple import SCALARS, write_simple
+from ._text import ExactFloat, Written, from_json, write
+from ._typed import from_plain
 
-_quote = json.encoder.encode_basestring
+__all__ = ["ExactFloat", "encode_as", "encode_input", "encode_public", "from_json", "to_json"]
 
-# Python refuses to parse or print a longer int by default, since the time for that is quadratic.
-_MAX_INT_DIGITS = 4300
-
-
-class ExactFloat(float):
-    """A number that was read, and that a float would round. It calculates as a float.
-
-    str() returns all its digits, and the client writes them back.
-    """
-
-    digits: str
-
-    def __repr__(self) -> str:
-        return self.digits
-
-
-def from_json(text: str | bytes) -> Any:
-    if not isinstance(text, str):
-        text = text.decode(json.detect_encoding(text), "surrogatepass")
-    return _decoder.decode(text)
+_MAX_PATH_PARTS = 20
 
 
 def to_json(value: Any) -> str:
-    """Raises TypeError or ValueError for a value that JSON cannot hold."""
+    """Is for an unknown reader, as of an event, a key or a signal. Each instance must come back as its own class."""
     try:
-        return _encode(value)
-    except RecursionError:
-        raise ValueError("the value contains itself, or is nested too deeply") from None
+        return write(value, _write_other)
+    except (TypeError, ValueError) as error:
+        raise _located(error, value, "", _write_checked) from None
 
 
-def _parse_int(text: str) -> int | Decimal:
-    if len(text.lstrip("-")) <= _MAX_INT_DIGITS:
-        with suppress(ValueError):  # the program has lowered the limit
-            return int(text)
-    return Decimal(text)
+def encode_as(value: Any, hint: Any, what: str, *, any_is_json: bool = False, must_fit: bool = True) -> Written:
+    """Is for a reader with this annotation.
+
+    any_is_json: a part without an annotation may arrive in its JSON form, such as a date as a string.
+    must_fit:    if false, a value that the reader will refuse is sent.
+    """
+    try:
+        if type(value) in SCALARS and (hint is Any or hint is type(value)):
+            return Written(write(value))
+        if text := write_simple(value, hint):
+            return Written(text)
+        any_is_json = any_is_json or has_earlier_rules()
+        try:
+            text = write(value)
+        except TypeError:
+            if hint is Any:
+                raise
+            # Only the annotation brings bytes and keys of other types back.
+            text = write(to_plain(value, True))
+            any_is_json = False
+            must_fit = True
+    except (TypeError, ValueError, RecursionError) as error:
+        raise _located(error, value, what, write if hint is Any else _write_annotated) from None
+    change = outside_workflow(_try_reading, value, text, hint, any_is_json, must_fit)
+    if change and corrects():
+        raise Unsendable(f"{what}: {change}" if what else change)
+    return Written(text)
 
 
-def _parse_float(text: str) -> float:
-    number = float(text)
-    with suppress(ArithmeticError):  # the exponent is too large even for a Decimal
-        if repr(number) == text or Decimal(repr(number)) == Decimal(text):
-            return number
-    exact = ExactFloat(number)
-    exact.digits = text
-    return exact
+def encode_public(value: Any, hint: Any, what: str) -> Written:
+    """Is for a value that any program may read, with this annotation or with none."""
+    return encode_as(value, hint, what, any_is_json=True, must_fit=False)
 
 
-_decoder = json.JSONDecoder(parse_int=_parse_int, parse_float=_parse_float)
+def encode_input(workflow: Any, value: Any) -> Written:
+    """Is for a run's input. The annotation is unknown if the workflow is given by its name."""
+    code = getattr(workflow, "_code", None)
+    if code is None or not code.signature.parameters:
+        return Written(to_json(value))
+    return encode_as(value, code.input_type, "input of workflow " + workflow.name)
 
 
-def _encode(value: Any) -> str:
-    # Loops, since a comprehension would halve the depth that fits on the stack.
-    parts = []
-    if isinstance(value, dict):
-        for key, item in value.items():
-            if not isinstance(key, str):
-                raise TypeError(f"the key {key!r} is not a str: JSON has no other keys")
-            parts.append(f"{_quote(key)}:{_encode(item)}")
-        return "{" + ",".join(parts) + "}"
-    if isinstance(value, (list, tuple)):
-        for item in value:
-            parts.append(_encode(item))
-        return "[" + ",".join(parts) + "]"
-    return _encode_scalar(value)
+def _write_checked(value: Any) -> str:
+    return write(value, _write_other)
 
 
-def _encode_scalar(value: Any) -> str:
-    if isinstance(value, str):
-        return _quote(value)
-    if value is None:
-        return "null"
-    if isinstance(value, bool):
-        return "true" if value else "false"
-    if isinstance(value, int):
-        return int.__repr__(value)  # not the name of an IntEnum
-    if isinstance(value, ExactFloat):
-        return value.digits
-    if isinstance(value, (float, Decimal)):
-        if not (math.isfinite(value) if isinstance(value, float) else value.is_finite()):
-            raise ValueError(f"JSON has no number {value}")
-        return float.__repr__(value) if isinstance(value, float) else str(value)
-    return _encode(to_plain(value))
+def _write_other(value: Any) -> str:
+    cls = type(value)
+    if hasattr(cls, "__dataclass_fields__") or is_model(cls):
+        return write_simple(value, cls) or encode_public(value, cls, cls.__name__)
+    return write(dict(value), _write_other) if isinstance(value, Mapping) else write(to_plain(value))
+
+
+def _write_annotated(value: Any) -> str:
+    return write(to_plain(value, True))
+
+
+def _try_reading(value: Any, text: str, hint: Any, any_is_json: bool, must_fit: bool, path: str = "") -> str:
+    """Returns why the value does not come back, or ""."""
+    try:
+        got = from_plain(from_json(text), hint)
+    except Ambiguous as error:
+        error.path = path + error.path
+        return str(error)
+    except (TypeError, ValueError) as error:
+        if any_is_json and isinstance(error, TypeError):  # such as a Protocol: readers can only take the JSON
+            return ""
+        return f"{error}; change the value or its annotation {name_of(hint)}" if must_fit else ""
+    except Exception:  # noqa: BLE001 - a constructor that works only at its reader, as with flow.now()
+        return ""
+    return find_change(value, got, alternatives(hint), _change_of_classes if any_is_json else None, path)
+
+
+def _change_of_classes(value: Any, path: str) -> str:
+    """Tries the instances in a part that has no annotation."""
+    cls = type(value)
+    if hasattr(cls, "__dataclass_fields__") or is_model(cls):
+        return "" if write_simple(value, cls) else _try_reading(value, write(value), cls, True, False, path)
+    changes = (_change_of_classes(item, f"{path}/{key}") for key, item in (parts(value) or {}).items())
+    return next(filter(None, changes), "")
+
+
+def _located(error: Exception, value: Any, what: str, attempt: Callable[[Any], object]) -> Unsendable:
+    """Adds the path of the innermost part that cannot be written."""
+    path = ""
+    for _ in range(_MAX_PATH_PARTS):
+        if not isinstance(value, (Mapping, list, tuple)):
+            if isinstance(error, Unsendable):  # it has the path inside its class
+                break
+            attempt = _write_annotated
+        for key, item in (parts(value) or {}).items():
+            try:
+                attempt(item)
+            except (TypeError, ValueError, RecursionError) as inner:
+                error = inner
+                path += f"/{key}"
+                value = item
+                break
+        else:
+            break
+    return Unsendable(": ".join(filter(None, (what, path, str(error)))))

@@ -17,15 +17,21 @@ from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from ._errors import Failure
 from ._failure import MAX_VALUE_BYTES, decode_failure, describe
-from ._futures import Command, Future, Operation, Task, Watch
+from ._futures import Command, Future, Operation, Task
 from ._json import to_json
 from ._places import place_of_frame
 from ._values import Message
-from ._wait_for import Waiter
+from ._wait_for import Waiter, is_timeout
+from ._watches import Watches
+
+if TYPE_CHECKING:
+    from ._branches import Branches
 
 _OLD_WAIT_FOR = sys.version_info < (3, 12)
 # Code that catches Dropped gets it again, this often.
 _MAX_THROWS = 100
+_RULES_THAT_ADOPT = 5
+_MARK = b'{"op":"version","name":"edri.'
 
 
 class Dropped(BaseException):
@@ -54,10 +60,14 @@ class _Handle:
 
 
 class _Timer(_Handle):
-    __slots__ = ("loop", "seq")
+    __slots__ = ("depth", "loop", "seq", "sleeper")
 
     loop: Loop
     seq: int
+    depth: float
+    """Of a timeout: the depth of cleanup code in which it was set."""
+    sleeper: Task[Any] | None
+    """Of another timer: the task that has set it."""
 
     def cancel(self) -> None:
         self.callback = None
@@ -66,6 +76,8 @@ class _Timer(_Handle):
 
     def settle(self, news: Message) -> None:
         if "error" not in news:
+            self.loop.timing_out = is_timeout(self.callback)
+            self.loop.timeout_depth = self.depth
             self.loop.ready.append(self)
         elif self.args and isinstance(self.args[0], Future) and not isinstance(self.args[0], Waiter):  # of sleep, wait or a Watch
             self.args[0].set_exception(decode_failure(news["error"]))
@@ -86,10 +98,18 @@ class Loop(_Base):
         self.commands: list[bytes] | None = None
         """The commands of the turn that is played. None between turns, as in a query."""
         self.operations: dict[int, Callable[[Message], None]] = {}
-        self.watches: dict[int, Watch[Any]] = {}
+        self.undecoded: list[Message] = []
+        """The values that the code could not decode in this turn."""
+        self.watches = Watches()
+        self.timing_out = False
+        """A timeout has canceled its task, and has not raised TimeoutError yet."""
+        self.timeout_depth = math.inf
+        self.branched = False
+        """It has had several tasks. Until then, operations need not look up their task."""
+        self.stopping: Branches | None = None
         self.ready: list[_Handle] = []
         self.owing: dict[Task[Any], object] = {}
-        """Tasks whose cancel was absorbed by a step that succeeded, with the wait in which that happened."""
+        """Tasks whose cancel was absorbed by a step that succeeded or by cleanup code, with the wait in which that happened."""
         self.generators: list[AsyncGenerator[Any, Any]] = []
         self.failed: list[Task[Any]] = []
         self.ended = self.dropped = False
@@ -98,6 +118,8 @@ class Loop(_Base):
         self.trace = ""
         """If set, each command names its line. This line stands for commands that have none."""
         self.hashed = self.watched = self.spawned = 0
+        self.rules = 0
+        self._adopted: dict[str, bool] = {}
         self._seq = 0
         self._last_begun: bytes | None = None
         self._noted: set[str] = set()
@@ -131,6 +153,18 @@ class Loop(_Base):
             self._noted.add(op)
             self.do(f'{{"op":"{op}"}}')
 
+    def adopts(self, change: str) -> bool:
+        """Reports whether the run follows a change of this SDK. Call it only if the behaviour differs here."""
+        if change not in self._adopted and self.is_playing():
+            self._adopted[change] = self.would_adopt(change)
+            if self._adopted[change]:
+                self.do({"op": "version", "name": change, "is": 1, "min": 0, "max": 1})
+        return self._adopted.get(change, False)
+
+    def would_adopt(self, change: str) -> bool:
+        is_new = self.rules >= _RULES_THAT_ADOPT and not self.turn.get("replay")
+        return self._adopted.get(change, is_new or change in self.turn.get("marks", ()))
+
     def end(self, command: Command) -> None:
         self.do(command)
         self.ended = True
@@ -148,14 +182,17 @@ class Loop(_Base):
 
     def cancel_operation(self, seq: int, forget: bool) -> None:
         if not self.dropped:
-            self.do({"op": "cancel", "seq": seq})
+            self.do({"op": "cancel", "seq": seq, **({"timedOut": True} if self.timing_out and not forget else {})})
         if forget:
             del self.operations[seq]
 
     def withdraw(self, seq: int) -> bool:
-        if seq != self._seq or not self.commands or self.commands[-1] is not self._last_begun:
+        if seq != self._seq or not self.commands:
             return False
-        self.commands.pop()
+        last = -2 if len(self.commands) > 1 and self.commands[-1].startswith(_MARK) else -1
+        if self.commands[last] is not self._last_begun:
+            return False
+        self.commands.pop(last)
         del self.operations[seq]
         self._seq -= 1
         return True
@@ -168,11 +205,11 @@ class Loop(_Base):
     def run_until_waiting(self) -> None:
         """Runs the ready callbacks. Then it ends the oldest wait whose condition holds, and begins again."""
         self._drain()
-        while self.watches and not self.ended:
-            self.watches = {n: watch for n, watch in sorted(self.watches.items()) if watch._is_awaited()}
-            if not any(watch._test() for watch in list(self.watches.values())):
-                return
+        if self.watches.idle:
+            self.note("peek")
+        while self.watches.due and self.is_playing() and self.watches.end_oldest():
             self._drain()
+        self.timing_out = False
 
     def _drain(self) -> None:
         """Goes depth first. So the order does not depend on how many callbacks a version of asyncio needs."""
@@ -196,13 +233,20 @@ class Loop(_Base):
         for task, wait in self.owing.items():
             if task.done() or task._fut_waiter is not wait:
                 del self.owing[task]
+                if not task._is_owed():
+                    return True
                 if task.done():
                     if not task.cancelled():
                         self.pass_cancel_on(task)
-                elif not (isinstance(task._fut_waiter, Operation) and task._fut_waiter._withdraw()):
-                    task._cancel()
+                else:
+                    task._cancel_as_owed()
                 return True
         return False
+
+    def take_timeout_depth(self) -> float:
+        """A timeout of 0 has no timer, and interrupts any code."""
+        depth, self.timeout_depth = self.timeout_depth, math.inf
+        return depth
 
     def unwind(self) -> None:
         """Ends all code here and now. The collector would run `finally` blocks inside another run."""
@@ -217,7 +261,8 @@ class Loop(_Base):
         for generator in self.generators:
             with suppress(BaseException):
                 generator.aclose().send(None)
-        for part in (self._tasks, self.operations, self.watches, self.owing, self.ready, self.generators):
+        self.watches.clear()
+        for part in (self._tasks, self.operations, self.owing, self.ready, self.generators):
             part.clear()
 
     # What asyncio needs
@@ -230,6 +275,9 @@ class Loop(_Base):
     def call_later(self, delay: float, callback: Callable[..., Any], *args: Any, context: Any = None) -> Any:  # type: ignore[override]
         timer = _Timer(Waiter.expire if args and isinstance(args[0], Waiter) else callback, args, context)
         timer.loop, timer.seq = self, 0
+        timer.depth, timer.sleeper = math.inf, self.current_task()
+        if timer.sleeper and is_timeout(timer.callback):
+            timer.depth, timer.sleeper = timer.sleeper._depth(), None
         if delay != math.inf:
             # Whole milliseconds: call_at gets a sum of floats, which has lost finer digits.
             timer.seq = self.begin({"op": "timer", "ms": max(0, round(round(delay, 5) * 1000))}, timer.settle)
@@ -251,6 +299,10 @@ class Loop(_Base):
             return waiter
         return Future(loop=self)
 
+    def current_task(self) -> Task[Any] | None:
+        task: Any = asyncio.current_task(self)
+        return task if type(task) is Task else None
+
     def create_task(self, coro: Any, **options: Any) -> Task[Any]:
         callers = _asyncio_callers()
         if self.commands is None or self.dropped or "wait" in callers or "as_completed" in callers:
@@ -260,6 +312,26 @@ class Loop(_Base):
         if "wait_for" in callers and (waiter := callers["wait_for"].f_locals.get("waiter")):
             waiter.coroutine = coro
             return cast("Task[Any]", Future(loop=self))
+        creator = None
+        if self._tasks:
+            self.branched = True
+            creator = self.current_task()
+        task = self._as_task(coro, options) if isinstance(coro, (Future, Task)) else self._new_task(coro, options)
+        if creator:
+            creator._creates = True
+            task._creator, task._shielded = creator, creator._blocks > 0 or "shield" in callers
+            if "create_task" in callers and callers["create_task"].f_globals["__name__"] == "asyncio.taskgroups":
+                task._group_depth = creator._depth()
+        return task
+
+    def _as_task(self, future: Future[Any] | Task[Any], options: Message) -> Task[Any]:
+        """A step or a wait has begun already. A task around it would lose its result at an early cancel."""
+        if options.get("name") is not None:
+            future.set_name(options["name"])
+        future.add_done_callback(lambda _: None)  # a Watch ends only while it is awaited
+        return cast("Task[Any]", future)
+
+    def _new_task(self, coro: Any, options: Message) -> Task[Any]:
         self.spawned += 1
         options = {name: options[name] for name in ("name", "context") if options.get(name) is not None}
         task: Task[Any] = Task(coro, self, self.spawned, **options)
@@ -269,6 +341,9 @@ class Loop(_Base):
 
     def _task_ended(self, task: Task[Any]) -> None:
         self._tasks.pop(task, None)
+        task._creator = None
+        if self.stopping and task._creates:
+            self.stopping.cancel_orphans()
         if task._log_traceback:
             self.failed.append(task)
 

@@ -145,7 +145,8 @@ class Members(Part):
     def _begin(self, message: Message, outbox: Outbox) -> None:
         handler = self._handlers[message["subscription"]]
         keys = Keys(message.get("generation", ""))
-        delivery = Delivery(decode_structured(message["event"]), message["attempt"], message["effectId"], _keys=keys)
+        event, name = decode_structured(message["event"]), handler.subscription
+        delivery = Delivery(event, message["attempt"], message["effectId"], _keys=keys, subscription=name)
         tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
         task = asyncio.create_task(self._answer(message["id"], outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, Literal, Protocol, Union
 
-from ._json import to_json
+from ._json import encode_input, to_json
 from ._values import (
     AnyEvent,
     Event,
@@ -205,7 +205,7 @@ def encode_start(op: Start) -> Message:
     return {
         "type": op.workflow if isinstance(op.workflow, str) else op.workflow.name,
         "id": op.id,
-        "input": to_json(op.input),
+        "input": str(_input(op)),
         "version": op.version,
         "reuse": op.reuse.upper(),
         "conflict": op.conflict.upper(),
@@ -218,6 +218,12 @@ def encode_start(op: Start) -> Message:
         **({"priority": op.priority} if op.priority else {}),  # an older node refuses even an empty field
         **({"cause": op.cause} if op.cause else {}),
     }
+
+
+def _input(op: Start) -> str:
+    """Another version of the workflow may have another annotation."""
+    same = not op.version or op.version == getattr(op.workflow, "version", 0)
+    return encode_input(op.workflow if same else "", op.input)
 
 
 def encode_run(run: Run | str) -> Message:
@@ -267,7 +273,7 @@ def _worker_start(op: Start) -> Message:
         raise ValueError('here a start takes only input, id, attributes, priority, and signal with conflict="use"')
     named = {"workflow": encode_start(op)["type"], "id": op.id or None, "priority": op.priority or None}
     signal = op.signal and {"name": op.signal[0], "input": op.signal[1]}
-    return {**named, "input": op.input, "attributes": op.attributes, "signal": signal}
+    return {**named, "input": _input(op), "attributes": op.attributes, "signal": signal}
 
 
 def with_event(op: Op, change: Callable[[Event], Event]) -> Op:

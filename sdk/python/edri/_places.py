@@ -11,6 +11,8 @@ _SDK = os.path.dirname(__file__) + os.sep
 _STANDARD = os.path.dirname(os.__file__) + os.sep
 
 _DEBUGGERS = ("bdb", "pdb", "debugpy", "pydevd")
+# What these packages read does not reach the workflow.
+_OBSERVERS = {"importlib", "logging", "loguru", "structlog", "opentelemetry", "sentry_sdk", "prometheus_client"}
 
 
 def place(frames: Iterable[tuple[FrameType, int]]) -> str:
@@ -42,6 +44,15 @@ def with_place(where: str, text: str) -> str:
 def modules_of(frame: FrameType) -> set[str]:
     """Returns the top-level packages whose code is in a stack."""
     return {str(f.f_globals.get("__name__")).partition(".")[0] for f, _ in traceback.walk_stack(frame)}
+
+
+def is_in_runtime(frame: FrameType) -> bool:
+    """Reports whether a frame belongs to the SDK or to the standard library."""
+    return not place([(frame, 0)])
+
+
+def is_in_observer(frame: FrameType) -> bool:
+    return bool(modules_of(frame) & _OBSERVERS)
 
 
 def is_in_debugger(frame: FrameType) -> bool:

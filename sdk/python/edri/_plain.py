@@ -59,7 +59,7 @@ def _scalar(value: Any, in_class: bool) -> Any:
         return value
     if isinstance(value, Decimal):
         if not value.is_finite():
-            raise ValueError(f"JSON has no number {value}")
+            raise ValueError(f"JSON has no number {value}: send None or a string")
         return str(value) if in_class else value
     if isinstance(value, (date, time)):
         return value.isoformat()
@@ -67,7 +67,9 @@ def _scalar(value: Any, in_class: bool) -> Any:
         return value.total_seconds()
     if isinstance(value, UUID):
         return str(value)
-    if in_class and isinstance(value, (bytes, bytearray)):
+    if isinstance(value, (bytes, bytearray)):
+        if not in_class:
+            raise TypeError("JSON has no form for bytes without an annotation: put them into a field of a dataclass")
         return base64.b64encode(value).decode()
     raise TypeError(f"JSON has no form for a value of type {type(value).__name__}: convert it first")
 

@@ -30,6 +30,7 @@ _HOW = "define the handler at the top of a module, and call app.run() only under
 
 class InProcesses(OnThreads):
     interruptible = True
+    shares_client = False
 
     def __init__(self, code: Code, count: int) -> None:
         super().__init__(code, count, daemon=True)
@@ -155,7 +156,7 @@ def _serve(pickled: bytes, pipe: Connection) -> None:
         while True:
             pipe.send(outcome)
             event, attempt, effect_id, keys = pipe.recv()
-            delivery = Delivery(event, attempt, effect_id, _keys=keys)
+            delivery = Delivery(event, attempt, effect_id, _keys=keys, subscription=code.subscription)
             try:
                 begun = code.begin(delivery)
                 outcome = begun if isinstance(begun, list) else loop.run_until_complete(code.end(delivery, begun))

@@ -52,14 +52,14 @@ async def read_batches(
                 async for events, mark in _batches(await attempt.send(path, None, _LINES, _PROGRESS_SECONDS)):
                     if first and "end" not in mark and not query.get("follow"):
                         goal = min(goal, await _last_place(transport, query, tries))
-                    if first:
-                        transport.epochs.saw_read(attempt.epoch, query.get("stream", ""))
+                    if first and not events:
+                        transport.epochs.saw_empty_read(attempt.epoch, query.get("stream", ""))
                     first = False
                     if "warning" in mark:
                         logger.warning("read of %s: %s", query.get("stream") or "the history", mark["warning"])
                     for event in events:
                         reached = _place(query, event.position)
-                        transport.epochs.saw(attempt.epoch, stream_name(event.stream))
+                        transport.epochs.saw(attempt.epoch, stream_name(event.stream), event.revision)
                     cursor = mark["cursor"]
                     if reached > goal:
                         yield Batch([e for e in events if whole or _place(query, e.position) <= goal], cursor)

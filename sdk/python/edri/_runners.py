@@ -75,6 +75,8 @@ class Runner:
 
     interruptible = True
     """Whether canceling run stops the handler."""
+    shares_client = True
+    """Whether the handler can read with the member's client."""
 
     def __init__(self, code: Code) -> None:
         self.code = code

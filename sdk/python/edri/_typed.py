@@ -16,22 +16,29 @@ from functools import cache, lru_cache
 from typing import Any, Literal
 from uuid import UUID
 
-from ._hints import MAPPINGS, SEQUENCES, SETS, UNIONS, Field, fields, has_fields, hints, is_row, scalar_base, split
-from ._json import to_json
+from ._aliases import has_renamed_fields, rename_fields
+from ._corrections import corrects
+from ._digits import digits_of
+from ._hints import (
+    MAPPINGS,
+    SEQUENCES,
+    SETS,
+    UNIONS,
+    Field,
+    fields,
+    has_fields,
+    hints,
+    is_row,
+    late_fields,
+    scalar_base,
+    split,
+)
+from ._mismatch import Mismatch
 from ._plain import is_model, to_plain
+from ._text import write
+from ._unions import Convert, union
 
-__all__ = ["from_plain", "hints", "to_plain"]
-
-Convert = Callable[[Any], Any]
-
-
-class Mismatch(ValueError):
-    """A value does not fit its annotation."""
-
-    path = ""
-
-    def __str__(self) -> str:
-        return (f"{self.path}: " if self.path else "") + super().__str__()
+__all__ = ["Mismatch", "from_plain", "hints", "to_plain"]
 
 
 def from_plain(value: Any, hint: Any) -> Any:
@@ -55,7 +62,7 @@ def _compile(hint: Any) -> Convert:
     if cls in _SCALARS:
         return _checked(*_SCALARS[cls])
     if cls in UNIONS:
-        return _union(args)
+        return union(args, converter)
     if cls is Literal:
         return _literal(args)
     if cls is tuple and args and args[-1] is not ...:
@@ -66,11 +73,11 @@ def _compile(hint: Any) -> Convert:
     if cls in MAPPINGS:
         return _mapping(*(args or (Any, Any)))
     if is_model(cls):
-        return _checked(cls.__name__, (object,), lambda value: cls.model_validate_json(to_json(value)))
+        return _checked(cls.__name__, (object,), _model(cls))
     if isinstance(cls, type) and issubclass(cls, Enum):
         return _checked("a member of " + cls.__name__, (object,), lambda value: _member(cls, value))
     if has_fields(cls):
-        return _row(fields(cls, args), cls) if is_row(cls) else _object(cls, fields(cls, args))
+        return _row(fields(cls, args), cls) if is_row(cls) else _object(cls, fields(cls, args), late_fields(cls, args))
     if base := scalar_base(cls):
         wanted, takes, plain = _SCALARS[base]
         return _checked(wanted, takes, lambda value: cls(plain(value)))
@@ -108,6 +115,11 @@ def _whole(number: float) -> int:
     return int(number)
 
 
+def _decimal(value: Any) -> Decimal:
+    digits = digits_of(value)
+    return Decimal(digits if digits == str(value) or corrects() else str(value))
+
+
 def _iso(text: str) -> str:
     """Before Python 3.11, fromisoformat takes no Z, and fractions only of three or six digits."""
     return re.sub(r"\.(\d+)", lambda m: f".{m[1][:6]:0<6}", text.upper().replace("Z", "+00:00"))
@@ -120,7 +132,7 @@ _SCALARS: dict[Any, tuple[str, tuple[type, ...], Convert]] = {
     str: ("a string", (str,), str),
     int: ("an integer", _NUMBERS, _whole),
     float: ("a number", _NUMBERS, float),
-    Decimal: ("a decimal number", (str, *_NUMBERS), lambda value: Decimal(str(value))),
+    Decimal: ("a decimal number", (str, *_NUMBERS), _decimal),
     bytes: ("base64", (str, bytes), lambda v: v if isinstance(v, bytes) else base64.b64decode(v, validate=True)),
     UUID: ("a UUID", (str,), UUID),
     datetime: ("a time in RFC 3339", (str,), lambda text: datetime.fromisoformat(_iso(text))),
@@ -148,33 +160,16 @@ def _literal(choices: tuple[Any, ...]) -> Convert:
     return convert
 
 
-def _union(choices: tuple[Any, ...]) -> Convert:
-    """Takes the value's own type, else the class that knows most of its fields, else the first that fits."""
-    own = {choice for choice in (str, int, float, bool, type(None)) if choice in choices}
-    others = [(converter(choice), _names(choice)) for choice in choices if choice is not type(None)]
+def _model(cls: Any) -> Convert:
+    renames = cache(lambda: has_renamed_fields(cls, set()))
 
     def convert(value: Any) -> Any:
-        if type(value) in own:
-            return value
-        if len(others) == 1:
-            return others[0][0](value)
-        keys = set(value) if isinstance(value, dict) else set()
-        errors = []
-        for choice, _ in sorted(others, key=lambda other: len(keys - other[1]) if other[1] else 0):
-            try:
-                return choice(value)
-            except Mismatch as error:
-                errors.append(str(error))
-        raise Mismatch("fits no type of the union: " + "; ".join(errors))
+        if renames():
+            renamed = rename_fields(value, cls)
+            value = renamed if renamed != value and corrects() else value
+        return cls.model_validate_json(write(value))
 
     return convert
-
-
-def _names(hint: Any) -> set[str]:
-    cls, args = split(hint)
-    if is_model(cls):
-        return {field.alias or name for name, field in cls.model_fields.items()}
-    return {field.name for field in fields(cls, args)} if has_fields(cls) else set()
 
 
 def _array(item: Any, make: Convert) -> Convert:
@@ -221,7 +216,7 @@ def _mapping(key: Any, item: Any) -> Convert:
     return convert
 
 
-def _object(cls: type, members: list[Field]) -> Convert:
+def _object(cls: type, members: list[Field], late: list[Field]) -> Convert:
     # The fields are compiled at the first use, since a class may contain itself.
     converters = cache(lambda: [(field.name, converter(field.hint), field.required) for field in members])
 
@@ -236,8 +231,22 @@ def _object(cls: type, members: list[Field]) -> Convert:
             elif required:
                 raise Mismatch(f"lacks the field {name!r} of {cls.__name__}")
         try:
-            return cls(**given)
+            instance = cls(**given)
         except ValueError as error:  # from __post_init__
             raise Mismatch(f"is no {cls.__name__}: {error}") from error
+        for field in late:
+            if field.name in value:
+                _set_late(instance, field, value[field.name])
+        return instance
 
     return convert
+
+
+def _set_late(instance: Any, field: Field, value: Any) -> None:
+    """Sets a field with init=False, unless the constructor has given it that value."""
+    with suppress(AttributeError, TypeError, ValueError):
+        if write(to_plain(getattr(instance, field.name), True)) == write(value):
+            return
+    if corrects():
+        with suppress(AttributeError):  # a property calculates it
+            object.__setattr__(instance, field.name, _at(field.name, converter(field.hint), value))

@@ -22,6 +22,11 @@ from typing import Any, cast
 from ._futures import Future, Task
 
 
+def is_timeout(callback: object) -> bool:
+    """Reports whether a timer's callback is that of wait_for or asyncio.timeout."""
+    return callback is Waiter.expire or getattr(callback, "__module__", "") == "asyncio.timeouts"
+
+
 class Waiter(Future[None]):
     caller: FrameType
     """The frame of wait_for."""

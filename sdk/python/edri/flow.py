@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
-from typing import Any, Literal, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from . import _guard
 from ._copy import ContinueAsNew, Copy
@@ -23,11 +23,17 @@ from ._define import Function, RetryPolicy, Workflow, decode, encode_retry, mill
 from ._errors import Failure
 from ._failure import InvalidSignal
 from ._futures import Future, Operation, Sending, Task, Watch
+from ._json import encode_input
 from ._loop import running_loop
 from ._ops import Conflict, Reuse
+from ._raised import Origin
 from ._reader import decode_structured
+from ._replay import condition_holds
 from ._types import type_name
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
+
+if TYPE_CHECKING:
+    from ._define import P
 
 __all__ = [
     "ContinueAsNew",
@@ -58,6 +64,7 @@ __all__ = [
     "until",
     "upsert",
     "version",
+    "without_cancel",
 ]
 
 T = TypeVar("T")
@@ -153,14 +160,30 @@ def unchecked() -> Iterator[None]:
         _guard.unchecked.reset(token)
 
 
+@contextmanager
+def without_cancel() -> Iterator[None]:
+    """Protects the waits of a block from cancels and outer timeouts. These reach the first wait after the block."""
+    copy = _copy("without_cancel")
+    copy.check_playing()
+    task = copy.current_task()
+    if task is None:
+        raise RuntimeError("flow.without_cancel does not work in a callback or a condition")
+    task._blocks += 1
+    try:
+        yield
+    finally:
+        task._blocks -= 1
+
+
 def sleep(seconds: float) -> Future[None]:
     """Starts a durable timer. In a workflow, asyncio.sleep does the same."""
     return Operation(_copy("sleep"), {"op": "timer", "ms": milliseconds(max(0, seconds))}, lambda _: None)
 
 
 def until(condition: Callable[[], object], *, timeout: float | None = None) -> Future[None]:
-    """Waits until a function of the code's variables is true. Raises TimeoutError after the timeout."""
-    return Watch(_copy("until"), condition, lambda: None, timeout)
+    """Waits until a plain function of the code's variables is true. Raises TimeoutError after the timeout."""
+    copy = _copy("until")
+    return Watch(copy, partial(condition_holds, copy, condition), lambda: None, timeout)
 
 
 @overload
@@ -218,7 +241,7 @@ def drain_updates() -> Future[None]:
     return until(lambda: not copy.updating)
 
 
-def compensate(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> None:
+def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> None:
     """Has a step or a function called if the run fails or is canceled. The last compensation runs first."""
     copy = _copy("compensate")
     copy.check_playing()
@@ -262,10 +285,11 @@ def child(
 ) -> Future[T]:
     """Starts a run, and waits for its result. on_close says what happens to the child if this run ends first."""
     name, result = (workflow, Any) if isinstance(workflow, str) else (workflow.name, workflow.result_type)
-    options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, memo=memo)
+    options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, priority=priority)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
-    command = {"op": "child", "name": name, "value": input, **options, **present(priority=priority)}
-    return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), reports=True)
+    command = {"op": "child", "name": name, "value": encode_input(workflow, input), **options, **_value("memo", memo)}
+    origin = Origin("child " + name)
+    return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), True, origin)
 
 
 def spawn(
@@ -283,10 +307,11 @@ def spawn(
     signal: tuple[str, Any] | None = None,
 ) -> Future[Run[T]]:
     """Starts an independent run exactly once, and waits until the start is committed. See edri.Start."""
-    options = present(id=id, reuse=reuse.replace("_", "-"), conflict=conflict, memo=memo, priority=priority)
+    options = present(id=id, reuse=reuse.replace("_", "-"), conflict=conflict, priority=priority)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
     options.update({"with": {"name": signal[0], "input": signal[1]}} if signal else {})
-    command = {"op": "spawn", "name": workflow if isinstance(workflow, str) else workflow.name, "value": input}
+    name = workflow if isinstance(workflow, str) else workflow.name
+    command = {"op": "spawn", "name": name, "value": encode_input(workflow, input), **_value("memo", memo)}
     return Sending(_copy("spawn"), {**command, **options}, lambda run: Run(run["id"], int(run["number"])))
 
 
@@ -319,9 +344,10 @@ def request(
 
     timeout limits each attempt. By default a timeout or a temporary problem is retried for ever.
     """
-    options = present(value=data, stream=stream, subject=subject, timeoutMs=milliseconds(timeout))
-    command = {"op": "request", "name": type, **options, **present(retry=encode_retry(retry))}
-    return Operation(_copy("request"), command, lambda value: decode(value, returns or Any, "response to " + type))
+    options = present(stream=stream, subject=subject, timeoutMs=milliseconds(timeout))
+    command = {"op": "request", "name": type, **_value("value", data), **options, **present(retry=encode_retry(retry))}
+    origin = Origin("request " + type)
+    return Operation(_copy("request"), command, lambda v: decode(v, returns or Any, "response to " + type), False, origin)
 
 
 def next_event(
@@ -342,6 +368,11 @@ def next_event(
 
 def _copy(function: str) -> Copy:
     return cast(Copy, running_loop("flow." + function))
+
+
+def _value(field: str, value: Any) -> dict[str, Any]:
+    """Unlike present, it keeps an empty text."""
+    return {} if value is None else {field: value}
 
 
 def _time(ms: int) -> datetime:

@@ -14,7 +14,7 @@ from concurrent.futures import Future
 from contextlib import ExitStack, closing
 from datetime import datetime
 from http.client import HTTPConnection
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from ._app import App
 from ._client import Client
@@ -124,7 +124,7 @@ def execute(
 ) -> Out:
     """Runs a workflow in a Cluster of its own, and returns its result."""
     with Cluster(app, steps=steps) as cluster:
-        return cluster.result(cluster.client.start(workflow, input))
+        return cluster.result(cluster.client.start(workflow, cast(In, input)))
 
 
 def _restore(app: App, attributes: dict[str, Any]) -> None:

@@ -5,6 +5,10 @@ import os
 import sys
 import time
 
+import conformance_cleanup
+import conformance_errors
+import conformance_replays
+import conformance_timeouts
 import edri
 from edri import Failure, RetryPolicy, flow
 
@@ -128,6 +132,9 @@ async def hang():
 def stubborn():
     begin("stubborn").canceled.wait()
     return note("finished")
+
+
+conformance_cleanup.declare(app, record, stubborn, fail)
 
 
 def workflow(name, **options):
@@ -427,6 +434,10 @@ async def _(_):
     await flow.receive("go")
     flow.upsert(stage="shipped")
 
+
+conformance_timeouts.declare(app, begin, note, echo, record)
+conformance_errors.declare(app, workflow, begin, slow, echo, add)
+conformance_replays.declare(workflow, record)
 
 if __name__ == "__main__":
     app.run()

@@ -76,6 +76,30 @@ class Restore(AsyncCase):
         self.assertEqual(list(waiter.read("account", start=1000)), [])
         waiter.append("account", self.event(), expected=2)
 
+        other.append("account", self.event())
+        self.assertEqual(len(list(waiter.read("account", limit=1))), 1)
+        unseen = edri.Append("account", self.event(), expected=4)
+        with self.fails("epoch_changed"):  # it has seen only earlier revisions
+            waiter.commit(unseen)
+
+        attempts = asyncio.Queue()
+
+        async def handle(delivery):
+            attempts.put_nowait(delivery.attempt)
+            return [unseen]
+
+        await batching.subscribe("stale", types="go")
+        other.append("go", edri.Event("go"))
+        with self.assertLogs("edri") as logs:
+            member = asyncio.ensure_future(batching.consume("stale", handle))
+            try:
+                while await asyncio.wait_for(attempts.get(), 30) < 2:
+                    pass
+            finally:
+                member.cancel()
+                await asyncio.gather(member, return_exceptions=True)
+        self.assertIn("may mean another state", "".join(logs.output))
+
     async def test_deleting_a_subscription_under_a_member_warns(self):
         await self.aio.subscribe(self.name, types=self.name)
         member = asyncio.ensure_future(self.aio.consume(self.name, lambda _: None))

@@ -6,7 +6,9 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
 import { toJSON } from "./json.js";
 import { type Link, maxLineBytes } from "./link.js";
+import { asFailure } from "./thrown.js";
 import { executing } from "./traces.js";
+import { refusal } from "./unchanged.js";
 import type { Message } from "./wire.js";
 import type { Attempt, Step, Write } from "./workflow.js";
 import { Writes } from "./writes.js";
@@ -122,8 +124,11 @@ export class Attempts {
       if (!step)
         throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
       const value = await executing(message, () => step.run(input as never, attempt));
+      const refused = message.rules && refusal(value, `result of step ${name}`);
+      if (refused) throw new Failure("edri.invalid", refused, { final: true });
       kept.result = succeeded(value, await writes.fields());
-    } catch (error) {
+    } catch (thrown) {
+      const error = asFailure(thrown, this.#steps.get(name)?.options.throws ?? [], (text) => this.warn(text, thrown));
       const { aborted, reason } = kept.controller.signal;
       const gaveUp = aborted && error instanceof Error && error.name === "AbortError";
       const expected = gaveUp || (error instanceof Failure && !error.type.startsWith("edri.")) || error === reason;

@@ -1,6 +1,7 @@
 // Turns the calls of a workflow's code into commands. context.ts describes each call.
 
 import { setMaxListeners } from "node:events";
+import type { Awaited } from "./branches.js";
 import type {
   Cancelable,
   Checking,
@@ -12,15 +13,17 @@ import type {
   SpawnOptions,
   WaitOptions,
 } from "./context.js";
-import { accept, badSignals, type Copy, outcome, Scope, type Waiter } from "./copy.js";
+import { accept, badSignals, type Copy, Scope, type Waiter } from "./copy.js";
 import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { describe, Failure } from "./errors.js";
-import { canceled, encodeValue, timedOut } from "./failures.js";
+import { canceled, encodeValue, failureOf, timedOut } from "./failures.js";
+import { type ErrorClass, errorOf } from "./thrown.js";
 import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { decode } from "./reader.js";
 import type { NewEvent, Recorded } from "./types.js";
+import { takesAsIs } from "./unchanged.js";
 import type { Message } from "./wire.js";
 import { encodeOptions, encodeRetry, type Step, type StepOptions } from "./workflow.js";
 
@@ -73,7 +76,10 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
-    return this.#operation({ op: "step", name, value, ...encodeOptions({ ...own, ...options }) }, options);
+    this.#copy.mustArrive(value, `input of step ${name}`);
+    const all = { ...own, ...("queueTimeout" in options && { slotTimeout: undefined }), ...options };
+    const command = { op: "step", name, value, ...encodeOptions(all) };
+    return this.#operation(command, options, undefined, own.throws);
   }
 
   sleep(time: Duration | Date, options: Cancelable = {}) {
@@ -82,6 +88,7 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   child(workflow: { name: string } | string, value?: unknown, options: ChildOptions = {}) {
+    this.#checkInput(workflow, value);
     return this.#operation(
       { op: "child", ...encodeStart(workflow, value, options), onClose: options.onClose },
       options,
@@ -89,6 +96,7 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   spawn(workflow: { name: string } | string, value?: unknown, options: SpawnOptions = {}) {
+    this.#checkInput(workflow, value);
     const read = (run: unknown) => ({ id: (run as Message).id, number: Number((run as Message).number) });
     return this.#operation(
       { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal },
@@ -109,7 +117,7 @@ export class Calls implements Record<keyof Context, unknown> {
     const { stream, subject, retry, timeout, signal } = options;
     const command = { op: "request", name: nameOf(type), value, stream, subject, timeoutMs: milliseconds(timeout) };
     const schema = typeof type === "string" ? undefined : type.response;
-    const read = (data: unknown) => (schema ? accept(schema, data, "the response") : data);
+    const read = (data: unknown) => (schema ? accept(this.#copy, schema, data, "the response") : data);
     return this.#operation({ ...command, retry: encodeRetry(retry) }, { signal }, read);
   }
 
@@ -118,7 +126,7 @@ export class Calls implements Record<keyof Context, unknown> {
     const command = { op: "event", name: nameOf(type), match, streamPrefix, filter, after: after?.toString() };
     const read = async (value: unknown): Promise<Recorded> => {
       const event = decode(value as Message);
-      return { ...event, data: await accept((type as Defined).schema, event.data, event.type) };
+      return { ...event, data: await accept(this.#copy, (type as Defined).schema, event.data, event.type) };
     };
     return this.#wait(options.signal, options.timeout, `event ${command.name}`, this.#begins(command, read));
   }
@@ -131,7 +139,9 @@ export class Calls implements Record<keyof Context, unknown> {
         return await parse(schema, input, `signal ${name}`);
       } catch (why) {
         badSignals.set(error, name);
-        throw Object.assign(error, { message: why instanceof Error ? why.message : describe(why) });
+        const message = why instanceof Error ? why.message : describe(why);
+        this.#copy.reportUndecoded(message);
+        throw Object.assign(error, { message });
       }
     };
     return this.#receive([name], options, ({ input }) => (wrong ? check(input, wrong) : input));
@@ -148,12 +158,18 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   until(condition: () => unknown, options: WaitOptions = {}) {
-    return this.#waitFor(options, "condition", undefined, () => (condition() ? () => undefined : undefined));
+    return this.#waitFor(options, "condition", undefined, () => {
+      const holds = condition();
+      if (holds instanceof Promise && this.#copy.adopts("edri.until")) {
+        throw new TypeError("the condition of until cannot wait: make it a plain function that returns a boolean");
+      }
+      return holds ? () => undefined : undefined;
+    });
   }
 
   onQuery(name: string, handler: (input: unknown) => unknown, { schema }: Checking<unknown> = {}): void {
     this.#copy.mayChange();
-    this.#copy.queries.set(name, async (input) => handler(await accept(schema, input, `query ${name}`)));
+    this.#copy.queries.set(name, async (input) => handler(await accept(this.#copy, schema, input, `query ${name}`)));
   }
 
   onUpdate(
@@ -162,7 +178,7 @@ export class Calls implements Record<keyof Context, unknown> {
     options: Checking<unknown> & { validate?(input: unknown): void } = {},
   ): void {
     this.#copy.mayChange();
-    const read = (input: unknown) => accept(options.schema, input, `update ${name}`);
+    const read = (input: unknown) => accept(this.#copy, options.schema, input, `update ${name}`);
     const validate = (input: unknown) => read(input).then(options.validate);
     this.#copy.updates.set(name, { validate, run: (input) => read(input).then(handler) });
   }
@@ -174,6 +190,7 @@ export class Calls implements Record<keyof Context, unknown> {
 
   compensate(undo: Step | ((ctx: Calls) => Promise<unknown>), input?: unknown, options?: StepOptions): void {
     this.#copy.mayChange();
+    this.#copy.mustArrive(input, `input of step ${undo.name}`);
     const [ctx, value] = [this.withoutCancel(), input === undefined ? input : fromJSON(encodeValue(input))];
     this.#copy.compensations.push(async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options)));
   }
@@ -187,7 +204,8 @@ export class Calls implements Record<keyof Context, unknown> {
     try {
       return await code(new Calls(this.#copy, scope));
     } catch (error) {
-      throw error instanceof Failure && error.type === canceled ? (scope.error ?? error) : error;
+      const stopped = scope.error && failureOf(error)?.type === canceled;
+      throw stopped && (error instanceof Failure || this.#copy.adopts("edri.cleanup")) ? scope.error : error;
     } finally {
       parent.listeners.delete(cancel);
       stopTimer();
@@ -209,6 +227,7 @@ export class Calls implements Record<keyof Context, unknown> {
 
   continueAsNew(value?: unknown, { version }: { version?: number } = {}): Promise<never> {
     this.#copy.mayChange();
+    if (!version && !this.#copy.program.parsesInput) this.#copy.mustArrive(value, "input to continue with");
     this.#copy.onContinue?.(fromJSON(encodeValue({ op: "continue", value, version })) as Message);
     return new Promise(() => {});
   }
@@ -247,6 +266,10 @@ export class Calls implements Record<keyof Context, unknown> {
     if (!this.#copy.turn.replay) unguarded(() => (typeof first === "function" ? first() : console.log(...values)));
   }
 
+  #checkInput(workflow: { name: string } | string, value: unknown): void {
+    if (takesAsIs(workflow)) this.#copy.mustArrive(value, `input of workflow ${workflow.name}`);
+  }
+
   /** SplitMix64. Histories depend on it. */
   #bits(): bigint {
     this.#copy.mayChange();
@@ -256,20 +279,32 @@ export class Calls implements Record<keyof Context, unknown> {
     return z ^ (z >> 31n);
   }
 
-  #operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value): Promise<unknown> {
-    return this.#wait(signal, undefined, "", this.#begins(command, read));
+  #operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value, throws?: readonly ErrorClass[]) {
+    return this.#wait(signal, undefined, "", this.#begins(command, read, throws));
   }
 
-  #begins(command: Message, read: (value: unknown) => unknown): Begin {
+  #begins(command: Message, read: (value: unknown) => unknown, throws?: readonly ErrorClass[]): Begin {
     const copy = this.#copy;
+    const outcome = ({ value, error }: Message): unknown => {
+      if (error) throw errorOf(copy, command, error, throws);
+      return value;
+    };
     return (settle) => {
       const seq = copy.begin(command);
-      copy.operations.set(seq, (news) => (copy.operations.delete(seq), settle(() => read(outcome(news)))));
-      return ({ message }) => {
+      const awaited: Awaited = { op: command.op, onClose: command.onClose };
+      const forget = () => copy.branches.awaited.delete(seq) && copy.operations.delete(seq);
+      copy.branches.awaited.set(seq, awaited);
+      copy.operations.set(seq, (news) => (forget(), settle(() => read(outcome(news)))));
+      return ({ type, message }) => {
         if (["spawn", "signal", "emit"].includes(command.op)) return false;
-        copy.command({ op: "cancel", seq, message });
+        if (copy.branches.spares(awaited)) {
+          awaited.release = () => copy.operations.get(seq)?.({ error: { type, message } });
+          return false;
+        }
+        awaited.canceled = true;
+        copy.command({ op: "cancel", seq, message, timedOut: type === timedOut || undefined });
         // A step or child is only asked to end, and the code gets its outcome.
-        return command.op !== "step" && command.op !== "child" && copy.operations.delete(seq);
+        return command.op !== "step" && command.op !== "child" && forget();
       };
     };
   }
@@ -317,7 +352,7 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#copy.mayChange();
     return new Promise((resolve, reject) => {
       const early = this.#canceled(signal);
-      if (early) return reject(early);
+      if (early) return this.#copy.branches.abandons() || reject(early);
       let over = false;
       const cleanups: (() => void)[] = [];
       const settle: Settle = (result) => {
@@ -331,6 +366,8 @@ export class Calls implements Record<keyof Context, unknown> {
       };
       const cancel = begin(settle);
       if (over) return;
+      this.#copy.branches.count(1);
+      cleanups.push(() => this.#copy.branches.count(-1));
       const stop = (error: Failure) => cancel(error) && settle(() => Promise.reject(error));
       cleanups.push(this.#onCancel(signal, stop));
       if (timeout !== undefined)

@@ -8,6 +8,7 @@ import { register } from "./hosts.js";
 import { commitOnce } from "./once.js";
 import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./queues.js";
 import { readBatches, readEvents } from "./reader.js";
+import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./repairs.js";
 import { call } from "./requests.js";
 import * as runs from "./runs.js";
 import { setSchedule } from "./schedules.js";
@@ -24,6 +25,7 @@ import type {
   Change,
   ClientOptions,
   ConsumeOptions,
+  Delivery,
   Due,
   Entry,
   Expected,
@@ -45,6 +47,7 @@ import type {
   SubscribeOptions,
   WatchOptions,
 } from "./types.js";
+import { readUpload, type Upload } from "./uploads.js";
 import { watch } from "./watch.js";
 import * as wire from "./wire.js";
 
@@ -53,6 +56,7 @@ export class Client {
   readonly #transport: Transport;
   readonly #sessions: Sessions;
   readonly #batcher: Batcher;
+  readonly #repairs: Repairs;
   readonly #source: string;
   readonly #closed = new AbortController();
 
@@ -72,6 +76,7 @@ export class Client {
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, options.warn ?? console.warn);
     this.#sessions = new Sessions(this.#transport);
     this.#batcher = new Batcher(this.#transport, (ops, each, tries) => this.#sessions.commit(ops, each, tries));
+    this.#repairs = new Repairs(this.#transport, this.#sessions);
     const hosts = options.hosts?.length ? options.hosts : env.EDRI_HOST_URL;
     register(this, { hosts: hosts ? connect(hosts) : nodes, warn: this.#transport.warn });
     this.#source = options.source ?? "/typescript";
@@ -265,6 +270,14 @@ export class Client {
     return call(this.#transport, this.#source, event, options);
   }
 
+  /**
+   * Yields a file of a handler's request, in pieces. The last piece comes only if the digest is right.
+   * Throws Reject if the request came without files.
+   */
+  readUpload(delivery: Delivery, file: Upload): AsyncGenerator<Uint8Array, void> {
+    return readUpload(this.#transport, delivery, file);
+  }
+
   /** Opens a tunnel with its opening event. Close the tunnel when you are done. */
   async openTunnel<In = unknown, Out = unknown>(
     event: NewEvent & { messages?: definitions.Messages<In, Out> },
@@ -341,6 +354,49 @@ export class Client {
   /** Yields the runs that match a filter, such as `status = "paused"`, the last started first. */
   runs(filter = ""): AsyncGenerator<RunState, void> {
     return runs.list(this.#transport, filter);
+  }
+
+  /** Yields the events of one run, with those that it has kept of an earlier run after a retry or reset. */
+  history<T = unknown>(run: Run | string): AsyncGenerator<Recorded<T>, void> {
+    return this.#repairs.history(run);
+  }
+
+  /** Keeps a run from going on. Its signals and results wait. */
+  async pause(run: Run | string, note?: string): Promise<void> {
+    await this.#sessions.commit([{ pauseRun: { ...wire.encodeRun(run), paused: true, note } }]);
+  }
+
+  /** Lets a paused run go on, unless that would repeat an at-most-once step. Then name the step in retry. */
+  resume(run: Run | string, note?: string): Promise<void> {
+    return this.#repairs.resume(run, note);
+  }
+
+  /**
+   * Gives the failed work of a failed or paused run new attempts, with the same effect ids.
+   * Returns the run that goes on, which for a failed run is a new one.
+   */
+  retry<T = unknown>(run: Run<T> | string, options: RetryOptions = {}): Promise<Run<T>> {
+    return this.#repairs.retry(run, options);
+  }
+
+  /** Ends the backoff of a run's failed steps, or of the step with this number. */
+  async retryNow(run: Run | string, { seq }: { seq?: number } = {}): Promise<void> {
+    await this.#sessions.commit([{ retryStep: { ...wire.encodeRun(run), seq } }]);
+  }
+
+  /** Replaces a run by a new one, which repeats the work after a point with new effect ids. */
+  reset<T = unknown>(run: Run<T> | string, options: ResetOptions): Promise<Run<T>> {
+    return this.#repairs.reset(run, options);
+  }
+
+  /** Tells what retry would repeat, or throws its error. It changes nothing. */
+  previewRetry(run: Run | string, options: RetryOptions = {}): Promise<RepairPreview> {
+    return this.#repairs.previewRetry(run, options);
+  }
+
+  /** Tells what reset would repeat, or throws its error. It changes nothing. */
+  previewReset(run: Run | string, options: ResetOptions): Promise<RepairPreview> {
+    return this.#repairs.previewReset(run, options);
   }
 
   /** Creates a queue, or changes the given limits of it or of one key. */

@@ -76,7 +76,7 @@ export class Consumer<T> {
     const lost = new AbortController();
     const effectId = `${this.subscription}/${effectKey ?? `${generation}/${event.position}`}`;
     const keys = effectKey ? { generation, eventKey } : {};
-    const delivery = { event, attempt, effectId, signal: lost.signal };
+    const delivery = { subscription: this.subscription, event, attempt, effectId, signal: lost.signal };
     const held = { position: event.position, token };
     // After the handler, the settlement ends the lease, and reports its own failure.
     let handling = true;
@@ -100,9 +100,14 @@ export class Consumer<T> {
   /** Throws if the cluster refuses the effects. */
   async #settle(settle: Message, effects: Message[]): Promise<void> {
     const ops = [{ settle: { subscription: this.subscription, ...settle } }, ...effects];
+    const { epochs } = this.transport;
+    const epoch = epochs.current;
+    const refusal = epochs.refusal(effects);
+    if (refusal) throw refusal;
     for (;;) {
       try {
-        await (effects.length || settle.verb ? this.transport.call("Events/Commit", { ops }) : this.#acks.add(ops[0]));
+        if (!effects.length && !settle.verb) await this.#acks.add(ops[0]);
+        else epochs.sawResult(epoch, ops, await this.transport.call("Events/Commit", { ops }));
         return;
       } catch (error) {
         const own = (error instanceof EdriError && error.violations.get(0)) || error;

@@ -116,7 +116,7 @@ export interface Context {
   ): Promise<{ name: Name; input: unknown }>;
   /** Returns the oldest signal with this name, if one has come. */
   tryReceive<T = unknown>(name: string): { input: T } | undefined;
-  /** Waits until a condition holds. The condition may only read the code's variables. */
+  /** Waits until a condition holds. The condition may only read the code's variables, and cannot be async. */
   until(condition: () => unknown, options?: WaitOptions): Promise<void>;
 
   /** Answers a query, also after the run's end. The handler must neither wait nor change anything. */

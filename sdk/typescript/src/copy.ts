@@ -3,15 +3,20 @@
 // The code gets one input at a time, and runs until all of it waits. So the history decides each race.
 // Histories depend on the order in which play and #rest wake the code: never change that order.
 
+import { Branches } from "./branches.js";
 import { parse } from "./definitions.js";
 import { describe, Failure } from "./errors.js";
-import { canceled, decodeFailure, encodeFailure, encodeValue, shorten } from "./failures.js";
+import { canceled, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
+import { refusal } from "./unchanged.js";
 import type { Message } from "./wire.js";
 
 const maxCommands = 10_000;
+const maxReports = 100;
+const maxReportLength = 1000;
 const maxLineLength = 2 << 20;
+const rulesThatAdopt = 5;
 
 /** A wait for a signal or a condition. */
 export interface Waiter {
@@ -28,6 +33,8 @@ export interface UpdateHandler {
 /** The program that a copy executes. */
 export interface Program {
   place: string;
+  /** The workflow has a schema for its input. */
+  parsesInput: boolean;
   /** Returns the command that ends the code. */
   run(copy: Copy): Promise<Message>;
 }
@@ -49,6 +56,7 @@ export const badSignals = new WeakMap<object, string>();
 
 export class Copy implements Guarded {
   readonly root = new Scope();
+  readonly branches = new Branches(this);
   readonly mailbox: { name: string; input?: unknown }[] = [];
   readonly waiters = new Set<Waiter>();
   readonly operations = new Map<number, (news: Message) => void>();
@@ -67,6 +75,7 @@ export class Copy implements Guarded {
 
   #seq = 0;
   #commands: string[] = [];
+  readonly #undecoded: Message[] = [];
   readonly #said = new Set<string>();
   /** The command that ends the code. It goes last, so that handlers that end in the same moment still answer. */
   #last?: string;
@@ -87,7 +96,8 @@ export class Copy implements Guarded {
   *play(turn: Message): Generator<void, void> {
     this.turn = turn;
     this.#said.clear();
-    for (const signal of turn.signals ?? []) this.mailbox.push(signal);
+    const signals: Message[] = turn.signals ?? [];
+    let delivered = this.#deliver(signals, 0, undefined);
     if (this.#ended || this.#last) return;
     if (turn.start) {
       const finish = (command: Message) => this.#finish(command);
@@ -101,8 +111,9 @@ export class Copy implements Guarded {
     for (const news of turn.news ?? []) {
       if (this.#last) return;
       if (news.update) void this.#update(news.update);
-      else if (news.cancel) this.root.cancel(new Failure(canceled, news.cancel.reason || "the run was canceled"));
+      else if (news.cancel) this.#cancel(news.cancel.reason || "the run was canceled");
       else this.operations.get(news.seq)?.(news);
+      delivered = this.#deliver(signals, delivered, news.seq);
       yield;
       yield* this.#rest();
     }
@@ -146,7 +157,15 @@ export class Copy implements Guarded {
       part.push(command);
     }
     const awaits = this.#ended ? [] : [...new Set([...this.waiters].flatMap((waiter) => waiter.signals ?? []))];
-    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}],"awaits":${JSON.stringify(awaits)}}}`);
+    const undecoded = this.#undecoded.length > 0 ? `,"undecoded":${JSON.stringify(this.#undecoded.splice(0))}` : "";
+    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}],"awaits":${JSON.stringify(awaits)}${undecoded}}}`);
+  }
+
+  /** Tells the host of a value that does not fit its schema. It pauses the run if earlier code took the value. */
+  reportUndecoded(message: string): void {
+    if (this.looking || this.#undecoded.length >= maxReports) return;
+    const of = ["signal", "update"].find((kind) => message.startsWith(`${kind} `));
+    this.#undecoded.push({ of, message: message.replace(/^the /, "").slice(0, maxReportLength) });
   }
 
   /** Reports whether the code runs in its own turn or look. If not, it has waited for something else. */
@@ -174,6 +193,17 @@ export class Copy implements Guarded {
     return ++this.#seq;
   }
 
+  /** Reports whether the run follows a change of this SDK. Call it only if the behaviour differs here. */
+  adopts(name: string): boolean {
+    if (!this.versions.has(name) && !this.looking) {
+      const isNew = this.start.rules >= rulesThatAdopt && !this.turn.replay;
+      const is = isNew || Object.hasOwn(this.turn.marks ?? {}, name) ? 1 : 0;
+      if (is) this.command({ op: "version", name, is, min: 0, max: 1 });
+      this.versions.set(name, is);
+    }
+    return this.versions.get(name) === 1;
+  }
+
   /** Says that the code reads the time or the mailbox. */
   reads(op: "clock" | "peek"): void {
     if (this.looking || this.#said.has(op)) return;
@@ -188,8 +218,14 @@ export class Copy implements Guarded {
     return error;
   }
 
+  /** Pauses the run if a value would arrive changed. A replay lets it pass, and so does a run with earlier rules. */
+  mustArrive(value: unknown, what: string): void {
+    const message = this.start.rules && !this.turn.replay && refusal(value, what);
+    if (message) throw this.forbid(message);
+  }
+
   unhandled(reason: unknown): void {
-    if (!(reason instanceof Failure) && !this.looking) this.#thrown(reason);
+    if (!failureOf(reason) && !this.looking) this.#thrown(reason);
   }
 
   crash(text: string, error?: unknown): void {
@@ -205,6 +241,11 @@ export class Copy implements Guarded {
     this.warn(`edri: run ${this.start.id} cannot go on: ${message}`, error ?? new Error(message));
   }
 
+  #cancel(reason: string): void {
+    this.branches.runCanceled = true;
+    this.root.cancel(new Failure(canceled, reason));
+  }
+
   #thrown(error: unknown): void {
     if (error instanceof Failure) this.#finish({ op: "fail", error: encodeFailure(error) });
     else this.crash(describe(error), error);
@@ -212,6 +253,7 @@ export class Copy implements Guarded {
 
   #finish(command: Message): void {
     if (!isPlaying(this)) return this.crash("the workflow ended after a promise that does not come from its context");
+    if (command.op === "return") this.mustArrive(command.value, `result of workflow ${this.start.workflow}`);
     this.#last ??= this.#encode({ at: this.start.trace && this.program.place, ...command }, false);
   }
 
@@ -219,9 +261,23 @@ export class Copy implements Guarded {
     return encodeValue(trace ? { ...command, at: placeOf(new Error()) } : command);
   }
 
+  /** Delivers the next signals if they came after this timer, or after none. Returns the index of the rest. */
+  #deliver(signals: Message[], from: number, timer: number | undefined): number {
+    let next = from;
+    for (; next < signals.length && signals[next].after === timer; next++) {
+      this.mailbox.push({ name: signals[next].name, input: signals[next].input });
+    }
+    return next;
+  }
+
   /** Wakes the waits that can end, one at a time, the oldest first. */
   *#rest(): Generator<void, void> {
-    while (this.waiters.size > 0 && !this.#last && [...this.waiters].some((waiter) => waiter.wake())) yield;
+    while (this.waiters.size > 0 && !this.#last && this.#wakeOldest()) yield;
+  }
+
+  #wakeOldest(): boolean {
+    for (const waiter of this.waiters) if (waiter.wake()) return true;
+    return false;
   }
 
   async #update({ id, name, input }: Message): Promise<void> {
@@ -232,24 +288,22 @@ export class Copy implements Guarded {
       const value = await handler.run(input);
       if (this.inTurn()) this.command({ op: "answer", id, value });
     } catch (error) {
-      if (!(error instanceof Failure)) this.crash(describe(error), error);
-      else if (this.inTurn()) this.command({ op: "answer", id, error: encodeFailure(error) });
+      const failure = failureOf(error);
+      const leftToEnd = failure?.type === canceled && this.branches.stopping && !this.branches.runCanceled;
+      if (!failure) this.crash(describe(error), error);
+      else if (!leftToEnd && this.inTurn()) this.command({ op: "answer", id, error: encodeFailure(failure) });
     }
     this.runningUpdates--;
   }
 }
 
-/** Returns the value of an operation's news, or throws its error. */
-export function outcome({ value, error }: Message): unknown {
-  if (error) throw decodeFailure(error);
-  return value;
-}
-
 /** Like parse, for input that somebody else has sent. */
-export async function accept<T>(...[schema, input, what]: Parameters<typeof parse<T>>): Promise<T> {
+export async function accept<T>(copy: Copy, ...[schema, input, what]: Parameters<typeof parse<T>>): Promise<T> {
   try {
     return await parse(schema, input, what);
   } catch (error) {
-    throw new Failure("edri.invalid", error instanceof Error ? error.message : describe(error));
+    const message = error instanceof Error ? error.message : describe(error);
+    copy.reportUndecoded(message);
+    throw new Failure("edri.invalid", message);
   }
 }

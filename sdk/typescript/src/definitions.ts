@@ -4,6 +4,7 @@
 
 import { fromJSON, toJSON } from "./json.js";
 import type { NewEvent, Recorded } from "./types.js";
+import type { Json } from "./unchanged.js";
 
 /** A validator that follows Standard Schema (standardschema.dev), such as those of Zod, Valibot and ArkType. */
 export interface Schema<In = unknown, Out = In> {
@@ -76,12 +77,12 @@ export interface Visit {
 }
 
 /** Defines a type of events. Without a schema, only the compiler checks the data. */
-export function eventType<In = unknown, Out = In>(type: string, schema?: Schema<In, Out>): EventType<In, Out> {
+export function eventType<In = unknown, Out = Json<In>>(type: string, schema?: Schema<In, Out>): EventType<In, Out> {
   return define(type, "notification", schema, {});
 }
 
 /** Defines a type of requests. With `recorded: false` they stay out of the history, once the type is applied. */
-export function requestType<In = unknown, Answer = unknown, Out = In, Response = Answer>(
+export function requestType<In = unknown, Answer = unknown, Out = Json<In>, Response = Json<Answer>>(
   type: string,
   {
     data,
@@ -94,7 +95,7 @@ export function requestType<In = unknown, Answer = unknown, Out = In, Response =
 
 /** Defines the request of a gateway's guard. Its handler admits the client with a user, or throws a Problem. */
 export function guardType<User extends object = { user: string }>(type: string): RequestType<Visit, Visit, User> {
-  return requestType<Visit, User>(type, { recorded: false });
+  return requestType<Visit, User, Visit, User>(type, { recorded: false });
 }
 
 /** Defines a type of tunnels. `data` is the schema of the opening event. */

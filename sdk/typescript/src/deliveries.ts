@@ -54,6 +54,7 @@ export class Deliveries {
     // Another connection may use the same id.
     const send = (line: string) => this.#running.get(id) === running && this.link.send(line);
     const delivery: Delivery = {
+      subscription,
       event: decode(raw),
       attempt,
       effectId,

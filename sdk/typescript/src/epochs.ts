@@ -1,7 +1,7 @@
 // Notices when a client moves to another epoch, and guards its expected revisions from then on.
 //
-// A restored cluster gives old revisions to new changes. So a client that has moved may expect a revision
-// only of a stream or key that it has seen in the new epoch.
+// A restored cluster gives old revisions to new changes. So a client that has moved may expect no higher revision
+// of a stream or key than it has seen in the new epoch. The cluster itself refuses a lower one.
 
 import { EdriError } from "./errors.js";
 import type { Message } from "./wire.js";
@@ -15,8 +15,8 @@ const refused = "refused ";
 export class Epochs {
   current = "";
   moves = 0;
-  #seen = new Set<string>();
-  #older = new Set<string>();
+  #seen = new Map<string, number>();
+  #older = new Map<string, number>();
 
   constructor(private readonly warn: (message: string, error: unknown) => void) {}
 
@@ -35,46 +35,52 @@ export class Epochs {
   }
 
   /** Notes that the program gets a stream's revision from an epoch. */
-  sawStream(epoch: string, stream: string): void {
-    if (this.moves) this.#saw(epoch, streamName(stream));
+  sawStream(epoch: string, stream: string, revision: number): void {
+    if (this.moves) this.#saw(epoch, streamName(stream), revision);
   }
 
   /**
-   * Notes a read that may find nothing, as after a snapshot. That counts only after a refusal: the snapshot may be
-   * from the old epoch, so the program must hear of it once.
+   * Notes a read that finds nothing, as after a snapshot. That allows only a revision which was refused before:
+   * the snapshot may be from the old epoch, so the program must hear of it once.
    */
-  sawRead(epoch: string, stream: string): void {
-    if (this.#hasSeen(refused + streamName(stream))) this.sawStream(epoch, stream);
+  sawEmptyRead(epoch: string, stream: string): void {
+    this.sawStream(epoch, stream, this.#highest(refused + streamName(stream)));
   }
 
-  sawKey(epoch: string, bucket: string, key: string): void {
-    if (this.moves) this.#saw(epoch, keyName(bucket, key));
+  sawKey(epoch: string, bucket: string, { key, revision = 0 }: Message): void {
+    if (this.moves) this.#saw(epoch, keyName(bucket, key), Number(revision));
   }
 
   sawAnswer(epoch: string, procedure: string, request: Message, answer: Message): void {
     if (!this.moves) return;
     if (procedure === "Keys/Get") {
-      this.sawKey(epoch, request.bucket, request.key);
+      this.sawKey(epoch, request.bucket, answer);
     } else if (procedure === "Keys/List") {
-      for (const { key } of answer.keys ?? []) this.sawKey(epoch, request.bucket, key);
+      for (const key of answer.keys ?? []) this.sawKey(epoch, request.bucket, key);
     } else if (procedure === "Subscriptions/Fetch") {
-      for (const { event } of answer.deliveries ?? []) this.sawStream(epoch, event.stream);
+      for (const { event } of answer.deliveries ?? []) this.sawStream(epoch, event.stream, Number(event.revision ?? 0));
     }
   }
 
   sawResult(epoch: string, ops: Message[], { results = [] }: Message): void {
     if (!this.moves) return;
     for (const [i, op] of ops.entries()) {
-      if ((results[i]?.appended ?? results[i]?.keyChanged)?.revision) this.#saw(epoch, expectation(op).name);
+      const revision = (results[i]?.appended ?? results[i]?.keyChanged)?.revision;
+      if (revision) this.#saw(epoch, expectation(op).name, Number(revision));
     }
   }
 
   /** Returns an error if a commit expects a revision that may be from another epoch. */
   refusal(ops: Message[]): EdriError | undefined {
     if (!this.moves) return undefined;
-    const stale = ops.map(expectation).filter(({ name, revision }) => revision > 0 && !this.#hasSeen(name));
+    const appends = new Map<string, number>(); // of this commit
+    const stale = ops.map(expectation).filter(({ name, revision }, i) => {
+      const earlier = appends.get(name) ?? 0;
+      if (ops[i].append) appends.set(name, earlier + 1);
+      return revision > this.#highest(name) + earlier;
+    });
     if (!stale.length) return undefined;
-    for (const { name } of stale) this.#saw(this.current, refused + name);
+    for (const { name, revision } of stale) this.#saw(this.current, refused + name, revision);
     const doubt = `revision ${stale[0].revision} of ${stale[0].name} may mean another state`;
     return new EdriError(
       "epoch_changed",
@@ -82,17 +88,17 @@ export class Epochs {
     );
   }
 
-  #hasSeen(name: string): boolean {
-    return this.#seen.has(name) || this.#older.has(name);
+  #highest(name: string): number {
+    return this.#seen.get(name) ?? this.#older.get(name) ?? 0;
   }
 
-  #saw(epoch: string, name: string): void {
+  #saw(epoch: string, name: string, revision: number): void {
     if (epoch !== this.current) return;
     if (this.#seen.size >= maxSeen) {
       this.#older = this.#seen;
-      this.#seen = new Set();
+      this.#seen = new Map();
     }
-    this.#seen.add(name);
+    this.#seen.set(name, Math.max(revision, this.#highest(name)));
   }
 }
 

@@ -10,8 +10,18 @@ export const [canceled, timedOut] = ["edri.canceled", "edri.timeout"];
 const maxLength = 2 << 20;
 const maxMessageLength = 8 << 10;
 
+/** The Failure of each declared error, whose own fields may have the same names. */
+export const recorded = new WeakMap<Error, Failure>();
+
 export function decodeFailure({ type, message = "", details }: Message): Failure {
   return new Failure(type, message, { details });
+}
+
+/** Returns the failure that an error stands for, or nothing for a bug. Promise.any throws several: a cancel counts, or else the first. */
+export function failureOf(error: unknown): Failure | undefined {
+  if (!(error instanceof AggregateError)) return error instanceof Failure ? error : undefined;
+  const all = error.errors.map(failureOf);
+  return all.includes(undefined) ? undefined : (all.find((each) => each?.type === canceled) ?? all[0]);
 }
 
 export function encodeFailure(error: unknown): Message {
@@ -19,7 +29,7 @@ export function encodeFailure(error: unknown): Message {
     const type = error instanceof Error ? error.name : "Error";
     return { type, message: shorten(describe(error).replace(type + ": ", "")) };
   }
-  const { type, message, details, final } = error;
+  const { type, message, details, final } = recorded.get(error) ?? error;
   try {
     encodeValue(details ?? null);
   } catch (why) {

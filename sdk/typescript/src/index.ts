@@ -8,10 +8,14 @@ export type { EventType, RequestType, Schema, TunnelType, Visit } from "./defini
 export type { Duration } from "./duration.js";
 export { EdriError, Failure, OutcomeUnknown, Problem, Reject, Retry, RunFailed } from "./errors.js";
 export { ExactNumber } from "./json.js";
+export type { Json } from "./unchanged.js";
 export type * from "./types.js";
 export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber } from "./handler.js";
 export { type KeyLimits, type Limits, type Queue, queue, type QueueState } from "./queues.js";
+export type { RepairPreview, ResetOptions, RetryOptions } from "./repairs.js";
+export { TimeoutError } from "./thrown.js";
+export type { Upload } from "./uploads.js";
 export type { UpdateOptions, WorkflowOptions } from "./runs.js";
 export { work, type WorkOptions } from "./work.js";
 export { step, workflow } from "./workflow.js";
-export type { Attempt, RetryPolicy, Step, StepOptions, Workflow, Write } from "./workflow.js";
+export type { Attempt, RetryPolicy, Step, StepDefinition, StepOptions, Workflow, Write } from "./workflow.js";

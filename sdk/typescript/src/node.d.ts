@@ -67,6 +67,7 @@ declare module "node:tls" {
 }
 
 declare module "node:util" {
+  export function isDeepStrictEqual(a: unknown, b: unknown): boolean;
   export function inspect(value: unknown, options: { breakLength: number; depth: number }): string;
 }
 
@@ -107,7 +108,11 @@ declare module "node:timers" {
 declare module "node:crypto" {
   const all: object;
   export default all;
-  export function createHash(name: string): { update(text: string): { digest(encoding: "base64"): string } };
+  interface Hash {
+    update(data: string | Uint8Array): Hash;
+    digest(encoding: "base64" | "hex"): string;
+  }
+  export function createHash(name: string): Hash;
   export function randomBytes(size: number): import("node:buffer").Buffer;
 }
 

@@ -3,8 +3,7 @@
 import { Calls } from "./calls.js";
 import type { Context } from "./context.js";
 import { accept, type Copy, type Program } from "./copy.js";
-import { Failure } from "./errors.js";
-import { encodeFailure } from "./failures.js";
+import { encodeFailure, failureOf } from "./failures.js";
 import type { Message } from "./wire.js";
 import type { Workflow } from "./workflow.js";
 
@@ -13,28 +12,39 @@ export function programOf({ code, options, place }: Workflow): Program {
     const ctx = new Calls(copy, copy.root) as unknown as Context;
     const { input } = copy.start;
     try {
-      return await new Promise<Message>((resolve, reject) => {
+      const end = await new Promise<Message>((resolve, reject) => {
         copy.onContinue = resolve;
         const call = (parsed: unknown) => code(ctx, parsed as never);
-        const result = options.input ? accept(options.input, input, "the input").then(call) : call(input);
+        const result = options.input ? accept(copy, options.input, input, "the input").then(call) : call(input);
         Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
       });
+      if (copy.branches.runCanceled && copy.branches.needStop()) await copy.branches.stop();
+      return end;
     } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      return { op: "fail", error: await compensate(copy, encodeFailure(error)) };
+      const failure = failureOf(error);
+      if (!failure) throw error;
+      return { op: "fail", error: await compensate(copy, encodeFailure(failure)) };
     }
   };
-  return { place, run };
+  return { place, run, parsesInput: !!options.input };
 }
 
 async function compensate(copy: Copy, error: Message): Promise<Message> {
   const failed: string[] = [];
-  if (copy.compensations.length > 0) copy.command({ op: "undo" });
-  for (let undo; (undo = copy.compensations.pop());) {
-    await undo().catch((why: unknown) => {
-      if (!(why instanceof Failure)) throw why;
-      failed.push(`${why.type}: ${why.message}`);
-    });
+  const { branches, compensations } = copy;
+  let undoing = false;
+  if (branches.needStop()) await branches.stop();
+  while (compensations.length > 0 || branches.release()) {
+    for (let undo; (undo = compensations.pop());) {
+      if (!undoing) copy.command({ op: "undo" });
+      undoing = true;
+      await undo().catch((thrown: unknown) => {
+        const why = failureOf(thrown);
+        if (!why) throw thrown;
+        failed.push(`${why.type}: ${why.message}`);
+      });
+    }
+    if (branches.needStop()) await branches.stop();
   }
   return failed.length ? { ...error, message: `${error.message}; compensation: ${failed.join("; ")}` } : error;
 }

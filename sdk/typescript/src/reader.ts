@@ -59,12 +59,12 @@ export async function* readBatches<T>(
           const last = await lastEvent(transport, parameters, tries, signal);
           goal = Math.min(goal, last ? place(last) : -Infinity);
         }
-        if (first && stream) transport.epochs.sawRead(options.tries.epoch, stream);
+        if (first && stream && !events.length) transport.epochs.sawEmptyRead(options.tries.epoch, stream);
         first = false;
         if (mark.warning) transport.warn(`edri: read of ${stream ?? "the history"}`, new Error(mark.warning));
         for (const event of events) {
           reached = place(event);
-          transport.epochs.sawStream(options.tries.epoch, event.edristream);
+          transport.epochs.sawStream(options.tries.epoch, event.edristream, Number(event.edrirevision));
         }
         signal?.throwIfAborted();
         const wanted = whole ? events : events.filter((event) => place(event) <= goal);

@@ -29,6 +29,8 @@ export interface WorkflowOptions {
   queue?: Queue;
   /** The attribute whose value is a run's key in the queue. */
   keyAttribute?: string;
+  /** Sets recordInput for all steps. */
+  recordInputs?: boolean;
 }
 
 /** The part of a workflow that its callers need. */

@@ -323,6 +323,7 @@ export interface ConsumeOptions {
 
 /** An event that a handler is given. */
 export interface Delivery<T = unknown> {
+  subscription?: string;
   event: Recorded<T>;
   /** Counts from 1. */
   attempt: number;

@@ -31,7 +31,7 @@ export async function* watch<T>(
       for await (const { changes = [], cursor } of messages(pieces)) {
         for (const change of changes) {
           signal?.throwIfAborted();
-          transport.epochs.sawKey(options.tries.epoch, bucket, change.key);
+          transport.epochs.sawKey(options.tries.epoch, bucket, change);
           yield decodeChange(change);
         }
         [place, tries] = [{ cursor }, new Tries(Infinity)];

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
+import { checkInput } from "./unchanged.js";
 
 /** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
 export type Message = Record<string, any>;
@@ -72,6 +73,7 @@ export function runId({ id, cause }: Pick<Start, "id" | "cause">): string {
 
 export function encodeStart(start: Start): Message {
   const { workflow, id, version, correlation, cause, priority, signal } = start;
+  checkInput(workflow, start.input);
   return {
     type: typeof workflow === "string" ? workflow : workflow.name,
     id,

@@ -73,9 +73,10 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
     ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
     ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
     workflows: workflows.map(({ name, version, options }) => {
-      const { description, attributes, retentionCount, crashFails, keyAttribute } = options;
+      const { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs } = options;
       const [retentionMs, queue] = [milliseconds(options.retention), declared(options.queue)];
-      return { name, version, description, attributes, retentionMs, retentionCount, crashFails, queue, keyAttribute };
+      const same = { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs };
+      return { name, version, ...same, retentionMs, queue, exactReplay: true };
     }),
   };
   const receive = (kind: string, message: Message, line: string) => {

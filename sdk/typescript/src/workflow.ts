@@ -7,6 +7,7 @@ import { type Duration, milliseconds } from "./duration.js";
 import { placeOf } from "./guards.js";
 import { declared, type Queue } from "./queues.js";
 import type { Startable, WorkflowOptions } from "./runs.js";
+import { checkClasses, type ErrorClass } from "./thrown.js";
 import type { Op, Start } from "./types.js";
 import type { Message } from "./wire.js";
 
@@ -34,7 +35,9 @@ export interface StepOptions {
   timeout?: Duration;
   /** How long all attempts may take together. */
   totalTimeout?: Duration;
-  /** How long an attempt may wait for a free slot. */
+  /** How long an attempt may wait for a free slot on a worker. */
+  slotTimeout?: Duration;
+  /** Another name of slotTimeout. It has nothing to do with queue. */
   queueTimeout?: Duration;
   /** The longest time between two heartbeats. */
   heartbeat?: Duration;
@@ -44,6 +47,14 @@ export interface StepOptions {
   key?: string;
   /** From 1, the highest, to 5. Default: the run's. */
   priority?: number;
+  /** The history keeps the input, and the console shows it. */
+  recordInput?: boolean;
+}
+
+/** The options of a step's definition. A call cannot replace throws. */
+export interface StepDefinition extends StepOptions {
+  /** An error of one of these classes is not retried, and the workflow gets it as an instance of that class. */
+  throws?: readonly ErrorClass[];
 }
 
 /** An effect of a step, or of a tunnel's commit. */
@@ -76,7 +87,7 @@ type StepFunction<In, Out> = (input: In, attempt: Attempt) => Out | Promise<Out>
 
 export interface Step<In = never, Out = unknown> {
   readonly name: string;
-  readonly options: StepOptions;
+  readonly options: StepDefinition;
   readonly run: StepFunction<In, Out>;
 }
 
@@ -92,12 +103,13 @@ export interface Workflow<In = never, Out = unknown> extends Startable<In, Out> 
 export function step<In = void, Out = void>(name: string, run: StepFunction<In, Out>): Step<In, Out>;
 export function step<In = void, Out = void>(
   name: string,
-  options: StepOptions,
+  options: StepDefinition,
   run: StepFunction<In, Out>,
 ): Step<In, Out>;
-export function step(name: string, ...rest: [Step["run"]] | [StepOptions, Step["run"]]): Step {
+export function step(name: string, ...rest: [Step["run"]] | [StepDefinition, Step["run"]]): Step {
   const [options, run] = rest.length === 1 ? [{}, ...rest] : rest;
   encodeOptions(options); // a wrong duration shows at once
+  checkClasses(options.throws);
   return { name, options, run };
 }
 
@@ -129,15 +141,27 @@ export function encodeOptions({
   timeout,
   totalTimeout,
   queueTimeout,
+  slotTimeout = queueTimeout,
   heartbeat,
   queue,
   key,
   priority,
+  recordInput,
 }: StepOptions): Message {
-  const [timeoutMs, totalMs, waitMs, heartbeatMs] = [timeout, totalTimeout, queueTimeout, heartbeat].map((d) =>
+  const [timeoutMs, totalMs, waitMs, heartbeatMs] = [timeout, totalTimeout, slotTimeout, heartbeat].map((d) =>
     milliseconds(d),
   );
-  return { retry: encodeRetry(retry), timeoutMs, totalMs, waitMs, heartbeatMs, queue: declared(queue), key, priority };
+  return {
+    retry: encodeRetry(retry),
+    timeoutMs,
+    totalMs,
+    waitMs,
+    heartbeatMs,
+    queue: declared(queue),
+    key,
+    priority,
+    recordInput,
+  };
 }
 
 export function encodeRetry(retry: RetryPolicy | undefined): Message | undefined {

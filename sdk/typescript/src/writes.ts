@@ -4,6 +4,7 @@ import { checkOps } from "./definitions.js";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { NewEvent } from "./types.js";
+import { checkInput } from "./unchanged.js";
 import { copyAttributes, dueTime, encodeData, encodeOp, type Message } from "./wire.js";
 import type { Write } from "./workflow.js";
 
@@ -40,6 +41,7 @@ function encode(write: Write): [string, Message] {
       return ["delete", { bucket: write.bucket, key: write.key, expected: write.expected }];
     case "start": {
       const { workflow, input, id, attributes, priority, signal } = write;
+      checkInput(workflow, input);
       const name = typeof workflow === "string" ? workflow : workflow.name;
       return ["start", fromJSON(toJSON({ workflow: name, input, id, attributes, priority, signal })) as Message];
     }

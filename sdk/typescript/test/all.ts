@@ -3,8 +3,11 @@
 import "./calls.js";
 import "./consume.js";
 import "./values.js";
+import "./waits.js";
 import "./features.js";
 import "./handlers.js";
+import "./repairs.js";
+import "./uploads.js";
 import "./missing.js";
 import "./restore.js";
 import "./faults.js";

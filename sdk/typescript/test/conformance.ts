@@ -13,6 +13,10 @@ import {
   type Workflow,
   workflow,
 } from "edri";
+import { errorFlows } from "./conformance-errors.js";
+import { cleanupWorkflows } from "./conformance-cleanup.js";
+import { timeoutFlows } from "./conformance-timeouts.js";
+import { replayFlows } from "./conformance-replays.js";
 
 const steps: Step[] = [];
 const workflows: Workflow[] = [];
@@ -91,6 +95,7 @@ const stubborn = traced("stubborn", {}, async (_: null, attempt) => {
   return write("finished", attempt);
 });
 
+workflows.push(...cleanupWorkflows(steps));
 flow("echo", async (_, input) => input);
 flow("info", async ({ info }) => ({ id: info.id, workflow: info.workflow, version: info.version }));
 flow("steps", async (ctx, count: number) => {
@@ -222,5 +227,9 @@ workflows.push(
     return null;
   }),
 );
+workflows.push(...replayFlows(record));
+
+workflows.push(...timeoutFlows(traced, write, echo, record));
+workflows.push(...errorFlows(traced, slow, echo, add));
 
 await work({ workflows, steps, warn() {} });

@@ -122,6 +122,19 @@ flow(
 );
 
 flow(
+  "an async condition pauses the run",
+  (ctx) => ctx.until(async () => false),
+  (id) => rejects(cluster.result(id), /condition of until cannot wait/),
+);
+
+let replays = 0;
+flow(
+  "another input of a first step pauses the run",
+  (ctx) => ctx.run(echo, replays++),
+  (id) => rejects(cluster.result(id), /with another input/),
+);
+
+flow(
   "a canceled wait loses no signal",
   async (ctx) => {
     const stop = new AbortController();

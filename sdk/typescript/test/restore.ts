@@ -71,6 +71,22 @@ test("numbers from before a restore are refused", async (t) => {
   };
   await rejects(afterSnapshot(), changed);
   await afterSnapshot();
+
+  // Earlier revisions do not count, and a handler's effects are refused too.
+  await other.append("account", t.event());
+  await take(waiter.read({ stream: "account", limit: 1 }));
+  const unseen: Op = { op: "append", stream: "account", event: t.event(), expected: 4 };
+  await rejects(waiter.commit([unseen]), changed);
+  await waiter.subscribe("stale", { types: ["go"] });
+  await other.append("go", { ...t.event(), type: "go" });
+  const stop = new AbortController();
+  const handle = () => {
+    stop.abort();
+    return [unseen];
+  };
+  await waiter.consume("stale", handle, { signal: stop.signal });
+  match(warnings.join(), /attempt 1 failed/);
+  deepEqual((await take(other.read({ stream: "account" }))).length, 4);
 });
 
 test("deleting a subscription under a member warns", async (t) => {

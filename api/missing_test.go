@@ -1,0 +1,36 @@
+package api
+
+import (
+	"testing"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+func TestAReadIsWarnedOnceOfEachPurgeAheadOfIt(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	f.fill(100)
+	s, err := newScan(f.node, &edriv1.ReadRequest{StreamPrefix: "s"}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.most = 10
+	for i, step := range []struct {
+		before event.Revision
+		warned bool
+	}{{0, false}, {11, false}, {60, true}, {0, false}, {70, true}} {
+		if step.before != 0 {
+			if err := f.client.PurgeStream(testContext(t), "s", step.before); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_, _, err := s.batch(func(*log.Record) (int, error) { return 0, nil })
+		warning := wire.ResponseWarning(s.appendProgress(nil))
+		if err != nil || (warning != "") != step.warned {
+			t.Errorf("batch %d: got the warning %q and %v", i, warning, err)
+		}
+	}
+}

@@ -1,0 +1,173 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/schema"
+)
+
+// manage runs a manager of the subscription billing.
+func (r *restorable) manage(register func(*managers.Manager)) (stop func()) {
+	m := sure(managers.New("billing", managers.Config{Existing: true, Logger: slog.New(slog.DiscardHandler)}))
+	register(m)
+	c, ended := r.client(io.Discard), make(chan error, 1)
+	ctx, cancel := context.WithCancel(r.Context())
+	go func() { ended <- m.Run(ctx, c) }()
+	stop = sync.OnceFunc(func() { cancel(); <-ended })
+	r.Cleanup(stop)
+	return stop
+}
+
+func TestAKeptTunnelsCommitsKeepTheirIDsAfterARestore(t *testing.T) {
+	r, ctx := newRestorable(t), t.Context()
+	const talk = schema.Tunnel[string, string]("talk")
+	r.says(exitOK, "subscriptions create billing --type talk")
+	opened := sure(client.OpenTunnel(ctx, r.client(io.Discard), talk, "", client.TunnelOptions{Kept: true, Timeout: time.Hour}))
+	opened.Detach()
+	backup := r.backup()
+	bill := func(ctx context.Context, t *managers.Tunnel[string, string]) error {
+		for name, err := range t.Receive() {
+			if err != nil {
+				return err
+			}
+			if err := t.Commit(managers.Emit("bills", "billed", name)); err != nil {
+				return err
+			}
+		}
+		*managers.EffectsFrom(ctx) = managers.Emit("bills", "billed", "fee")
+		return nil
+	}
+	idsOf := func(third string) (ids []string) {
+		defer r.manage(func(m *managers.Manager) { managers.HandleTunnel(m, talk, bill) })()
+		c := r.client(io.Discard)
+		caller := sure(client.AttachTunnel(ctx, c, talk, opened.Key()))
+		defer caller.Close()
+		if err := errors.Join(caller.Send("ann"), caller.Send("ann"), caller.Send(third), caller.CloseSend(), caller.Wait()); err != nil {
+			t.Fatal(err)
+		}
+		for e, err := range c.Read(ctx, client.Query{Stream: "bills"}) {
+			ids = append(ids, sure(e, err).ID)
+		}
+		if len(ids) != 4 {
+			t.Fatalf("got the bills %q, want 4", ids)
+		}
+		return ids
+	}
+	before := idsOf("bob")
+	r.restore(backup)
+	for i, id := range idsOf("eve") {
+		if (id == before[i]) != (i != 2) {
+			t.Errorf("bill %d had the id %s, and has %s", i, before[i], id)
+		}
+	}
+}
+
+func TestAfterARestoreOnlyTheSenderAttachesByABarePosition(t *testing.T) {
+	r, ctx := newRestorable(t), t.Context()
+	as := func(name string) *client.Client {
+		r.says(exitOK, "roles bind token/"+name+" admin")
+		var token strings.Builder
+		env := func(name string) (string, bool) {
+			return map[string]string{"EDRI_URL": r.address}[name], name == "EDRI_URL"
+		}
+		run(ctx, []string{"tokens", "create", name}, env, nil, &token, io.Discard)
+		c := sure(client.New(client.Config{Servers: []string{r.address}, Token: func(context.Context) (string, error) {
+			return strings.TrimSpace(token.String()), nil
+		}}))
+		t.Cleanup(func() { c.Close() })
+		return c
+	}
+	send := func(c *client.Client) client.RequestID {
+		return sure(c.SendID(ctx, "s", event.Event{Source: "/s", Type: "ask"}, client.CallOptions{Timeout: time.Hour}))
+	}
+	kept := send(as("eve"))
+	r.restore(r.backup())
+	ann, bob := as("ann"), as("bob")
+	id := send(bob)
+	if _, err := ann.RequestOutcome(ctx, id.Position); event.CodeOf(err) != event.CodeEpochChanged {
+		t.Errorf("another principal: %v", err)
+	}
+	sure(bob.RequestOutcome(ctx, id.Position))
+	sure(ann.RequestOutcomeID(ctx, id))
+	sure(ann.RequestOutcome(ctx, kept.Position))
+}
+
+// beforeAttach calls a function before each call of Requests/Attach.
+type beforeAttach struct {
+	*http.Transport
+	do func()
+}
+
+func (b beforeAttach) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "Requests/Attach") {
+		b.do()
+	}
+	return b.Transport.RoundTrip(r)
+}
+
+func TestAGatewayGivesNoOtherPersonsAnswerAfterARestore(t *testing.T) {
+	r, ctx := newRestorable(t), t.Context()
+	r.says(exitOK, "subscriptions create billing --type ask")
+	backup := r.backup()
+	for range 5 { // room for the events of the restore itself
+		r.says(exitOK, "events append --type other --stream other")
+	}
+	attaching, replaced := make(chan struct{}), make(chan struct{})
+	transport := beforeAttach{&http.Transport{Protocols: new(http.Protocols)}, sync.OnceFunc(func() { close(attaching); <-replaced })}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	defer transport.CloseIdleConnections()
+	c := sure(client.New(client.Config{Servers: []string{r.address}, HTTPClient: &http.Client{Transport: transport}, Logger: slog.New(slog.DiscardHandler)}))
+	defer c.Close()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "site.yaml"), []byte("routes: {POST /ask: {request: ask, wait: 25s}}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	site := sure(gateway.Open(c, dir, gateway.Options{}))
+	defer site.Close()
+	w, answered := httptest.NewRecorder(), make(chan struct{})
+	go func() {
+		defer close(answered)
+		site.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/ask", nil))
+	}()
+	select {
+	case <-attaching:
+	case <-answered:
+		t.Fatalf("got status %d at once: %s", w.Code, w.Body)
+	}
+	var ann, last event.Position
+	for e, err := range r.client(io.Discard).Read(ctx, client.Query{Type: "ask"}) {
+		ann = sure(e, err).Position
+	}
+	r.restore(backup)
+	bob := r.client(io.Discard)
+	for last < ann {
+		last = sure(bob.Send(ctx, "s", event.Event{Source: "/s", Type: "ask", Data: []byte("1"), DataContentType: "application/json"}, client.CallOptions{Timeout: time.Hour}))
+	}
+	r.manage(func(m *managers.Manager) {
+		managers.Handle(m, "ask", func(context.Context, int) (e managers.Effects, _ error) {
+			e.Respond("for Bob")
+			return e, nil
+		})
+	})
+	sure(bob.Attach(ctx, ann))
+	close(replaced)
+	<-answered
+	if w.Code != http.StatusNotFound {
+		t.Errorf("got status %d, want 404: %s", w.Code, w.Body)
+	}
+}

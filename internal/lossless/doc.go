@@ -1,0 +1,5 @@
+// Package lossless finds the parts of a value that encoding/json would lose or change without an error.
+//
+// It walks the value and decodes nothing. It trusts a type's own MarshalJSON or MarshalText, and it
+// skips fields with the tag `json:"-"`. Call it after json.Marshal has succeeded: that refuses cycles.
+package lossless

@@ -1,0 +1,37 @@
+package router
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
+)
+
+// A cluster that has claimed a request may answer it after its deadline. So the request stays in the link's
+// queue while its outcome is known. The link gets it from time to time, looks for the response, and gives it back.
+
+// The waits between two looks grow with the time since the deadline, within these bounds.
+const (
+	firstLateLook = 500 * time.Millisecond
+	lastLateLook  = 5 * time.Minute
+)
+
+// awaitsLate reports whether the queue keeps a request whose deadline has passed.
+func (q *queue) awaitsLate(v *core.View, r *Request) bool {
+	switch {
+	case !q.Linked || v.Feature < feature.Calls || r.State == RequestAnswered || r.claims.holder.IsZero():
+		return false
+	case r.call != nil && r.call.owner == ownerRun: // its next attempt gets the response
+		return false
+	}
+	return q.in[stateAside] < q.Config.MaxPending/2 // new requests must have room
+}
+
+// restsBeforeLook sets such a request aside, unless it has just been aside.
+func (d *dispatcher) restsBeforeLook(q *queue, it *item, r *Request) bool {
+	it.rested = !it.rested
+	if it.rested {
+		d.setAside(q, it, min(max(time.Duration(d.node.Now()-r.Deadline)/4, firstLateLook), lastLateLook))
+	}
+	return it.rested
+}

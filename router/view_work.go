@@ -1,0 +1,69 @@
+package router
+
+import (
+	"bytes"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/log"
+)
+
+// The requests of one call may have different ids, which pass to all later events as correlation and causation.
+// Those events are still the same work. So a handler's events get the ids OWN-WORK/INDEX. OWN comes from the
+// single event, and keeps the ids from conflicts. WORK is the handler's effect key, and only it goes into later
+// effect keys. The id of a step's event is WORK/INDEX. For a response over a link, see forward.ResponseID.
+const (
+	workMark   = "-"
+	hashDigits = 2 * len(ids.Hash{})
+	stepSource = "/workflows/" // and the workflow's name
+)
+
+// workID returns WORK/INDEX of an event that may descend from a call, else nil.
+func workID(h *event.Header) []byte {
+	if string(h.Kind) == event.KindResponse {
+		if work := forward.WorkOf(h.ID); work != nil {
+			return work
+		}
+	}
+	id := h.ID
+	if beginsWithHash(id, workMark[0]) {
+		id = id[hashDigits+1:]
+	} else if !bytes.HasPrefix(h.Source, []byte(stepSource)) {
+		return nil
+	}
+	if !beginsWithHash(id, '/') {
+		return nil
+	}
+	return id
+}
+
+func beginsWithHash(id []byte, next byte) bool {
+	if len(id) <= hashDigits || id[hashDigits] != next {
+		return false
+	}
+	_, ok := ids.Parse(string(id[:hashDigits]))
+	return ok
+}
+
+// ofWork returns the hashed key of a call's request, or of an event with a workID. For other events it
+// returns "". c may be nil.
+func (k *effectKeys) ofWork(r recipe, rec *log.Record, h *event.Header, c *call) (string, error) {
+	if c != nil {
+		return ids.DeliveryOfCall(k.lineage.Cluster(), r.key, c.hash).String(), nil
+	}
+	id := workID(h)
+	if id == nil {
+		return "", nil
+	}
+	bare, err := event.DecodeEvent(rec.Event)
+	if err != nil {
+		return "", err
+	}
+	delete(bare.Extensions, event.AttrCorrelation)
+	delete(bare.Extensions, event.AttrCausation)
+	e := ids.Event{Source: h.Source, ID: id, Content: bare.Fingerprint().Content, Stream: rec.Stream, From: origin.First(rec.Origin)}
+	e.Time, _ = h.Attribute("time")
+	return ids.Delivery(k.lineage.Cluster(), r.key, &e).String(), nil
+}

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/edri-io/edri/workflows"
+)
+
+var decline = step("decline", options{}, func(_ context.Context, missing int) (any, error) {
+	return nil, workflows.Final(workflows.NewError("Declined", "no", missing))
+})
+
+func declared(ctx flow, in int) (any, error) {
+	_, err := decline.Do(ctx, in)
+	var e *workflows.Error
+	if errors.As(err, &e) && e.Type == "Declined" {
+		return e.Details, nil
+	}
+	return nil, err
+}
+
+func namedTimeout(ctx flow, _ any) (any, error) {
+	_, err := slow.Do(ctx, nil)
+	if errors.Is(err, &workflows.Error{Type: workflows.ErrorTimeout, Message: "start_to_close"}) {
+		return echo.Do(ctx, "named")
+	}
+	return add.Do(ctx, 0)
+}

@@ -1,0 +1,65 @@
+package main
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/workflows"
+)
+
+// releases has a channel for each ROOT.
+var releases sync.Map
+
+func releaseOf(ctx context.Context) chan struct{} {
+	c, _ := releases.LoadOrStore(root(ctx), make(chan struct{}, 1))
+	return c.(chan struct{})
+}
+
+var (
+	blocked = step("blocked", options{}, func(ctx context.Context, _ any) (any, error) {
+		<-releaseOf(ctx)
+		return note(ctx, "late"), nil
+	})
+	release = step("release", options{}, func(ctx context.Context, _ any) (any, error) {
+		releaseOf(ctx) <- struct{}{}
+		return nil, nil
+	})
+)
+
+func outlast(ctx flow, _ any) (any, error) {
+	limited, cancel := workflows.WithTimeout(ctx, 100*time.Millisecond)
+	defer cancel()
+	if v, err := blocked.Do(limited, nil); err == nil {
+		return v, nil
+	}
+	if _, err := release.Do(ctx, nil); err != nil {
+		return nil, err
+	}
+	_, err := record.Do(ctx, "after")
+	return "timeout", err
+}
+
+func queueTimeout(ctx flow, _ any) (any, error) {
+	daily := workflows.NewQueue("daily", workflows.Limits{RatePerKey: 1, Per: 24 * time.Hour})
+	queued := echo.With(options{Queue: daily, Key: workflows.Info(ctx).ID, ScheduleToClose: time.Hour, ScheduleToStart: time.Hour})
+	began := workflows.Now(ctx)
+	for {
+		if _, err := queued.Do(ctx, nil); err != nil {
+			return []any{orType(nil, err), workflows.Now(ctx).Sub(began) < 24*time.Hour}, nil
+		}
+	}
+}
+
+func manyWaits(ctx flow, _ any) (any, error) {
+	var got []any
+	for range 200 {
+		workflows.Go(ctx, func(ctx flow) (any, error) {
+			v, err := workflows.Signals[any](ctx, "item").Receive(ctx)
+			got = append(got, v)
+			return nil, err
+		})
+	}
+	err := workflows.Await(ctx, func() bool { return len(got) == 3 })
+	return got, err
+}

@@ -1,0 +1,52 @@
+# Cleanup after a cancel or a failure. ../README.md explains the fields.
+- name: cancel-runs-finally
+  workflow: finally
+  do:
+    - {during: stubborn, cancel: enough}
+  status: canceled
+  ledger: [finished, unlocked]
+  history: [cancel.requested, step.completed stubborn, step.completed record, canceled]
+  lost: [{status: canceled, ledger: [unlocked]}]
+
+- name: cancel-spares-protected-code
+  workflow: protected
+  do:
+    - cancel: enough
+    - signal: go
+  status: canceled
+  ledger: [done]
+  history: [cancel.requested, signal.received go, step.completed record, canceled]
+
+- name: cancel-compensates-a-late-branch
+  workflow: late-branch
+  do:
+    - {during: stubborn, cancel: enough}
+  status: canceled
+  ledger: [finished, undo]
+  history: [cancel.requested, step.completed stubborn, step.completed record, canceled]
+  lost: [{status: canceled}]
+
+- name: failure-compensates-a-late-branch
+  workflow: late-branch
+  do:
+    - {during: stubborn, signal: fail}
+  status: failed
+  error: {type: rejected, message: "no"}
+  ledger: [finished, undo]
+  history: [signal.received fail, step.completed stubborn, step.completed record, failed]
+  lost: [{status: failed, error: {type: rejected, message: "no"}}]
+
+- name: all-alternatives-fail
+  workflow: any
+  input: {type: full, final: true}
+  status: failed
+  error: {type: full, message: as asked, details: {code: 7}}
+  ledger: [undo]
+  history: [step.failed fail, step.failed fail, step.completed record, failed]
+
+- name: continue-keeps-the-cancel
+  workflow: ignore-cancel
+  do:
+    - cancel: enough
+  status: canceled
+  history: [cancel.requested, continued]

@@ -1,0 +1,11 @@
+- name: declared-error
+  workflow: declared
+  input: 7
+  result: 7
+  history: [step.failed decline, completed]
+
+- name: named-timeout
+  workflow: named-timeout
+  result: named
+  history: [step.failed slow, timer.fired, step.failed slow, step.completed echo, completed]
+  lost: [{result: 1}]

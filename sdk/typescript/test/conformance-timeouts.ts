@@ -1,0 +1,49 @@
+// The steps and workflows of scenarios/timeouts.yaml.
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Attempt, Failure, queue, type Step, type StepOptions, type Workflow, workflow } from "edri";
+
+type Traced = (name: string, options: StepOptions, run: (input: null, attempt: Attempt) => unknown) => Step<null>;
+
+export function timeoutFlows(
+  traced: Traced,
+  write: (data: string, attempt: Attempt) => string,
+  echo: Step<unknown>,
+  record: Step<unknown>,
+): Workflow[] {
+  const released = new Set<string>();
+  const blocked = traced("blocked", {}, async (_, attempt) => {
+    while (!released.has(attempt.runId)) await sleep(10);
+    return write("late", attempt);
+  });
+  const release = traced("release", {}, (_, attempt) => void released.add(attempt.runId));
+
+  const outlast = workflow("outlast", 1, async (ctx) => {
+    try {
+      return await ctx.withTimeout("100ms", (ctx) => ctx.run(blocked, null));
+    } catch (error) {
+      if (!(error instanceof Failure) || error.type !== "edri.timeout") throw error;
+      await ctx.run(release, null);
+      await ctx.run(record, "after");
+      return "timeout";
+    }
+  });
+
+  const daily = queue("daily", { ratePerKey: 1, per: "24h" });
+  const queueTimeout = workflow("queue-timeout", 1, async (ctx) => {
+    const began = ctx.now().getTime();
+    try {
+      for (;;) await ctx.run(echo, null, { queue: daily, key: ctx.info.id, totalTimeout: "1h", slotTimeout: "1h" });
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return [error.type, ctx.now().getTime() - began < 86_400_000];
+    }
+  });
+
+  const manyWaits = workflow("many-waits", 1, async (ctx) => {
+    const got: unknown[] = [];
+    for (let i = 0; i < 200; i++) void ctx.receive("item").then((input) => got.push(input));
+    await ctx.until(() => got.length === 3);
+    return got;
+  });
+  return [outlast, queueTimeout, manyWaits];
+}

@@ -1,0 +1,94 @@
+// Declared errors and timeouts. The cluster replays each run after every turn.
+import { deepEqual, rejects, throws } from "node:assert/strict";
+import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Context, Failure, type Run, step, TimeoutError, workflow } from "edri";
+import { testCluster } from "edri/testing";
+
+class Declined extends Error {
+  readonly type = "card";
+  readonly at = new Date();
+
+  constructor(readonly missing: number) {
+    super(`${missing} is missing`);
+  }
+}
+class Stolen extends Declined {}
+class Expired extends Declined {}
+class Closed extends Failure {}
+const Namesake = class Declined extends Error {};
+
+const errors: Record<string, Error> = {
+  declined: new Declined(2),
+  stolen: new Stolen(3),
+  expired: new Expired(4),
+  closed: new Closed("closed", "come back", { details: 7 }),
+  namesake: new Namesake("other"),
+};
+const retry = { attempts: 2 };
+const fail = step("fail", { retry, throws: [Declined, Stolen, Closed] }, (name: string) => Promise.reject(errors[name]));
+const hang = step("hang", { retry }, (_: null, { signal }) => sleep(2 ** 31 - 1, undefined, { signal }));
+
+const uncaught = workflow("uncaught", 1, (ctx) => ctx.run(fail, "declined"));
+const catches = workflow("catches", 1, (ctx, name: string) =>
+  ctx.run(fail, name).catch((error) => {
+    const classes = [Failure, Declined, Stolen, Closed, TimeoutError].filter((c) => error instanceof c);
+    return [...classes.map((c) => c.name), error.message, error.at ?? error.missing ?? error.details].join();
+  }),
+);
+
+function waitTooLong(ctx: Context, option: string): Promise<unknown> {
+  if (option === "child") return ctx.child("late", "signal", { timeout: "1s" });
+  if (option === "signal") return ctx.receive("never", { timeout: "1h" });
+  return ctx.run(hang, null, { [option]: 20 });
+}
+const late = workflow("late", 1, waitTooLong);
+const patient = workflow("patient", 1, (ctx, option: string) =>
+  waitTooLong(ctx, option).catch((e) => e instanceof TimeoutError && [e.name, e.option, e.message].join()),
+);
+
+const cluster = await testCluster({ workflows: [uncaught, catches, late, patient], steps: [fail, hang], warn: String });
+const { client } = cluster;
+after(() => cluster.close());
+
+async function attempts(run: Run): Promise<number> {
+  let count = 0;
+  for await (const { type } of client.history(run)) if (type.endsWith("step.failed")) count++;
+  return count;
+}
+
+test("a declared error keeps its class and fields, and is not retried", async () => {
+  for (const [name, want] of Object.entries({
+    declined: ["Failure,Declined,2 is missing,2", 1],
+    stolen: ["Failure,Declined,Stolen,3 is missing,3", 1],
+    expired: ["Failure,Declined,4 is missing,4", 1],
+    closed: ["Failure,Closed,come back,7", 1],
+    namesake: ["Failure,other,", 2],
+  })) {
+    const run = await client.start(catches, name);
+    deepEqual([await cluster.result(run), await attempts(run)], want);
+  }
+});
+
+test("uncaught errors and timeouts fail the run, which can be retried", async () => {
+  for (const [run, want] of [
+    [await client.start(uncaught), { type: "Declined", message: "2 is missing", details: undefined }],
+    [await client.start(late, "timeout"), { type: "edri.timeout", message: "step hang exceeded its option timeout" }],
+  ] as const) {
+    await rejects(cluster.result(run), want);
+    await rejects(cluster.result(await client.retry(run)), want);
+  }
+});
+
+test("wrong declarations are refused", async () => {
+  for (const classes of [[Error], [Failure], [Declined, Namesake]])
+    throws(() => step("wrong", { throws: classes }, String), /throws/);
+});
+
+test("a timeout names its option", async () => {
+  const result = async (option: string) => cluster.result(await client.start(patient, option));
+  for (const option of ["timeout", "totalTimeout", "heartbeat"])
+    deepEqual(await result(option), `TimeoutError,${option},step hang exceeded its option ${option}`);
+  deepEqual(await result("child"), "TimeoutError,timeout,child late exceeded its option timeout");
+  deepEqual(await result("signal"), "Failure,,no signal never within 1h");
+});

@@ -1,0 +1,86 @@
+package workflows
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/internal/replayrules"
+)
+
+// Nothing can stop a function that ignores its context. If nobody waits for its result any more, it is abandoned,
+// and gives its slot to other steps. A runner bears as many such functions as it has slots. Further ones keep their
+// slots, so that retries cannot pile up threads, and the leader moves the waiting runs to other workers.
+
+// stopTime is how long a function may take to return after a timeout.
+const stopTime = time.Second
+
+// abandoned are a runner's abandoned functions.
+type abandoned struct {
+	withoutSlot chan struct{} // one for each
+	withSlot    atomic.Int64
+	// slots gives the slot of one to a step that runs at most once, which no other worker may begin.
+	slots chan struct{}
+}
+
+// drop ends an attempt whose result nobody needs.
+func (t *task) drop() {
+	t.cancel(errGone)
+	t.abandon(stopTime)
+}
+
+// abandon takes the slot from the function, unless it returns within a time. Its goroutine ends with the function.
+func (t *task) abandon(after time.Duration) {
+	if t.abandoned.Swap(true) {
+		return
+	}
+	go func() {
+		if t.outlasts(after) && t.hasSlot.Swap(false) {
+			t.giveSlotAway()
+		}
+	}()
+}
+
+// outlasts reports whether the function still runs after a time.
+func (t *task) outlasts(d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-t.returned:
+		return false
+	case <-timer.C:
+		return true
+	}
+}
+
+func (t *task) giveSlotAway() {
+	h := t.r.h
+	h.cfg.Logger.Warn("a step does not stop; give its calls timeouts of their own", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
+	h.abandoned.withSlot.Add(1)
+	h.tellLoad()
+	select {
+	case h.abandoned.withoutSlot <- struct{}{}:
+		defer func() { <-h.abandoned.withoutSlot }()
+		<-h.slots
+	case h.abandoned.slots <- struct{}{}:
+	case <-t.returned:
+		<-h.slots
+	}
+	h.abandoned.withSlot.Add(-1)
+	h.tellLoad()
+	<-t.returned
+}
+
+// interrupt asks the attempt of a canceled step to end. After a timeout, the run waits only stopTime for that.
+func (t *task) interrupt(o *op) {
+	t.cancel(errStepCanceled)
+	if !o.timedOut || t.r.run.Rules < replayrules.Timeouts {
+		return
+	}
+	go func() {
+		if t.outlasts(stopTime) && t.called.Load() {
+			t.report(nil, canceled(fmt.Sprintf("the step did not stop within %v of a timeout, and may still take effect", stopTime)))
+			t.abandon(0)
+		}
+	}()
+}

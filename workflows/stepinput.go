@@ -1,0 +1,20 @@
+package workflows
+
+import "unicode/utf8"
+
+// stepData returns the data of an event about an attempt. The step's first event has its input, if an option asks
+// for it. So the input has no event of its own, and shares the rights and the erasure of the history.
+func (o *op) stepData(r *StepRecord) []byte {
+	data := appendStep(nil, r)
+	if o.inputRecorded || !o.step.options.RecordInput && !o.m.def.options.RecordInputs {
+		return data
+	}
+	input := o.step.input
+	if len(data)+len(input) > maxPayload || !utf8.Valid(input) {
+		r.InputBytes = len(input)
+	} else {
+		r.Input = input
+		o.inputRecorded = true
+	}
+	return appendStep(data[:0], r)
+}

@@ -1,0 +1,85 @@
+package workflows
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/replayrules"
+)
+
+// encodeWhole is encode, and refuses a value of which a part would not arrive.
+func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
+	data, err := encode(what, v)
+	if err != nil {
+		return nil, err
+	}
+	if err := lossless.Check(v, reader); err != nil {
+		return nil, invalid("%s: %v", what, err)
+	}
+	return data, nil
+}
+
+// checkOutside is the check of encodeWhole for callers outside of a run. v must have been encoded.
+func checkOutside(what string, v any, reader lossless.Reader) error {
+	if err := lossless.Check(v, reader); err != nil {
+		return outside(invalid("%s: %v", what, err))
+	}
+	return nil
+}
+
+// encodeResult encodes the result of the step whose attempt has the context.
+func encodeResult(ctx context.Context, what string, v any, reader lossless.Reader) (json.RawMessage, error) {
+	if taskOf(ctx).r.run.Rules < replayrules.Lossless {
+		return encode(what, v)
+	}
+	return encodeWhole(what, v, reader)
+}
+
+// encodeSent is encode for a value that the run's code sends.
+func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
+	data, err := encode(what, v)
+	if err == nil {
+		m.mustArrive(what, v, reader)
+	}
+	return data, err
+}
+
+// mustArrive pauses the run if a part of an encoded value would not arrive: new code can mend that.
+// It returns no error, since a replay lets the value pass and must take the same path.
+func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
+	if m.code != nil || m.run.Rules < replayrules.Lossless || m.replay.expects() || m.hasPassed() {
+		return
+	}
+	if err := lossless.Check(v, reader); err != nil {
+		panic(what + ": " + err.Error())
+	}
+}
+
+// eventData encodes data for managers.Effects, which would refuse it in a replay too.
+func (m *machine) eventData(typ string, data any) any {
+	switch data.(type) {
+	case nil, []byte, json.RawMessage:
+		return data
+	}
+	encoded, err := json.Marshal(data)
+	if err != nil {
+		return data // Effects reports it
+	}
+	m.mustArrive("data of event "+typ, data, lossless.Public)
+	return json.RawMessage(encoded)
+}
+
+// skipValuesMark removes replayrules.ValuesMark from the records that foreign code must ask for.
+// It returns the number of removed records.
+func (m *machine) skipValuesMark() int {
+	if _, marked := m.code.marks[replayrules.ValuesMark]; !marked {
+		return 0
+	}
+	all := m.replay.expected
+	m.replay.expected = slices.DeleteFunc(slices.Clone(all), func(r recorded) bool {
+		return marksOf([]recorded{r})[replayrules.ValuesMark] != 0
+	})
+	return len(all) - len(m.replay.expected)
+}

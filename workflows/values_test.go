@@ -1,0 +1,64 @@
+package workflows_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/workflowstest"
+)
+
+// hiddenSum loses its field in JSON.
+type hiddenSum struct{ cents int }
+
+const lostCents = "/cents: JSON leaves this field of workflows_test.hiddenSum out: export it"
+
+func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) {
+	type flow = workflows.Context
+	quote := workflows.NewStep("quote", func(context.Context, hiddenSum) (hiddenSum, error) { return hiddenSum{70}, nil })
+	for what, code := range map[string]func(flow, hiddenSum) (any, error){
+		"result of step quote":   func(ctx flow, _ hiddenSum) (any, error) { return quote.Do(ctx, hiddenSum{}) },
+		"input of step quote":    func(ctx flow, p hiddenSum) (any, error) { return quote.Do(ctx, p) },
+		"result of workflow it":  func(_ flow, p hiddenSum) (any, error) { return p, nil },
+		"input to continue with": func(_ flow, p hiddenSum) (any, error) { return nil, workflows.ContinueAsNew(p) },
+		"input of signal s":      func(ctx flow, p hiddenSum) (any, error) { return nil, workflows.SignalRun(ctx, "r", "s", p) },
+		"data of request tax": func(ctx flow, p hiddenSum) (any, error) {
+			return workflows.NewRequest[hiddenSum, int]("tax").Do(ctx, p)
+		},
+		"data of event due": func(ctx flow, p hiddenSum) (any, error) {
+			return nil, workflows.EmitAt(ctx, time.Unix(7, 0), "s", "due", p)
+		},
+		"input of workflow child": func(ctx flow, p hiddenSum) (any, error) {
+			return workflows.StartChildNamed[int](ctx, "child", p, workflows.ChildOptions{}).Get(ctx)
+		},
+		"input of workflow spawned": func(ctx flow, p hiddenSum) (any, error) {
+			return workflows.SpawnNamed(ctx, "spawned", p, workflows.StartOptions{})
+		},
+	} {
+		it := workflows.Define("it", 1, func(ctx flow, _ hiddenSum) (any, error) { return code(ctx, hiddenSum{70}) })
+		_, err := workflowstest.Execute(t, it, hiddenSum{})
+		if !strings.Contains(fmt.Sprint(err), what+": "+lostCents) {
+			t.Errorf("%s: got %v, want a refusal", what, err)
+		}
+	}
+}
+
+func TestACallerCannotSendAValueThatWouldNotArrive(t *testing.T) {
+	p := hiddenSum{70}
+	var emits, puts, signals managers.Effects
+	emits.Emit("s", "priced", p)
+	puts.Put("b", "k", p)
+	signals.Signal("r", "s", p)
+	it := workflows.Define("it", 1, func(workflows.Context, hiddenSum) (int, error) { return 0, nil })
+	_, started := it.Start(t.Context(), nil, p)
+	sent := workflows.NewSignal[hiddenSum]("s").Send(t.Context(), nil, "r", p)
+	for i, err := range []error{emits.Err(), puts.Err(), signals.Err(), started, sent} {
+		if !strings.Contains(fmt.Sprint(err), lostCents) {
+			t.Errorf("call %d: got %v, want a refusal", i, err)
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package workflowstest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/workflows"
+)
+
+// histories returns those of the runs that have made calls.
+func (c *Cluster) histories() (all [][]event.Recorded) {
+	numbers, _ := c.Runs()
+	for _, number := range numbers {
+		history := c.Recorded(number)
+		if slices.ContainsFunc(history, hasCalls) {
+			all = append(all, history)
+		}
+	}
+	return all
+}
+
+// compareInputs replays histories, and returns the first difference in a call's input.
+func compareInputs(histories [][]event.Recorded, flows []workflows.Defined) error {
+	for _, history := range histories {
+		code := codeOf(history, flows)
+		if code == nil {
+			continue
+		}
+		if d, ok := errors.AsType[*workflows.Divergence](workflows.Check(code, history)); ok && d.Input != "" {
+			return fmt.Errorf("replay %s: %w", history[0].Stream, d)
+		}
+	}
+	return nil
+}
+
+func hasCalls(e event.Recorded) bool {
+	for range ids.CallsOf(&e.Event) {
+		return true
+	}
+	return false
+}
+
+// codeOf returns the workflow with which a history began; nil: the test has not passed it.
+func codeOf(history []event.Recorded, flows []workflows.Defined) workflows.Defined {
+	type named interface {
+		Name() string
+		Version() uint32
+	}
+	var began workflows.Started
+	_ = json.Unmarshal(history[0].Data, &began) // the cluster wrote it
+	for _, code := range flows {
+		if n, ok := code.(named); ok && n.Name() == began.Type && n.Version() == began.Version {
+			return code
+		}
+	}
+	return nil
+}
