@@ -5,13 +5,11 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any, Literal
 
-from ._cleanup import CHANGE
+from ._cleanup import CHANGE, GRACE_MS
 from ._futures import Operation, Task, Watch
 
 if TYPE_CHECKING:
     from ._loop import Loop
-
-_GRACE_MS = 60_000
 
 
 class Branches:
@@ -33,7 +31,7 @@ class Branches:
         self.cancel_orphans()
         await Watch(loop, lambda: self._activity() != "work", lambda: None, None)
         if self._activity() == "wait" and not self._grace:
-            self._grace = Operation(loop, {"op": "timer", "ms": _GRACE_MS}, lambda _: None)
+            self._grace = Operation(loop, {"op": "timer", "ms": GRACE_MS}, lambda _: None)
         await Watch(loop, lambda: self._activity() == "done", lambda: None, None)
         loop.stopping = None
 

@@ -19,25 +19,59 @@ from typing import Any
 from ._baton import waiting_frame
 
 CHANGE = "edri.cleanup"
+GRACE_MS = 60_000
+"""How long a cancel waits for the timers of cleanup code."""
+
+Lines = tuple[tuple[CodeType, int, dict[str, Any]], ...]
+"""The code, line and globals of some frames."""
 
 _EXITS = ("__exit__", "__aexit__")
 _MATCHES = ("CHECK_EXC_MATCH", "CHECK_EG_MATCH", "JUMP_IF_NOT_EXC_MATCH")
 _ENDS = ("RERAISE", "RAISE_VARARGS", "RETURN_VALUE", "JUMP_FORWARD", "JUMP_ABSOLUTE")
 
 
-def cleanup_depth(coroutine: Any) -> int:
-    """Returns how many blocks of cleanup code surround the place at which a task's coroutine is."""
-    blocks = exits = 0
-    in_group = False
+def cleanup_depth(coroutine: Any, blocks: int) -> int:
+    """Adds to blocks how many blocks of cleanup code surround the place at which a task's coroutine is."""
+    exits = 0
+    of_group: int | None = None
     for frame in _frames(coroutine):
         package = frame.f_globals.get("__package__")
         if package == "asyncio":
-            in_group = in_group or frame.f_code.co_name in _EXITS  # a TaskGroup does its work in its exit
+            if frame.f_code.co_name in _EXITS:  # a TaskGroup works in its exit: that is cleanup only if its tasks are
+                of_group = min((getattr(task, "_group_depth", 0) for task in _tasks_of(frame)), default=0)
         elif frame.f_code.co_name in _EXITS:
             exits += 1
         elif package != __package__:
             blocks += cleanup_lines(frame.f_code)[frame.f_lineno]
-    return blocks if in_group else blocks + exits
+    return blocks + exits if of_group is None else max(blocks, of_group)
+
+
+def calling_lines(last: FrameType | None) -> Lines:
+    """Returns the lines of the stack, up to last. Each new task needs it, so it avoids calls, which the guard slows."""
+    lines: Lines = ()
+    frame: FrameType | None = sys._getframe(2)
+    while frame:
+        lines += ((frame.f_code, frame.f_lineno, frame.f_globals),)
+        frame = None if frame is last else frame.f_back
+    return lines
+
+
+def is_cleanup(lines: Lines) -> bool:
+    own = [(code, line) for code, line, names in lines if names.get("__package__") not in ("asyncio", __package__)]
+    return any(code.co_name in _EXITS or cleanup_lines(code)[line] for code, line in own)
+
+
+def joined_tasks(coroutine: Any) -> Iterator[object]:
+    """Returns what a coroutine waits for in asyncio.wait, or in the exit of a TaskGroup."""
+    for frame in _frames(coroutine):
+        if frame.f_globals.get("__package__") == "asyncio":
+            yield from _tasks_of(frame)
+
+
+def _tasks_of(frame: FrameType) -> Any:
+    if frame.f_code.co_name == "_wait":
+        return frame.f_locals.get("fs", ())
+    return getattr(frame.f_locals.get("self"), "_tasks", ()) if frame.f_code.co_name in _EXITS else ()
 
 
 def _frames(coroutine: Any) -> Iterator[FrameType]:

@@ -6,6 +6,7 @@ asyncio keeps futures in sets. So their hashes are numbers that are equal in eac
 from __future__ import annotations
 
 import asyncio
+import math
 import sys
 from bisect import bisect_left
 from collections.abc import Callable, Coroutine
@@ -13,7 +14,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar, Union
 
 from ._baton import block_on
-from ._cleanup import CHANGE, cleanup_depth
+from ._cleanup import CHANGE, GRACE_MS, Lines, cleanup_depth, is_cleanup, joined_tasks
 from ._raised import UNNAMED, Origin
 from ._values import Message
 
@@ -48,6 +49,8 @@ class Future(_Future[T]):
     _loop: Loop
     _number = 0
     _name = ""
+    _limit_ms = math.inf
+    """The time of the timer that ends it."""
 
     def __hash__(self) -> int:
         if not self._number:  # late, since the versions of asyncio create different numbers of private futures
@@ -88,6 +91,7 @@ class Task(asyncio.Task[T]):
     _blocks = 0
     """How many blocks of without_cancel are open."""
     _creator: Task[Any] | None = None
+    _created_at: Lines = ()
     _creates = False
     _group_depth = 0
     """The depth of cleanup code in which the task was added to its TaskGroup."""
@@ -139,7 +143,7 @@ class Task(asyncio.Task[T]):
         return self.cancelling()
 
     def _depth(self) -> int:
-        return self._blocks + cleanup_depth(self.get_coro())
+        return cleanup_depth(self.get_coro(), self._blocks)
 
     def _depth_of_cancel(self, caller: FrameType) -> float:
         """A timeout or a group inside cleanup code may interrupt that code."""
@@ -157,7 +161,13 @@ class Task(asyncio.Task[T]):
         has_result = isinstance(wait, Operation) and wait._works and wait.done() and not wait.cancelled()
         if (has_result or self is self._loop.current_task()) and self._loop.adopts(CHANGE):
             return True  # asyncio would drop the result, or cancel the next wait even in cleanup code
-        return (self._blocks > 0 or _is_work(wait)) and self._is_protected(depth)
+        return self._depth() > depth and (self._blocks > 0 or (self._goes_on_soon() and self._loop.adopts(CHANGE)))
+
+    def _is_cleanup(self) -> bool:
+        return is_cleanup(self._created_at) or (self._creator is not None and self._creator._is_cleanup())
+
+    def _goes_on_soon(self) -> bool:
+        return _ends_soon(self._fut_waiter) or any(map(_ends_soon, joined_tasks(self.get_coro())))
 
     def _is_protected(self, depth: float) -> bool:
         return self._depth() > depth and (self._blocks > 0 or self._loop.adopts(CHANGE))
@@ -189,9 +199,13 @@ class Task(asyncio.Task[T]):
         return super().cancel(msg)
 
 
-def _is_work(wait: object) -> bool:
-    """Reports whether a task waits for steps, requests or children, also through gather."""
-    return wait._works if isinstance(wait, Operation) else any(map(_is_work, getattr(wait, "_children", ())))
+def _ends_soon(wait: object) -> bool:
+    """Reports whether a wait is for steps, requests, children or short timers, also through tasks of cleanup code."""
+    if isinstance(wait, Task):  # an older task may be the run's endless main work
+        return wait._is_cleanup() and wait._goes_on_soon()
+    if isinstance(wait, Future):
+        return wait._limit_ms <= GRACE_MS or (isinstance(wait, Operation) and wait._works)
+    return any(map(_ends_soon, getattr(wait, "_children", ())))  # of gather
 
 
 class Operation(Future[T]):
@@ -211,6 +225,8 @@ class Operation(Future[T]):
         self._creator = loop.current_task() if loop.branched else None
         if type(command) is dict:
             self._works = command["op"] not in ("timer", "event")
+            if command["op"] == "timer":
+                self._limit_ms = command["ms"]
             self._on_close = command.get("onClose", "")
         self._number = loop.begin(command, self._settle)
 
@@ -219,7 +235,7 @@ class Operation(Future[T]):
             return False
         if self._loop.stopping and self._loop.stopping.spares(self):
             return True
-        if not self._asked:
+        if not self._asked or (self._loop.timing_out and self._loop.rules):  # a timeout also limits a canceled step
             self._loop.cancel_operation(self._number, forget=not self._reports)
             self._asked = True
         return self._reports or super().cancel(msg)

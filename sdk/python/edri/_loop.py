@@ -15,6 +15,7 @@ from contextlib import suppress
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, cast
 
+from ._cleanup import calling_lines
 from ._errors import Failure
 from ._failure import MAX_VALUE_BYTES, decode_failure, describe
 from ._futures import Command, Future, Operation, Task
@@ -278,6 +279,8 @@ class Loop(_Base):
         timer.depth, timer.sleeper = math.inf, self.current_task()
         if timer.sleeper and is_timeout(timer.callback):
             timer.depth, timer.sleeper = timer.sleeper._depth(), None
+        elif args and isinstance(args[0], Future):
+            args[0]._limit_ms = round(delay, 5) * 1000
         if delay != math.inf:
             # Whole milliseconds: call_at gets a sum of floats, which has lost finer digits.
             timer.seq = self.begin({"op": "timer", "ms": max(0, round(round(delay, 5) * 1000))}, timer.settle)
@@ -320,6 +323,7 @@ class Loop(_Base):
         if creator:
             creator._creates = True
             task._creator, task._shielded = creator, creator._blocks > 0 or "shield" in callers
+            task._created_at = calling_lines(getattr(creator.get_coro(), "cr_frame", None))
             if "create_task" in callers and callers["create_task"].f_globals["__name__"] == "asyncio.taskgroups":
                 task._group_depth = creator._depth()
         return task

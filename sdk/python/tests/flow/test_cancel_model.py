@@ -8,7 +8,7 @@ import random
 import sys
 import unittest
 from collections import Counter
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 
 import edri
 from edri import flow
@@ -21,6 +21,7 @@ SEEDS = 300 if os.environ.get("EDRI_SOAK") else FROZEN
 
 LEAVES = ["book", "book", "book", "task", "child", "sleep", "signal"]
 BRANCHES = ["series", "gather", "gather", "race", "timeout", "finally", "with", "protected", "catch", "shield"]
+UNLOCKS = ["by task", "by gather", "by wait", *["by group"] * (sys.version_info >= (3, 11))]
 
 enter = edri.App().step("enter")(lambda name, amount: None)
 
@@ -38,6 +39,24 @@ async def locked(name):
         yield
     finally:
         await enter(name, -1)
+
+
+async def unlock_in_task(kind, name):
+    async def unlock():
+        await asyncio.sleep(1)
+        await enter(name, -1)
+        await flow.sleep(1)
+        await enter(name, -1)
+
+    if kind == "by task":
+        await asyncio.create_task(unlock())
+    elif kind == "by gather":
+        await asyncio.gather(unlock())
+    elif kind == "by wait":
+        await asyncio.wait([asyncio.create_task(unlock())])
+    else:
+        async with asyncio.TaskGroup() as group:
+            group.create_task(unlock())
 
 
 async def series(parts):
@@ -73,6 +92,11 @@ async def run(kind, name, parts):
         finally:
             await asyncio.wait_for(enter(name, -1), 600)
             await enter(name, -1)
+    elif kind in UNLOCKS:
+        await enter(name, 2)
+        async with AsyncExitStack() as stack:
+            stack.push_async_callback(unlock_in_task, kind, name)
+            await series(parts)
     elif kind == "with":
         async with locked(name):
             await series(parts)
@@ -102,7 +126,7 @@ def play(player, program, seed, cancel_at):
     rng, books, log, waiting, asked = random.Random(seed), Counter(), [], {}, set()
     commands, numbers = player.turn(start=player.begin(program, rules=5)), itertools.count(1)
     for point in itertools.count():
-        log += brief(commands)
+        log += brief(c for c in commands if c["op"] != "cancel" or c["seq"] not in asked)  # a second one is not recorded
         for command in commands:
             assert command["op"] != "crash", command["stack"]
             if command["op"] == "fail":
@@ -152,3 +176,6 @@ class Model(unittest.TestCase):
     @unittest.skipIf(sys.version_info < (3, 11), "has no TaskGroup")
     def test_each_booking_is_undone_once_in_groups(self):
         self.check([*BRANCHES, "group", "group", "group"], SEEDS // 2)
+
+    def test_cleanup_may_use_tasks_and_sleeps(self):
+        self.check([*BRANCHES, *UNLOCKS * 3], SEEDS // 5)

@@ -152,6 +152,16 @@ class Cleanup(unittest.TestCase):
         self.expect(p.cancel(), "cancel 1", "cancel 2")
         self.expect(p.news(1, error="broken"), MARK, "fail edri.canceled")
 
+    def test_a_cancel_reaches_an_older_task_that_cleanup_code_awaits(self):
+        async def code():
+            task = asyncio.create_task(asyncio.sleep(1))
+            try:
+                return 1
+            finally:
+                await task
+
+        self.expect(self.start(code, "timer 1000").cancel(), "cancel 1", "fail edri.canceled")
+
     def test_create_task_takes_steps_and_waits(self):
         async def code():
             step, signal = asyncio.create_task(work("a"), name="n"), asyncio.create_task(flow.receive("go"))

@@ -123,7 +123,7 @@ class Timeouts(Case):
     def cancels(self, code):
         """Lets the timer fire, and returns whether each cancel names a timeout."""
         player = self.play(code)
-        begun = [command["op"] for command in player.start() if command["op"] in ("step", "timer")]
+        begun = [command["op"] for command in player.turn(start=player.begin(rules=5)) if command["op"] in ("step", "timer")]
         commands = player.news(begun.index("timer") + 1)
         return [command.get("timedOut", False) for command in commands if command["op"] == "cancel"]
 
@@ -155,6 +155,14 @@ class Timeouts(Case):
             await step
 
         self.assertEqual(self.cancels(code), [False])
+
+    def test_a_timeout_limits_the_wait_for_a_canceled_step(self):
+        async def code():
+            step = fetch()
+            step.cancel()
+            await asyncio.wait_for(step, 1)
+
+        self.assertEqual(self.cancels(code), [True])
 
     def test_the_wait_for_a_slot_has_two_names(self):
         step = edri.App().step("named", slot_timeout=1)(lambda: None)
