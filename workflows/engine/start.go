@@ -254,7 +254,8 @@ func (w *work) begin(r *run) error {
 	if r.is(flagDelayed) {
 		w.ownTimerFired(r)
 	}
-	if r.dirty = true; r.marked(markQueued) {
+	r.dirty = true
+	if r.marked(markQueued) {
 		return w.beginQueued(r)
 	}
 	return w.proceed(r)
