@@ -35,7 +35,7 @@ func runs(name string, worker func(*site) (stop func())) row {
 		})
 	}
 	r.retry = func(s *site, p *piece) { s.retryRun(p.name) }
-	r.repeat = func(s *site, p *piece) { s.resetRun(p.name) }
+	r.repeat = func(s *site, p *piece) { s.resetRun(p.name, workflows.Completed) }
 	return r
 }
 
@@ -54,9 +54,9 @@ func (s *site) retryRun(id string) {
 	must(s.RetryFailedRun(s.ctx, run.RunID, "", ""))
 }
 
-// resetRun resets a run to its beginning.
-func (s *site) resetRun(id string) {
-	run := s.awaitRun(id, workflows.Completed)
+// resetRun resets a run to its beginning, once it has ended.
+func (s *site) resetRun(id string, end workflows.Status) {
+	run := s.awaitRun(id, end)
 	must(s.ResetRun(s.ctx, run.RunID, client.Reset{Revision: run.History[0].From}))
 }
 
@@ -89,14 +89,16 @@ func (s *site) paying(name string, pay func(workflows.Context, string) (string, 
 
 // charge returns the step that books a piece.
 func (w *world) charge(options ...workflows.StepOptions) workflows.Step[string, string] {
-	return workflows.NewStep("charge", func(ctx context.Context, piece string) (string, error) {
-		workflows.Effects(ctx).Emit(receipts, booked, piece)
-		err := w.bank.book(ctx, workflows.EffectID(ctx), piece)
-		if errors.Is(err, errNoAnswer) {
-			err = workflows.Final(err)
-		}
-		return piece, err
-	}, options...)
+	return workflows.NewStep("charge", w.bookInStep, options...)
+}
+
+func (w *world) bookInStep(ctx context.Context, piece string) (string, error) {
+	workflows.Effects(ctx).Emit(receipts, booked, piece)
+	err := w.bank.book(ctx, workflows.EffectID(ctx), piece)
+	if errors.Is(err, errNoAnswer) {
+		err = workflows.Final(err)
+	}
+	return piece, err
 }
 
 func runsInGo() row {

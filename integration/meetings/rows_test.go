@@ -32,7 +32,7 @@ func rows() []row {
 	return []row{
 		deliveries("deliveries"), requests(), pushes(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), children(), spawnedRuns(), requestsOfRuns(), queues(),
-		keptTunnels(), keys(), readers(),
+		changedInputs(), cleanups(), keptTunnels(), keys(), readers(),
 	}
 }
 

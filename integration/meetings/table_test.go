@@ -53,7 +53,7 @@ func TestSequences(t *testing.T) {
 		draw := func() column { return possible[random.IntN(len(possible))] }
 		for range *sequences {
 			first, second, third := draw(), draw(), draw()
-			if random.IntN(4) == 0 {
+			if random.IntN(4) == 0 && r.senseless[upgrade.name] == "" {
 				first = upgrade
 			}
 			t.Run(fmt.Sprintf("%s/%s,%s,%s", r.name, first.name, second.name, third.name), func(t *testing.T) { meet(t, r, first, second, third) })
