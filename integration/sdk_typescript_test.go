@@ -38,6 +38,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"faults":       sdk.survivesFaults,
 		"signals":      sdk.stopsAtSignals,
 		"blocked":      sdk.bearsBlockedThread,
+		"native code":  sdk.endsInNativeCode,
 		"debugger":     sdk.bearsDebugger,
 		"reloader":     sdk.bearsReloader,
 		"nginx":        sdk.worksBehindNginx,
@@ -229,17 +230,34 @@ func (sdk typeScriptSDK) bearsBlockedThread(t *testing.T) {
 	w := sdk.worker(t, start(t, 1).Nodes()[0].URL(), workerScript)
 	w.says("ready")
 	w.do("workflow", "start", "busy", "--input", "6500", "--wait")
+	release := w.hold("before")
 	w.do("workflow", "start", "stuck", "--id", "stuck")
-	if w.says("a workflow blocks its thread"); slices.Contains(w.said[1:], "ready") {
+	w.says("interrupting a workflow")
+	release()
+	w.hold("after")()
+	if slices.Contains(w.said[1:], "ready") {
 		t.Errorf("the worker has lost its host: %q", w.said)
 	}
-	_ = w.Wait() // it has killed itself
 	source, err := os.ReadFile(filepath.Join(string(sdk), workerScript))
 	must(t, err)
 	before, _, _ := strings.Cut(string(source), "// stuck here")
 	line := fmt.Sprintf("worker.js:%d:", strings.Count(before, "\n")+1)
 	if got := w.do("workflow", "show", "stuck"); !strings.Contains(got, "paused") || !strings.Contains(got, line) {
 		t.Errorf("want a pause at %s, got\n%s", line, got)
+	}
+}
+
+// Nothing interrupts native code, so the worker makes way for another.
+func (sdk typeScriptSDK) endsInNativeCode(t *testing.T) {
+	w := sdk.worker(t, start(t, 1).Nodes()[0].URL(), workerScript)
+	w.says("ready")
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	must(t, syscall.Mkfifo(pipe, 0o600))
+	w.do("workflow", "start", "reads", "--id", "reads", "--input", fmt.Sprintf("%q", pipe))
+	w.says("a workflow blocks its thread")
+	_ = w.Wait() // it has killed itself
+	if got := w.do("workflow", "show", "reads"); !strings.Contains(got, "paused") {
+		t.Errorf("want a pause, got\n%s", got)
 	}
 }
 

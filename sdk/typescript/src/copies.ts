@@ -59,13 +59,17 @@ export class Copies {
       this.link.playing(id);
       enter(copy);
       const inputs = play(copy);
-      // A tick that a promise job asks for comes after all promise jobs.
-      const advance = () => inputs.next().done || resolved.then(() => process.nextTick(advance));
+      // The code runs only in promise jobs, see interrupts.ts. A tick that such a job asks for comes after all of them.
+      const advance = () => void resolved.then(give);
+      const give = () => {
+        if (!this.link.isInterrupted() && !inputs.next().done) process.nextTick(advance);
+      };
       advance();
     });
     setImmediate(() => {
       if (!entered) return;
       leave();
+      if (this.link.isInterrupted()) this.drop(id); // the watchdog has answered
       this.link.playing(0);
       copy.answer();
     });

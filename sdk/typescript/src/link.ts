@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { describe, EdriError, NoToken } from "./errors.js";
 import type { Settings } from "./hosts.js";
+import { isInterrupted } from "./interrupts.js";
 import { fromJSON } from "./json.js";
 import { watchNode } from "./lookout.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
@@ -63,6 +64,11 @@ export class Link {
   playing(copy: number): void {
     Atomics.add(this.#shared, slots.turn, 1);
     Atomics.store(this.#shared, slots.copy, copy);
+  }
+
+  /** Reports whether the watchdog has ended the turn that is played. */
+  isInterrupted(): boolean {
+    return isInterrupted(this.#shared);
   }
 
   /** Says goodbye. run returns when the host has answered. */

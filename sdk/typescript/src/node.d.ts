@@ -78,6 +78,8 @@ declare module "node:process" {
   const process: {
     pid: number;
     argv: string[];
+    stdout: { writableLength: number };
+    stderr: { writableLength: number };
     cwd(): string;
     exit(code: number): never;
     kill(pid: number, signal: string): void;

@@ -4,26 +4,25 @@
 // It counts ticks, not time. So a process that was suspended blames neither its host nor its code.
 
 import { randomBytes } from "node:crypto";
-import { writeSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
-import process from "node:process";
 import { parentPort, workerData } from "node:worker_threads";
 import { describe } from "./errors.js";
 import { placeOf } from "./guards.js";
+import { endProcess, interrupt } from "./interrupts.js";
 import { type FromThread, slots, type ToThread } from "./messages.js";
 import { type Address, join } from "./server.js";
 import { receiver, sendText } from "./websocket.js";
 
 const tickMs = 500;
-const [silentTicks, stuckTicks, fatalTicks] = [10, 20, 30];
+const [silentTicks, stuckTicks, interruptTicks, fatalTicks] = [10, 20, 23, 30];
 
 const shared = workerData as Int32Array;
 const tell = (message: FromThread) => parentPort.postMessage(message);
 
 let socket: http.Socket | undefined;
 let [unheard, unsaid, debugging] = [0, 0, false];
-const watched = { turn: 0, ticks: 0, reason: "" };
+const watched = { turn: 0, ticks: 0, reason: "", interruptible: false };
 
 parentPort.on("message", (message: ToThread) => {
   if (typeof message === "string") send(message);
@@ -103,12 +102,13 @@ async function watch(debug: boolean): Promise<void> {
   if (++watched.ticks === stuckTicks) {
     const connection = socket;
     const stack = await stackOfProgram();
+    watched.interruptible = stack !== ""; // native code does not answer the inspector
     watched.reason = `${placeOf({ stack }) || "an unknown line"}: the code has run for 10 s without waiting: move that work into a step`;
     if (socket === connection) send(JSON.stringify({ crash: { copy, message: watched.reason, stack } }) + "\n");
+  } else if (watched.ticks === interruptTicks && watched.interruptible) {
+    await interrupt(shared, copy, watched.reason);
   } else if (watched.ticks === fatalTicks) {
-    // Node cannot interrupt code safely, and all other runs wait behind it. Its own console would wait too.
-    writeSync(2, `edri: ending the process, because a workflow blocks its thread: ${watched.reason}\n`);
-    process.kill(process.pid, "SIGKILL");
+    endProcess(watched.reason); // all other runs wait behind it
   }
 }
 

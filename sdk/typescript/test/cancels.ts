@@ -56,7 +56,7 @@ async function run(ctx: Context, { kind, name, parts }: Part): Promise<unknown> 
 /** Returns a function that plays a turn of the code and then fails: the first turn, or one with news. */
 function player(code: (ctx: Context) => Promise<unknown>) {
   let answer: (commands: Message[]) => void;
-  const link = { playing() {}, send: (line: string) => answer(JSON.parse(line).did.do) };
+  const link = { playing() {}, isInterrupted() {}, send: (line: string) => answer(JSON.parse(line).did.do) };
   const failing = workflow("it", 1, (ctx) => code(ctx).then(() => Promise.reject(new Failure("full", "no room"))));
   const copies = new Copies([failing], link as unknown as Link, console.error);
   return (news?: Message) =>

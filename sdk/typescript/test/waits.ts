@@ -10,7 +10,7 @@ test("the wait for a slot has two names", async () => {
   const options = [{}, { queueTimeout: "2s" }, { slotTimeout: "3s" }] as const;
   const code = workflow("it", 1, (ctx) => Promise.all(options.map((each) => ctx.run(named, null, each))));
   const line = await new Promise<string>((send) => {
-    const link = { send, playing() {} } as unknown as Link;
+    const link = { send, playing() {}, isInterrupted() {} } as unknown as Link;
     new Copies([code], link, () => {}).turn({ copy: 1, start: { workflow: "it", version: 1 } });
   });
   const waits = JSON.parse(line).did.do.map((command: { waitMs: number }) => command.waitMs);

@@ -1,5 +1,5 @@
 // The worker of integration/sdk_typescript_test.go. It prints a line for each thing that the test waits for.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { argv } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventType, guardType, handler, Problem, requestType, step, work, workflow } from "edri";
@@ -24,6 +24,7 @@ const workflows = [
   workflow("stuck", 1, async () => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); // stuck here
   }),
+  workflow("reads", 1, async (_, pipe: string) => readFileSync(pipe, "utf8")),
   workflow("debugged", 1, async (ctx) => {
     // eslint-disable-next-line no-debugger -- the test pauses here
     if (!ctx.info.replaying) debugger;
