@@ -1,6 +1,8 @@
 package workflows
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -21,6 +23,37 @@ type abandoned struct {
 	withSlot    atomic.Int64
 	// slots gives the slot of one to a step that runs at most once, which no other worker may begin.
 	slots chan struct{}
+}
+
+// WithHardTimeout is like WithTimeout, and also ends the wait for a step that ignores its context. If the
+// function has not returned a second after the timeout, the step fails with ErrorCanceled. Its result and
+// effects are then discarded, although it may still change other systems.
+//
+// In a run that began below feature level 5, it is the same as WithTimeout.
+func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
+	limited, cancel := WithTimeout(ctx, d)
+	if timer := limited.s.deadline; timer != nil {
+		cancelScope := timer.then
+		timer.then = func() {
+			cancelScope()
+			if timer.err == nil {
+				limited.s.timeOutSteps()
+			}
+		}
+	}
+	return limited, cancel
+}
+
+// timeOutSteps limits the wait for the steps of a canceled scope, also for those that were canceled earlier.
+func (s *scope) timeOutSteps() {
+	for _, o := range s.m.openSteps() {
+		for outer := o.scope; outer != nil && !o.timedOut; outer = outer.parent {
+			if outer == s {
+				o.timedOut = true
+				s.m.todo = append(s.m.todo, o)
+			}
+		}
+	}
 }
 
 // drop ends an attempt whose result nobody needs.
@@ -83,4 +116,13 @@ func (t *task) interrupt(o *op) {
 			t.abandon(0)
 		}
 	}()
+}
+
+// succeededLate tells people of work that the run does not know of.
+func (t *task) succeededLate() {
+	t.r.h.cfg.Logger.Warn("a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
+	// A step's own timeout is retried under the same effect id, but a canceled step is not.
+	if t.foreign != nil && errors.Is(context.Cause(t.ctx), errStepCanceled) {
+		t.r.foreign.SucceededLate(t.foreign)
+	}
 }

@@ -43,19 +43,35 @@ func (w *world) endsWith(id, want string) {
 	}
 }
 
-func TestOnlyATimeoutEndsTheWaitForAStepThatDoesNotStop(t *testing.T) {
+func TestOnlyAHardTimeoutEndsTheWaitForAStepThatDoesNotStop(t *testing.T) {
 	step := workflows.NewStep("deaf", deaf)
 	inWorld(t, func(w *world) {
 		w.start("timeout", "blocked", time.Hour)
 		w.start("timeout", "just late", time.Minute+400*time.Millisecond)
 		w.start("cancel", "canceled", 2*time.Hour)
+		w.start("soft", "its result counts", time.Hour)
+		w.start("both", "canceled first", time.Hour)
+		w.endsWith("its result counts", "done after 1h0m0s")
+		w.endsWith("canceled first", "edri.canceled after 2m1s")
 		w.endsWith("blocked", "edri.canceled after 1m1s")
 		w.endsWith("just late", "done after 1m0s")
 		w.endsWith("canceled", "done after 2h0m0s")
 	}, timed("timeout", func(ctx workflows.Context, d time.Duration) (string, error) {
+		limited, cancel := workflows.WithHardTimeout(ctx, time.Minute)
+		defer cancel()
+		return step.Do(limited, d)
+	}), timed("soft", func(ctx workflows.Context, d time.Duration) (string, error) {
 		limited, cancel := workflows.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		return step.Do(limited, d)
+	}), timed("both", func(ctx workflows.Context, d time.Duration) (string, error) {
+		limited, stop := workflows.WithHardTimeout(ctx, 2*time.Minute)
+		defer stop()
+		inner, cancel := workflows.WithCancel(limited)
+		f := step.Start(inner, d)
+		_ = workflows.Sleep(ctx, time.Minute)
+		cancel()
+		return f.Get(ctx)
 	}), timed("cancel", func(ctx workflows.Context, d time.Duration) (string, error) {
 		inner, cancel := workflows.WithCancel(ctx)
 		f := step.Start(inner, d)

@@ -12,6 +12,7 @@ type Context struct{ s *scope }
 // scope is a part of a run that is canceled together.
 type scope struct {
 	m        *machine
+	parent   *scope
 	children []*scope
 	err      *Error // why it was canceled; nil: it was not
 	phase    int    // of the cancel, see arrivals
@@ -19,7 +20,7 @@ type scope struct {
 }
 
 func (s *scope) child() *scope {
-	c := &scope{m: s.m, err: s.err, phase: s.phase}
+	c := &scope{m: s.m, parent: s, err: s.err, phase: s.phase}
 	s.children = append(s.children, c)
 	return c
 }
@@ -71,6 +72,8 @@ func WithCancel(ctx Context) (_ Context, cancel func()) {
 // WithTimeout returns a context that is canceled after d, or earlier by cancel. The cluster keeps
 // the timer, so it survives crashes. If the timer cannot be set, for example for more than 100
 // years, the context is canceled at once and Err says why.
+//
+// A step that is under way is only asked to end, and its result counts. See WithHardTimeout.
 func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	m := ctx.s.m
 	m.enterChanging()

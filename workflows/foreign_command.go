@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/replayrules"
 )
 
 // do makes the call that Go code would have made. replay is as in the turn that the command answers,
@@ -209,7 +208,7 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 		panic(err)
 	}
 	_, marked := c.marks[do.Name]
-	if marked && do.Name == replayrules.ValuesMark { // see skipValuesMark
+	if marked && c.m.isOptional(do.Name) {
 		return
 	}
 	if marked || !replay {

@@ -42,7 +42,7 @@ type op struct {
 	done     bool
 	canceled bool
 	spared   bool // of a child: see machine.spares
-	timedOut bool // a timeout of the code has canceled it
+	timedOut bool // WithHardTimeout or an SDK's timeout has canceled it
 	phase    int  // of its end, see arrivals
 	result   json.RawMessage
 	value    any // in the place of the result, of opEvent and opLocal
@@ -103,7 +103,6 @@ func (o *op) resolve(result json.RawMessage, err error) {
 // asked to end: how they did is still to be known.
 func (o *op) cancel(why *Error) {
 	o.canceled = true
-	o.timedOut = why.Type == ErrorTimeout
 	m := o.m
 	switch {
 	case o.state == opBackoff:

@@ -246,7 +246,7 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	skipped := 0
 	if m.code != nil {
 		m.code.marks = marksOf(m.replay.expected)
-		skipped = m.skipValuesMark()
+		skipped = m.skipOptionalMarks()
 	}
 	for i := from; i < to; i++ {
 		begin, _ := t.begins(i)

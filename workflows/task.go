@@ -182,7 +182,7 @@ func (t *task) run() {
 	}
 	t.freeSlot() // before the result takes the news of it to the leader
 	if !t.report(out, err) && err == nil {
-		t.r.h.cfg.Logger.Warn("a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
+		t.succeededLate()
 	}
 }
 

@@ -3,7 +3,6 @@ package workflows
 import (
 	"context"
 	"encoding/json"
-	"slices"
 
 	"github.com/edri-io/edri/internal/lossless"
 	"github.com/edri-io/edri/internal/replayrules"
@@ -69,17 +68,4 @@ func (m *machine) eventData(typ string, data any) any {
 	}
 	m.mustArrive("data of event "+typ, data, lossless.Public)
 	return json.RawMessage(encoded)
-}
-
-// skipValuesMark removes replayrules.ValuesMark from the records that foreign code must ask for.
-// It returns the number of removed records.
-func (m *machine) skipValuesMark() int {
-	if _, marked := m.code.marks[replayrules.ValuesMark]; !marked {
-		return 0
-	}
-	all := m.replay.expected
-	m.replay.expected = slices.DeleteFunc(slices.Clone(all), func(r recorded) bool {
-		return marksOf([]recorded{r})[replayrules.ValuesMark] != 0
-	})
-	return len(all) - len(m.replay.expected)
 }

@@ -60,6 +60,8 @@ type Run interface {
 	Attempt(ctx context.Context, a *Attempt) (*Result, error)
 	// Forget says that the result of an attempt is committed, or not needed.
 	Forget(*Attempt)
+	// SucceededLate says that a canceled attempt has succeeded after the run had stopped waiting for it.
+	SucceededLate(*Attempt)
 	// Close forgets all attempts.
 	Close()
 }

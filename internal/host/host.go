@@ -22,6 +22,9 @@ var errDone = errors.New("the worker has stopped")
 
 // Host has what the connections of one process share. An idle Host has no goroutine.
 type Host struct {
+	// Alarms is nil outside of a node. Set it before Serve.
+	Alarms Alarms
+
 	logger *slog.Logger
 	limits limits
 	// conns counts the connections, and bytes what they kept at their last ticks.
@@ -30,10 +33,14 @@ type Host struct {
 	mu      sync.Mutex
 	closed  bool
 	serving sync.WaitGroup
+	// lateAlarms has the timer that clears each alarm, by its subject.
+	lateAlarms map[string]*time.Timer
 }
 
 // New returns a Host. The logger learns of connections; the runner's warnings go to each SDK.
-func New(logger *slog.Logger) *Host { return &Host{logger: logger, limits: defaultLimits} }
+func New(logger *slog.Logger) *Host {
+	return &Host{logger: logger, limits: defaultLimits, lateAlarms: map[string]*time.Timer{}}
+}
 
 // Load returns the number of connections, and about the bytes that they keep.
 func (h *Host) Load() (conns, bytes int64) { return h.conns.Load(), h.bytes.Load() }
@@ -42,6 +49,9 @@ func (h *Host) Load() (conns, bytes int64) { return h.conns.Load(), h.bytes.Load
 func (h *Host) Wait() {
 	h.mu.Lock()
 	h.closed = true
+	for _, timer := range h.lateAlarms {
+		timer.Stop()
+	}
 	h.mu.Unlock()
 	h.serving.Wait()
 }

@@ -98,3 +98,41 @@ func TestAHostThatIsCutOffSendsItsWorkerOnInTime(t *testing.T) {
 		})
 	}
 }
+
+// alarms has the text of the one alarm.
+type alarms struct{ text atomic.Value }
+
+func (a *alarms) Alarm(_, what string) { a.text.Store(what) }
+func (a *alarms) ClearAlarm(string)    { a.text.Store("") }
+
+func (a *alarms) after(d time.Duration) string {
+	<-time.After(d)
+	text, _ := a.text.Load().(string)
+	return text
+}
+
+func TestAnAbandonedStepThatSucceedsRaisesAnAlarm(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		raised := new(alarms)
+		h.host.Alarms = raised
+		s := h.connect(script{code: func(f *flow) {
+			step := f.begin(`"op":"step","name":"book"`)
+			f.get(f.begin(`"op":"timer","ms":1000`))
+			f.command(`"op":"cancel","seq":%d,"timedOut":true`, step)
+			f.get(step)
+			f.returns("1")
+		}})
+		endLate := func(id, result string) {
+			h.start(id, "")
+			step := s.next("step")
+			h.returns(id, "1")
+			s.say(`{"result":{"id":%d,%s}}`, step.ID, result)
+		}
+		endLate("fails", `"error":{"type":"full"}`)
+		equal(t, raised.after(time.Second), "")
+		endLate("succeeds", `"value":"booked"`)
+		contains(t, raised.after(time.Second), "abandoned step of workflow w has succeeded")
+		s.cut()
+		equal(t, raised.after(time.Hour), "")
+	})
+}

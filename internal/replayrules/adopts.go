@@ -7,3 +7,8 @@ const Adopts = 5
 
 // ChangeCleanup is the change by which an ending run stops its branches, and waits for their cleanup.
 const ChangeCleanup = "edri.cleanup"
+
+// IsSDKChange reports whether the Python and TypeScript SDKs record a change by themselves.
+func IsSDKChange(name string) bool {
+	return name == ChangeCleanup || name == "edri.timeouts" || name == "edri.until"
+}

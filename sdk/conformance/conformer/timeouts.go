@@ -8,27 +8,33 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// releases has a channel for each ROOT.
+// releases has a latch for each ROOT.
 var releases sync.Map
 
-func releaseOf(ctx context.Context) chan struct{} {
-	c, _ := releases.LoadOrStore(root(ctx), make(chan struct{}, 1))
-	return c.(chan struct{})
+type latch struct {
+	opened <-chan struct{}
+	open   func()
+}
+
+func releaseOf(ctx context.Context) latch {
+	opened := make(chan struct{})
+	l, _ := releases.LoadOrStore(root(ctx), latch{opened, sync.OnceFunc(func() { close(opened) })})
+	return l.(latch)
 }
 
 var (
 	blocked = step("blocked", options{}, func(ctx context.Context, _ any) (any, error) {
-		<-releaseOf(ctx)
+		<-releaseOf(ctx).opened
 		return note(ctx, "late"), nil
 	})
 	release = step("release", options{}, func(ctx context.Context, _ any) (any, error) {
-		releaseOf(ctx) <- struct{}{}
+		releaseOf(ctx).open()
 		return nil, nil
 	})
 )
 
 func outlast(ctx flow, _ any) (any, error) {
-	limited, cancel := workflows.WithTimeout(ctx, 100*time.Millisecond)
+	limited, cancel := workflows.WithHardTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
 	if v, err := blocked.Do(limited, nil); err == nil {
 		return v, nil
