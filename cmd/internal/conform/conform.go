@@ -60,6 +60,9 @@ func Run(ctx context.Context, cfg Config, report func(Result) error) error {
 		return err
 	}
 	all = slices.DeleteFunc(all, func(t template) bool { return !cfg.Only.MatchString(t.name) })
+	if cfg.Only.String() == "" && len(cfg.Modes) < len(Modes) {
+		all = slices.DeleteFunc(all, template.isSlow)
+	}
 	if len(all) == 0 {
 		return fmt.Errorf("no scenario matches %q", cfg.Only)
 	}

@@ -49,7 +49,7 @@ func (p *play) compareRun(got outcome, kinds []string, faulty bool) error {
 		return err
 	}
 	isAttempt := func(kind string) bool { return strings.HasPrefix(kind, "step.") }
-	if lost && slices.ContainsFunc(p.History, isAttempt) {
+	if p.AnyHistory || lost && slices.ContainsFunc(p.History, isAttempt) {
 		return nil
 	}
 	if lost {

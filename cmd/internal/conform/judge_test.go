@@ -15,7 +15,7 @@ func TestEveryScenarioIsReadAndHasItsOwnName(t *testing.T) {
 	seen := map[string]bool{}
 	for _, template := range all {
 		s, err := template.fill("id")
-		if err != nil || seen[s.Name] || s.Workflow == "" || len(s.History) == 0 {
+		if err != nil || seen[s.Name] || s.Workflow == "" || (len(s.History) == 0) != s.AnyHistory {
 			t.Errorf("scenario %s is repeated or incomplete: %v", template.name, err)
 		}
 		seen[s.Name] = true

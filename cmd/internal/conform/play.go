@@ -114,6 +114,8 @@ func (p *play) act(ctx context.Context, a action) (err error) {
 		err = a.ask(ctx, func() ([]byte, error) { return p.client.UpdateRun(ctx, run, "", a.Update, a.Input) })
 	case a.Cancel != "":
 		err = p.client.CancelRun(ctx, run, a.Cancel)
+	case a.Reset != "":
+		_, err = p.client.ResetRun(ctx, run, client.Reset{Step: a.Reset})
 	case a.Complete != "":
 		err = available(ctx, func() error {
 			_, err := p.client.CompleteStep(ctx, run, client.Completion{Step: a.Complete, Result: a.Input})

@@ -22,10 +22,12 @@ type scenario struct {
 	Signals        []json.RawMessage
 	Do             []action
 	outcome
-	Unordered bool
-	Modes     []string
-	History   []string
-	Lost      []outcome
+	Unordered  bool
+	Modes      []string
+	Slow       bool
+	History    []string
+	AnyHistory bool
+	Lost       []outcome
 }
 
 // outcome is what a run has left.
@@ -47,7 +49,7 @@ type failure struct {
 
 type action struct {
 	Pause, Resume                                                  bool
-	Tell                                                           string
+	Tell, Reset                                                    string
 	During                                                         string
 	Pass, Signal, Query, Update, Cancel, Complete, Append, Respond string
 	Attributes                                                     map[string]any
@@ -93,6 +95,11 @@ func (t template) fill(id string) (s scenario, err error) {
 		return s, fmt.Errorf("read scenario %s: %w", t.name, err)
 	}
 	return s, nil
+}
+
+func (t template) isSlow() bool {
+	s, _ := t.fill("") // its play reports an error
+	return s.Slow
 }
 
 func (t template) isLarge() bool { return bytes.Contains(t.text, []byte("$LARGE")) }

@@ -36,6 +36,13 @@ func cleanupWorkflows() []workflows.Defined {
 			workflows.Compensate(ctx, recordUndo)
 			return nil, workflows.All(ctx, fail.Start(ctx, in), fail.Start(ctx, in))
 		}),
+		define("trip", func(ctx flow, _ any) (any, error) {
+			if _, err := echo.Do(ctx, nil); err != nil {
+				return nil, err
+			}
+			with := workflows.ChildOptions{ID: workflows.Info(ctx).ID + "/trip", OnClose: workflows.CloseCancel}
+			return workflows.StartChildNamed[any](ctx, "saga", nil, with).Get(ctx)
+		}),
 		define("ignore-cancel", func(ctx flow, runs int) (any, error) {
 			_ = awaitSignal(ctx, "never")
 			return nil, workflows.ContinueAsNew(runs + 1)

@@ -50,3 +50,34 @@
     - cancel: enough
   status: canceled
   history: [cancel.requested, continued]
+
+- name: cancel-meets-a-continue
+  workflow: continue
+  input: []
+  do:
+    - pause: true
+    - {signal: item, input: a}
+    - cancel: enough
+    - resume: true
+  status: canceled
+  anyHistory: true
+  modes: [plain, replay]
+
+- name: reset-lets-a-child-refund
+  workflow: trip
+  do:
+    - reset: echo
+    - cancel: enough
+  status: canceled
+  ledger: [a, b, undo b, undo a, a, b, undo b, undo a]
+  history: [step.completed echo, child.started, terminated]
+  modes: [plain, replay]
+
+- name: reset-before-a-spawn
+  workflow: neighbour
+  input: protected
+  do:
+    - reset: echo
+  result: 1
+  history: [step.completed echo, run.started, send.completed, timer.set, terminated]
+  modes: [plain, replay]

@@ -134,7 +134,7 @@ def stubborn():
     return note("finished")
 
 
-conformance_cleanup.declare(app, record, stubborn, fail)
+conformance_cleanup.declare(app, record, stubborn, fail, echo)
 
 
 def workflow(name, **options):

@@ -6,7 +6,7 @@ from contextlib import suppress
 from edri import Failure, flow
 
 
-def declare(app, record, stubborn, fail):
+def declare(app, record, stubborn, fail, echo):
     @app.workflow("finally")
     async def _():
         try:
@@ -46,3 +46,8 @@ def declare(app, record, stubborn, fail):
         with suppress(asyncio.CancelledError):
             await flow.receive("never")
         raise flow.ContinueAsNew
+
+    @app.workflow("trip")
+    async def _():
+        await echo(None)
+        return await flow.child("saga", id=flow.info().id + "/trip", on_close="cancel")

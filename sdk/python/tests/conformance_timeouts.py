@@ -1,9 +1,9 @@
-"""The steps and workflows of scenarios/timeouts.yaml."""
+"""The steps and workflows of scenarios/timeouts.yaml and isolation.yaml."""
 
 import asyncio
 import threading
 
-from edri import Failure, flow
+from edri import Failure, RetryPolicy, flow
 
 HOUR, DAY = 3600, 86400
 
@@ -54,3 +54,26 @@ def declare(app, begin, note, echo, record):
             flow.branch(take)
         await flow.until(lambda: len(got) == 3)
         return got
+
+    @app.workflow()
+    async def neighbour(other):
+        await echo(None)
+        await flow.spawn(other, id=flow.info().id + "/other")
+        await flow.sleep(HOUR)
+        return await echo(1)
+
+    @app.workflow()
+    async def stuck(_):
+        while True:
+            await flow.until(lambda: True)
+
+    @app.workflow()
+    async def greedy(_):
+        for _ in range(200_000):
+            flow.sleep(DAY)
+
+    @app.workflow()
+    async def clog(_):
+        limited = blocked.with_(timeout=0.1, retry=RetryPolicy(attempts=1))
+        await asyncio.gather(*(limited(None) for _ in range(100)), return_exceptions=True)
+        return await release(None)

@@ -28,6 +28,10 @@ export function cleanupWorkflows(steps: Step[]): Workflow[] {
       ctx.compensate(record, "undo");
       return Promise.any([ctx.run(fail, asked), ctx.run(fail, asked)]);
     }),
+    workflow("trip", 1, async (ctx) => {
+      await ctx.run(named("echo"), null);
+      return ctx.child("saga", null, { id: `${ctx.info.id}/trip`, onClose: "cancel" });
+    }),
     workflow("ignore-cancel", 1, (ctx) => ctx.receive("never").catch(() => ctx.continueAsNew())),
   ];
 }

@@ -1,4 +1,4 @@
-// The steps and workflows of scenarios/timeouts.yaml.
+// The steps and workflows of scenarios/timeouts.yaml and isolation.yaml.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Attempt, Failure, queue, type Step, type StepOptions, type Workflow, workflow } from "edri";
 
@@ -45,5 +45,23 @@ export function timeoutFlows(
     await ctx.until(() => got.length === 3);
     return got;
   });
-  return [outlast, queueTimeout, manyWaits];
+
+  const neighbour = workflow("neighbour", 1, async (ctx, other: string) => {
+    await ctx.run(echo, null);
+    await ctx.spawn(other, null, { id: `${ctx.info.id}/other` });
+    await ctx.sleep("1h");
+    return ctx.run(echo, 1);
+  });
+  const stuck = workflow("stuck", 1, async (ctx) => {
+    for (;;) await ctx.until(() => true);
+  });
+  const greedy = workflow("greedy", 1, async (ctx) => {
+    for (let i = 0; i < 200_000; i++) void ctx.sleep("24h");
+  });
+  const clog = workflow("clog", 1, async (ctx) => {
+    const limited = () => ctx.run(blocked, null, { timeout: "100ms", retry: { attempts: 1 } });
+    await Promise.allSettled(Array.from({ length: 100 }, limited));
+    return ctx.run(release, null);
+  });
+  return [outlast, queueTimeout, manyWaits, neighbour, stuck, greedy, clog];
 }
