@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/foreign"
 )
 
 // The messages that carry a piece are frames, which saves a copy and its garbage.
@@ -136,7 +137,7 @@ func callForFile[Req, Res any](ctx context.Context, l *fileLine, p unary[Req, Re
 func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string, size int64) io.ReadCloser {
 	r := &fileReader{line: fileLine{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
 	r.ctx, r.cancel = context.WithCancel(ctx)
-	r.progress, _ = ctx.Value(progressKey{}).(func())
+	r.progress, _ = ctx.Value(foreign.ProgressKey{}).(func())
 	return r
 }
 

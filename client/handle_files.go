@@ -4,11 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/edri-io/edri/internal/foreign"
 	"github.com/edri-io/edri/managers"
 )
-
-// progressKey is the context key of the function that starts a handle's time anew.
-type progressKey struct{}
 
 // limitTime returns the context of a handle, which ends with errTimeout. The lease is extended until then.
 //
@@ -25,7 +23,7 @@ func (m *member) limitTime(base context.Context, d *delivery) (context.Context, 
 		m.setOverdue(d, 0)
 		cancel(errTimeout)
 	})
-	return context.WithValue(ctx, progressKey{}, func() { idle.Reset(timeout) }), func() {
+	return context.WithValue(ctx, foreign.ProgressKey{}, func() { idle.Reset(timeout) }), func() {
 		idle.Stop()
 		cancel(nil)
 	}

@@ -61,6 +61,8 @@ type deliverMessage struct {
 	Deadline string `json:"deadline,omitempty"`
 	// Generation is only on a socket, and only if starts may have a cause.
 	Generation uint64 `json:"generation,omitempty,string"`
+	// Progress is only on a socket. It says that the host takes the message progress.
+	Progress bool `json:"progress,omitempty"`
 	// Subscription is only on a socket.
 	Subscription string          `json:"subscription,omitempty"`
 	Tunnel       *tunnelMessage  `json:"tunnel,omitempty"`

@@ -85,6 +85,15 @@ func (s *socketMembers) Take(line []byte) error {
 	return s.instances[m.id()%uint64(len(s.instances))].accept(m, len(line)+1)
 }
 
+// Progress implements foreign.Members.
+func (s *socketMembers) Progress(id uint64) bool {
+	restart, ok := s.instances[id%uint64(len(s.instances))].uploads.Load(id)
+	if ok {
+		restart.(func())()
+	}
+	return ok
+}
+
 // id returns the id of a message that has one.
 func (m *workerMessage) id() uint64 {
 	for _, end := range []*workerEnd{m.Nak, m.Park, m.Skip} {
@@ -127,6 +136,11 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 	m.Deliver.Subscription = i.pool.subscription
 	if d.EffectKey != "" {
 		m.Deliver.Generation = d.Generation
+	}
+	if restart, ok := ctx.Value(foreign.ProgressKey{}).(func()); ok {
+		m.Deliver.Progress = true
+		i.uploads.Store(id, restart)
+		defer i.uploads.Delete(id)
 	}
 	_ = i.send(m) // if the connection has ended, Lose answers
 	var a answer

@@ -47,6 +47,8 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && t.step.options.anyTimeout() != "":
 		// The last host interrupted it for a timeout, and was lost before that was committed.
 		return nil, timeoutError(t.step.options.anyTimeout())
+	case r.Error != nil && r.Pause:
+		return nil, refusedResult{errorOf(r.Error)}
 	case r.Error != nil:
 		return nil, errorOf(r.Error)
 	case r.HasEffects():

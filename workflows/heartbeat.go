@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 const (
@@ -25,7 +27,7 @@ const (
 // describe the step's progress; nil keeps the previous details. The next attempt reads them with
 // HeartbeatDetails, and the error of a heartbeat timeout includes them.
 //
-// Heartbeat returns an *Error if the details cannot be encoded as JSON (ErrorInvalid) or exceed
+// Heartbeat returns an *Error if JSON cannot hold all of the details (ErrorInvalid) or exceed
 // 64 KiB (ErrorTooLarge). The previous details are then kept, and the heartbeat still counts.
 func Heartbeat(ctx context.Context, details any) error {
 	t := taskOf(ctx)
@@ -35,6 +37,9 @@ func Heartbeat(ctx context.Context, details any) error {
 	}
 	data, err := encodeWithin("details of a heartbeat", details, maxHeartbeat)
 	if err != nil || data == nil {
+		return err
+	}
+	if err := t.checkSent("details of a heartbeat", details, lossless.OwnType); err != nil {
 		return err
 	}
 	t.say(data)

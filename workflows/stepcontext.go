@@ -27,6 +27,7 @@ func Effects(ctx context.Context) *managers.Effects { return &taskOf(ctx).effect
 // with the same name and input has the same id again. A reset gives unfinished steps other ids.
 func EffectID(ctx context.Context) string {
 	t := taskOf(ctx)
+	t.gaveEffectID.Store(true)
 	return t.ids.step(t.r.run.ID)
 }
 

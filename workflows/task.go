@@ -67,6 +67,8 @@ type task struct {
 	called, abandoned atomic.Bool
 	returned          chan struct{}
 
+	gaveEffectID atomic.Bool
+
 	effects managers.Effects
 	trace   spans.Context // of the run, and of the attempt once its span has begun
 
@@ -87,6 +89,7 @@ type result struct {
 	effects      managers.Effects
 	heartbeat    json.RawMessage  // details of the last
 	goesOn       bool             // it has not ended, or its end does not count
+	pauses       bool             // err is a refusedResult
 	foreign      *foreign.Attempt // that has ended; nil: none, or Go code
 }
 
@@ -304,6 +307,10 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 		if err == nil {
 			res.out, res.effects = out, t.effects
 		} else {
+			var refused refusedResult
+			if errors.As(err, &refused) {
+				err, res.pauses = refused.error, true
+			}
 			res.err = t.failure(err)
 		}
 		if res.err != nil && res.err.Type != ErrorCanceled {

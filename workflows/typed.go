@@ -16,9 +16,6 @@ func NewSignal[In any](name string) SignalOf[In] { return SignalOf[In]{name} }
 // Send sends the signal, once, to the last run of an ID.
 func (s SignalOf[In]) Send(ctx context.Context, c Client, run string, in In) error {
 	message, err := s.Message(in)
-	if err == nil { // not in Message, which a replay may call
-		err = checkOutside("input of signal "+s.name, in, lossless.ReaderOf[In]())
-	}
 	if err != nil {
 		return err
 	}
@@ -28,7 +25,14 @@ func (s SignalOf[In]) Send(ctx context.Context, c Client, run string, in In) err
 // Message returns the signal with its input, for StartOptions and for commits.
 func (s SignalOf[In]) Message(in In) (Signal, error) {
 	input, err := encodeOutside("input of signal "+s.name, in)
-	return Signal{Name: s.name, Input: input}, err
+	if err != nil {
+		return Signal{Name: s.name}, err
+	}
+	// In a workflow's code this may be a replay, which must take the same path.
+	if err := checkOutside("input of signal "+s.name, in, lossless.ReaderOf[In]()); err != nil && !onCoroutine() {
+		return Signal{Name: s.name}, err
+	}
+	return Signal{Name: s.name, Input: input}, nil
 }
 
 // Receive waits for the signal in the workflow's code, like Channel.Receive.

@@ -28,12 +28,32 @@ func checkOutside(what string, v any, reader lossless.Reader) error {
 	return nil
 }
 
+// refusedResult is the error of a step that may have had effects, and whose result cannot be sent. It pauses the
+// run, since the code would not compensate a step that has failed. The next attempt has the same effect id.
+type refusedResult struct{ error }
+
 // encodeResult encodes the result of the step whose attempt has the context.
 func encodeResult(ctx context.Context, what string, v any, reader lossless.Reader) (json.RawMessage, error) {
-	if taskOf(ctx).r.run.Rules < replayrules.Lossless {
-		return encode(what, v)
+	t := taskOf(ctx)
+	data, err := encode(what, v)
+	if err == nil {
+		err = t.checkSent(what, v, reader)
 	}
-	return encodeWhole(what, v, reader)
+	if err != nil && asError(err).Type == ErrorInvalid && (t.gaveEffectID.Load() || hasEffects(&t.effects)) {
+		return nil, refusedResult{err}
+	}
+	return data, err
+}
+
+// checkSent is the check of encodeWhole for a step. v must have been encoded.
+func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
+	if t.r.run.Rules < replayrules.Lossless {
+		return nil
+	}
+	if err := lossless.Check(v, reader); err != nil {
+		return invalid("%s: %v", what, err)
+	}
+	return nil
 }
 
 // encodeSent is encode for a value that the run's code sends.

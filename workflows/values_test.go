@@ -20,8 +20,12 @@ const lostCents = "/cents: JSON leaves this field of workflows_test.hiddenSum ou
 func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) {
 	type flow = workflows.Context
 	quote := workflows.NewStep("quote", func(context.Context, hiddenSum) (hiddenSum, error) { return hiddenSum{70}, nil })
+	beat := workflows.NewStep("beat", func(ctx context.Context, _ int) (int, error) {
+		return 0, workflows.Heartbeat(ctx, hiddenSum{70})
+	})
 	for what, code := range map[string]func(flow, hiddenSum) (any, error){
 		"result of step quote":   func(ctx flow, _ hiddenSum) (any, error) { return quote.Do(ctx, hiddenSum{}) },
+		"details of a heartbeat": func(ctx flow, _ hiddenSum) (any, error) { return beat.Do(ctx, 0) },
 		"input of step quote":    func(ctx flow, p hiddenSum) (any, error) { return quote.Do(ctx, p) },
 		"result of workflow it":  func(_ flow, p hiddenSum) (any, error) { return p, nil },
 		"input to continue with": func(_ flow, p hiddenSum) (any, error) { return nil, workflows.ContinueAsNew(p) },
@@ -56,7 +60,9 @@ func TestACallerCannotSendAValueThatWouldNotArrive(t *testing.T) {
 	it := workflows.Define("it", 1, func(workflows.Context, hiddenSum) (int, error) { return 0, nil })
 	_, started := it.Start(t.Context(), nil, p)
 	sent := workflows.NewSignal[hiddenSum]("s").Send(t.Context(), nil, "r", p)
-	for i, err := range []error{emits.Err(), puts.Err(), signals.Err(), started, sent} {
+	_, message := workflows.NewSignal[hiddenSum]("s").Message(p)
+	details := workflows.NewError("declined", "no", p)
+	for i, err := range []error{emits.Err(), puts.Err(), signals.Err(), started, sent, message, details} {
 		if !strings.Contains(fmt.Sprint(err), lostCents) {
 			t.Errorf("call %d: got %v, want a refusal", i, err)
 		}

@@ -121,9 +121,14 @@ type Members interface {
 	Run(ctx context.Context, index int, cluster any) error
 	// Take takes a line of the worker protocol. Only one goroutine calls it.
 	Take(line []byte) error
+	// Progress starts the time of a delivery with uploads anew, and reports whether there is one with this id.
+	Progress(id uint64) bool
 	// Lose ends all deliveries and tunnels with an error, which may be a *Settlement.
 	Lose(error)
 }
+
+// ProgressKey is the context key of the func() that starts a handler's time anew. Only requests with uploads have it.
+type ProgressKey struct{}
 
 // Settlement is an error that ends a delivery with a verb of package hosted.
 type Settlement struct {

@@ -184,6 +184,8 @@ type Result struct {
 	Delete json.RawMessage `json:"delete"`
 	Start  json.RawMessage `json:"start"`
 	Signal json.RawMessage `json:"signal"`
+	// Pause says that Error refuses the result of a function that may have had effects.
+	Pause bool `json:"pause"`
 }
 
 // HasEffects reports whether the result has a list of effects.

@@ -37,6 +37,8 @@ type message struct {
 	Crash  *foreign.Crash  `json:"crash"`
 	Ping   *ping           `json:"ping"`
 	Bye    *struct{}       `json:"bye"`
+	// Progress says that a handler has read a piece of an upload.
+	Progress *beat `json:"progress"`
 	// forMembers says that the line is one of the worker protocol, and not decoded yet.
 	forMembers bool
 }
@@ -87,7 +89,7 @@ func decode(line []byte) (m message, err error) {
 		return message{forMembers: true}, foreign.CheckItems(line, 3) // the effects
 	case "nak", "park", "skip", "get", "frame", "end", "window":
 		return message{forMembers: true}, nil
-	case "hello", "did", "result", "beat", "crash", "ping", "bye":
+	case "hello", "did", "result", "beat", "crash", "ping", "bye", "progress":
 	default:
 		return m, errors.New("it is no known message")
 	}
@@ -98,7 +100,7 @@ func decode(line []byte) (m message, err error) {
 		return m, err
 	}
 	set := 0
-	for _, is := range []bool{m.Hello != nil, m.Did != nil, m.Result != nil, m.Beat != nil, m.Crash != nil, m.Ping != nil, m.Bye != nil} {
+	for _, is := range []bool{m.Hello != nil, m.Did != nil, m.Result != nil, m.Beat != nil, m.Crash != nil, m.Ping != nil, m.Bye != nil, m.Progress != nil} {
 		if is {
 			set++
 		}

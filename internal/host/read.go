@@ -119,10 +119,12 @@ func (c *conn) take(line []byte) (answers bool, err error) {
 	switch {
 	case err != nil:
 		return false, err
-	case m.forMembers && c.members == nil:
+	case (m.forMembers || m.Progress != nil) && c.members == nil:
 		return false, errors.New("the hello names no subscription")
 	case m.forMembers:
 		return true, c.members.Take(line)
+	case m.Progress != nil:
+		return c.members.Progress(m.Progress.ID), nil
 	case m.Did != nil:
 		m.Did.Bytes = len(line) + commandBytes*len(m.Did.Do)
 		return c.did(m.Did)

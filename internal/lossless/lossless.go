@@ -76,12 +76,12 @@ func (r Reader) walk(v reflect.Value, untyped bool) *loss {
 		return r.walk(v.Elem(), untyped)
 	case reflect.Interface:
 		asDeclared := r == SameType || r == Untyped
-		if asDeclared && !v.IsNil() && v.Type().NumMethod() > 0 {
+		if asDeclared && !untyped && !v.IsNil() && v.Type().NumMethod() > 0 {
 			return lossf("JSON cannot be decoded into the interface %v: declare a concrete type", v.Type())
 		}
 		return r.walk(v.Elem(), asDeclared)
 	}
-	if untyped && needsType(v) {
+	if untyped && isRounded(v) {
 		return lossf("this %v would not come back from an any: declare its type", v.Type())
 	}
 	if isNumeric(v.Kind()) || v.Kind() == reflect.String && utf8.ValidString(v.String()) {
@@ -95,7 +95,7 @@ func (r Reader) walk(v reflect.Value, untyped bool) *loss {
 	case reflect.String:
 		return lossf("the string is not UTF-8: use a []byte, or strings.ToValidUTF8")
 	case reflect.Struct:
-		return r.walkStruct(v, t)
+		return r.walkStruct(v, t, untyped)
 	case reflect.Map:
 		return r.walkMap(v, untyped)
 	case reflect.Slice, reflect.Array:
@@ -131,14 +131,14 @@ func (r Reader) walkMap(v reflect.Value, untyped bool) (first *loss) {
 	return first
 }
 
-func (r Reader) walkStruct(v reflect.Value, t *typeInfo) *loss {
+func (r Reader) walkStruct(v reflect.Value, t *typeInfo, untyped bool) *loss {
 	for _, f := range t.fields {
 		item, err := v.FieldByIndexErr(f.index)
 		var l *loss
 		switch {
 		case err != nil: // an embedded pointer is nil
 		case f.dropped == "":
-			l = r.walk(item, false)
+			l = r.walk(item, untyped && !f.quoted)
 		case item.IsZero(), r == Public && t.writesFields:
 		case t.pointerMarshals:
 			return lossf("only a pointer to %v has a JSON form: use the pointer", v.Type())
@@ -154,15 +154,10 @@ func (r Reader) walkStruct(v reflect.Value, t *typeInfo) *loss {
 
 func isNumeric(k reflect.Kind) bool { return reflect.Bool <= k && k <= reflect.Float64 }
 
-// needsType reports whether v is more than a text, a list, an object or a number that a float64 holds.
-func needsType(v reflect.Value) bool {
-	switch {
-	case v.CanInt():
+// isRounded reports whether v is an integer that a float64 may not hold.
+func isRounded(v reflect.Value) bool {
+	if v.CanInt() {
 		return v.Int() > maxExactInteger || v.Int() < -maxExactInteger
-	case v.CanUint():
-		return v.Uint() > maxExactInteger
-	case v.Kind() == reflect.Slice:
-		return v.Type().Elem().Kind() == reflect.Uint8 && !typeOf(v.Type()).marshals
 	}
-	return v.Kind() == reflect.Struct && v.NumField() > 0
+	return v.CanUint() && v.Uint() > maxExactInteger
 }

@@ -53,8 +53,9 @@ func TestCheckNamesWhatJSONWouldLose(t *testing.T) {
 		{stamped{at, "ann"}, Public, "/By: lossless.stamped is written as the time.Time"},
 		{struct{ N big.Int }{*big.NewInt(7)}, SameType, "/N: only a pointer"},
 		{map[string]any{"id": int64(1<<53 + 1)}, SameType, "/id: this int64"},
-		{[]any{at}, SameType, "/0: this time.Time"},
-		{[]any{[]byte("a")}, SameType, "/0: this []uint8"},
+		{[]any{at, []byte("a"), Buyer{"ann"}}, SameType, ""},
+		{struct{ ID int64 }{1<<53 + 1}, Untyped, "/ID: this int64"},
+		{[]any{money{7}}, SameType, "/0/cents: "},
 	} {
 		err := Check(c.value, c.reader)
 		if (err == nil) != (c.want == "") || err != nil && !strings.HasPrefix(err.Error(), c.want) {

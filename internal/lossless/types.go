@@ -25,6 +25,7 @@ type field struct {
 	name   string
 	index  []int
 	tagged bool
+	quoted bool // a number is written as a string
 	// dropped is the remedy for a field that is not written.
 	dropped string
 }
@@ -56,7 +57,7 @@ func (info *typeInfo) addFields(t reflect.Type, index []int, outer []reflect.Typ
 	for i := range t.NumField() {
 		f := t.Field(i)
 		at := append(slices.Clone(index), i)
-		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 		inner := f.Type
 		if inner.Kind() == reflect.Pointer {
 			inner = inner.Elem()
@@ -70,7 +71,8 @@ func (info *typeInfo) addFields(t reflect.Type, index []int, outer []reflect.Typ
 		case embeds && name == "":
 			info.addFields(inner, at, append(outer, t))
 		case embeds || f.IsExported():
-			info.fields = append(info.fields, field{name: cmp.Or(name, f.Name), index: at, tagged: name != ""})
+			quoted := strings.Contains(options, "string")
+			info.fields = append(info.fields, field{name: cmp.Or(name, f.Name), index: at, tagged: name != "", quoted: quoted})
 			info.writesFields = true
 		case !isProto:
 			info.fields = append(info.fields, field{name: f.Name, index: at, dropped: "export it"})

@@ -187,9 +187,15 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	}
 }
 
-// leavesDoubt reports whether an attempt that failed with this type of error was cut off.
+// leavesDoubt reports whether an attempt that failed with this type of error may have done its work.
 func leavesDoubt(typ string) bool {
-	return typ == workflows.ErrorUnknown || typ == workflows.ErrorTimeout || typ == workflows.ErrorCanceled || typ == workflows.ErrorWorkerLost
+	switch typ {
+	case workflows.ErrorUnknown, workflows.ErrorTimeout, workflows.ErrorCanceled, workflows.ErrorWorkerLost: // it was cut off
+		return true
+	case workflows.ErrorInvalid, workflows.ErrorTooLarge, workflows.ErrorRefused: // its result or effects may be at fault
+		return true
+	}
+	return false
 }
 
 // settle ends an operation by an entry for the new run.

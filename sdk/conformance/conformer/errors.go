@@ -27,3 +27,11 @@ func namedTimeout(ctx flow, _ any) (any, error) {
 	}
 	return add.Do(ctx, 0)
 }
+
+func waitingCondition(ctx flow, _ any) (got any, err error) {
+	stopped := workflows.Await(ctx, func() bool {
+		got, err = receive(ctx, "go")
+		return true
+	})
+	return got, errors.Join(stopped, err)
+}

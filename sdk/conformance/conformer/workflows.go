@@ -40,6 +40,7 @@ func all() []workflows.Defined {
 		define("many-waits", manyWaits),
 		define("declared", declared),
 		define("named-timeout", namedTimeout),
+		define("waiting-condition", waitingCondition),
 		define("parallel", parallel),
 		define("branches", branches),
 		define("race", race),

@@ -1,4 +1,4 @@
-# Values that an SDK could take for absent. ../README.md explains the fields.
+# Values arrive as they were sent, or are refused. ../README.md explains the fields.
 - name: request-of-empty-text
   workflow: request
   input: ""
@@ -6,3 +6,34 @@
     - {respond: conform.tax, answer: "", input: ""}
   result: ""
   history: [request.sent conform.tax, request.completed, completed]
+
+- name: typed-value-arrives
+  workflow: typed
+  result: true
+  history: [step.completed relay, completed]
+
+- name: undeclared-value-arrives-as-json
+  workflow: untyped
+  result: "2030-01-02"
+  history: [step.completed dated, completed]
+
+- name: refused-result-pauses
+  workflow: lossy-result
+  status: paused
+  pause: "result of step lossy: /0"
+  history: [step.failed lossy, paused]
+
+- name: refused-result-is-compensated
+  workflow: lossy-result
+  modes: [plain, replay]
+  do: [{complete: lossy, input: []}]
+  status: failed
+  error: {type: rejected, message: "no"}
+  ledger: [undo]
+  history: [step.failed lossy, paused, resumed, step.resolved lossy, step.completed record, failed]
+
+- name: refused-input-pauses
+  workflow: lossy-input
+  status: paused
+  pause: "of step lossy: /0"
+  history: [paused]

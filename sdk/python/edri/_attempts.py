@@ -14,11 +14,13 @@ from queue import Empty, SimpleQueue
 from typing import Any
 
 from . import _traces
+from ._corrections import with_rules
 from ._define import Function, Step
 from ._errors import Failure
 from ._failure import describe, encode_failure
 from ._json import encode_as, to_json
 from ._link import start_thread
+from ._mismatch import Unsendable
 from ._ops import Append, AppendLater, Delete, Put, Signal, Start, worker_effects
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ._raised import Classes, as_failure
@@ -45,14 +47,14 @@ class Attempt:
     def __init__(self, step: Message) -> None:
         self.number: int = step.get("attempt", 1)
         """Counts from 1."""
-        self.effect_id: str = step.get("effectId", "")
-        """The same in every attempt: the idempotency key for other systems."""
         self.run: str = step.get("run", "")
         """The id of the run."""
         self.details: Any = step.get("heartbeat")
         """The details of the last heartbeat of earlier attempts, or None."""
         self.canceled = threading.Event()
         """Set when the function should stop. An async function is canceled as a task, too."""
+        self._effect_id: str = step.get("effectId", "")
+        self._gave_effect_id = False
         self._name = step.get("name", "")
         self._raises: Classes = ()
         self._code: Function | None = None
@@ -66,6 +68,16 @@ class Attempt:
         self._beat_waits = False
         self._result: bytes | None = None  # the fields of the result
         self._asker: tuple[Outbox, int] | None = None
+
+    @property
+    def effect_id(self) -> str:
+        """The same in every attempt: the idempotency key for other systems."""
+        self._gave_effect_id = True
+        return self._effect_id
+
+    @effect_id.setter
+    def effect_id(self, id: str) -> None:
+        self._effect_id = id
 
     def commit(self, *effects: Append | AppendLater | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
@@ -120,17 +132,24 @@ class Attempt:
                     task.get_loop().call_soon_threadsafe(task.cancel)
 
     def _succeed(self, value: Any) -> None:
+        what = "result of step " + self._name
         try:
             with self._lock:
                 effects = [f',"{kind}":[{",".join(items)}]' for kind, items in self._effects.items()]
             hint = self._code.result_type if self._code else Any
-            text = encode_as(value, hint, "", any_is_json=self._has_earlier_rules)
+            text = with_rules(self._has_earlier_rules, encode_as, value, hint, what)
             result = f'"value":{text}{"".join(effects)}'.encode()
         except Exception as error:  # noqa: BLE001
-            return self._fail(Failure("edri.invalid", f"result of step {self._name}: {describe(error)}", final=True))
+            return self._refuse(describe(error) if isinstance(error, Unsendable) else f"{what}: {describe(error)}")
         if len(result) > MAX_LINE_BYTES - 100:
             return self._fail(Failure("edri.too_large", f"step {self._name} returns {len(result)} bytes", final=True))
         self._finish(result)
+
+    def _refuse(self, message: str) -> None:
+        """The code would not compensate a step that has failed. So a step with signs of effects pauses its run."""
+        error = to_json(encode_failure(Failure("edri.invalid", message, final=True)))
+        pause = to_json(self._gave_effect_id or bool(self._effects))
+        self._finish(f'"error":{error},"pause":{pause}'.encode())
 
     def _fail(self, error: BaseException) -> None:
         if isinstance(error, self._raises):
@@ -212,7 +231,7 @@ class Attempts(Part):
         elif step is None:
             begun._fail(Failure("edri.not_found", f"step {begun._name} belongs to another App than its workflow"))
         elif step._code.is_async:
-            self._spawn(begun, partial(step._call, arguments))
+            self._spawn(begun, partial(step._call, arguments, begun._has_earlier_rules))
         else:
             try:
                 self._threads.run(partial(contextvars.Context().run, self._call, begun, step, arguments))
@@ -223,7 +242,7 @@ class Attempts(Part):
         _current.set(begun)
         try:
             with begun._span():
-                value = step._call(arguments)
+                value = step._call(arguments, begun._has_earlier_rules)
         except BaseException as error:  # noqa: BLE001
             return begun._fail(error)
         if inspect.isawaitable(value):  # a plain decorator around an async function

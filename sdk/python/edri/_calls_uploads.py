@@ -36,7 +36,7 @@ class UploadCalls(Base):
     async def read_upload(self, delivery: Delivery, file: Upload | Mapping[str, Any]) -> AsyncGenerator[bytes, None]:
         """Yields a file of a handler's request, in pieces. The last piece comes only if the digest is right.
 
-        Raises Reject if the request came without files.
+        Each piece starts the handler's timeout anew. Raises Reject if the request came without files.
         """
         size, sha256 = (file["size"], file["sha256"]) if isinstance(file, Mapping) else (file.size, file.sha256)
         key = delivery.event.attributes.get("httpfiles")
@@ -46,6 +46,8 @@ class UploadCalls(Base):
         digest, offset = hashlib.sha256(), 0
         while offset < size:
             piece = await self._piece(delivery, {**request, "offset": offset}, min(size - offset, _PIECE_BYTES))
+            for restart in delivery._on_progress:
+                restart()
             digest.update(piece)
             offset += len(piece)
             if offset >= size and digest.hexdigest() != sha256:

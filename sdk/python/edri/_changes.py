@@ -8,14 +8,21 @@ from contextlib import suppress
 from datetime import datetime
 from decimal import Decimal
 from enum import Enum
-from typing import Any, Optional
+from typing import Any, NamedTuple
 
 from ._hints import MAPPINGS, SEQUENCES, SETS, Form, alternatives, fields, has_fields, is_row, late_fields
 from ._plain import is_model, to_plain
 from ._sets import order
 
-Untyped = Optional[Callable[[Any, str], str]]
-"""Finds the change in a part that has no annotation, given its path. With None, the part must be equal too."""
+
+class Lenience(NamedTuple):
+    """Lets a value arrive in the form that its annotation asks for. Without it, each part must be equal."""
+
+    untyped: Callable[[Any, str], str]
+    """Finds the change in a part that has no annotation, given its path."""
+    hides_fields: bool = False
+    """A model may keep its excluded and private fields from the reader."""
+
 
 _NUMBERS = (int, float, Decimal)
 _REBUILT = "keep it in a field that is written in full, and that no validator or __post_init__ changes a second time"
@@ -35,15 +42,15 @@ def parts(value: Any) -> Mapping[Any, Any] | None:
     return None
 
 
-def find_change(sent: Any, got: Any, forms: list[Form], untyped: Untyped, path: str = "") -> str:
+def find_change(sent: Any, got: Any, forms: list[Form], lenience: Lenience | None, path: str = "") -> str:
     """Returns the first change with its path and remedy, or "". forms are the alternatives of the annotation."""
     if _equal(sent, got):
         return ""
-    if untyped and (Any, ()) in forms:
-        return untyped(sent, path)
+    if lenience and (Any, ()) in forms:
+        return lenience.untyped(sent, path)
     before, after = parts(sent), parts(got)
     if before is None or after is None or not _same_shape(sent, got):
-        if _is_conversion(sent, got, forms, untyped):
+        if _is_conversion(sent, got, forms, lenience):
             return ""
         return (f"{path}: " if path else "") + _describe(sent, got, forms)
     if _is_instance(sent):
@@ -51,17 +58,40 @@ def find_change(sent: Any, got: Any, forms: list[Form], untyped: Untyped, path: 
     if isinstance(sent, Mapping) and len(before) == len(after) and before.keys() != after.keys():
         keys = [form for cls, args in forms for form in alternatives(args[0] if cls in MAPPINGS and args else Any)]
         for key, other in zip(before, after):
-            if change := find_change(key, other, keys, untyped, f"{path}/{key} (the key)"):
+            if change := find_change(key, other, keys, lenience, f"{path}/{key} (the key)"):
                 return change
         after = dict(zip(before, after.values()))
     for key, item in before.items():
+        if lenience and _may_lack(sent, key, after, forms, lenience):
+            continue
         if key not in after:
             return f"{path}/{key}: would be lost: add it to the annotation, or leave it out"
         if not _equal(item, after[key]):
             inner = [form for cls, args in forms for form in _forms_of_part(cls, args, key)]
-            if change := find_change(item, after[key], inner, untyped, f"{path}/{key}"):
+            if change := find_change(item, after[key], inner, lenience, f"{path}/{key}"):
                 return change
     return f"{path or '/'}: would gain items: {_REBUILT}" if len(after) > len(before) else ""
+
+
+def find_secret(value: Any, path: str) -> str:
+    """Finds a part that even the JSON form lacks."""
+    if hasattr(value, "get_secret_value"):
+        return f"{path}: {_describe(value, None, [])}"
+    shown = {key: item for key, item in (parts(value) or {}).items() if not _hides(value, key)}
+    return next(filter(None, (find_secret(item, f"{path}/{key}") for key, item in shown.items())), "")
+
+
+def _may_lack(sent: Any, key: Any, after: Mapping[Any, Any], forms: list[Form], lenience: Lenience) -> bool:
+    if isinstance(sent, Mapping):  # a TypedDict names the keys that its reader needs
+        return key not in after and any(hasattr(cls, "__total__") for cls, _ in forms)
+    return lenience.hides_fields and _hides(sent, key)
+
+
+def _hides(value: Any, key: Any) -> bool:
+    cls = type(value)
+    if not is_model(cls):
+        return False
+    return key in cls.__private_attributes__ or bool(getattr(cls.model_fields.get(key), "exclude", False))
 
 
 def _equal(sent: Any, got: Any) -> bool:
@@ -89,14 +119,15 @@ def _same_shape(sent: Any, got: Any) -> bool:
     return isinstance(sent, Mapping) == isinstance(got, Mapping)
 
 
-def _is_conversion(sent: Any, got: Any, forms: list[Form], untyped: Untyped) -> bool:
+def _is_conversion(sent: Any, got: Any, forms: list[Form], lenience: Lenience | None) -> bool:
     """Reports whether the annotation asks for another type than was sent, such as a class for a dict."""
     if isinstance(sent, _NUMBERS) and isinstance(got, _NUMBERS):
-        return isinstance(got, Decimal) and str(sent) == str(got)
+        is_asked = isinstance(got, Decimal) or (lenience is not None and (type(sent), ()) not in forms)
+        return is_asked and Decimal(str(sent)) == Decimal(str(got))
     if isinstance(sent, (set, frozenset)) and isinstance(got, (list, tuple, set, frozenset)) and (Any, ()) not in forms:
         inner = [form for cls, args in forms for form in _forms_of_part(cls, args, 0)]
         pairs = zip(sorted(sent, key=_order), sorted(got, key=_order))
-        return len(sent) == len(got) and not any(find_change(a, b, inner, untyped) for a, b in pairs)
+        return len(sent) == len(got) and not any(find_change(a, b, inner, lenience) for a, b in pairs)
     if type(sent) is type(got) or isinstance(sent, (bytes, bytearray)) or (_is_instance(sent) and _is_instance(got)):
         return False
     return bool(forms) and not any(_admits(cls, args, sent) for cls, args in forms)

@@ -15,6 +15,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 
 from . import _traces
 from ._batch import Batcher
@@ -120,10 +121,15 @@ class Consumer:
             delivery = Delivery(event, message["attempt"], effect_id, _keys=keys, subscription=self._subscription)
             held = {"position": event.position, "token": message["token"]}
             lease = _Lease(held, delivery, time.monotonic() + self._timeout)
+            if "httpfiles" in event.attributes:
+                delivery._on_progress.append(partial(self._restart_time, lease))
             self._leases[asyncio.create_task(self._deliver(lease))] = lease
             self._interval = min(int(message.get("lease", 0)) / 3e9, _RENEW_SECONDS)
         if self._leases and not self._renewer:
             self._renewer = asyncio.create_task(self._renew())
+
+    def _restart_time(self, lease: _Lease) -> None:
+        lease.deadline = time.monotonic() + self._timeout
 
     async def _deliver(self, lease: _Lease) -> None:
         task, delivery = asyncio.current_task(), lease.delivery

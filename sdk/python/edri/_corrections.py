@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from asyncio.events import _get_running_loop, _set_running_loop
 from collections.abc import Callable
+from contextvars import ContextVar
 from typing import Any, TypeVar
 
 T = TypeVar("T")
 
 MARK = "edri.values"
 """The version mark from which on a run's values are corrected."""
+
+_earlier = ContextVar("edri.earlier_rules", default=False)
 
 
 def corrects(*, guess: bool = False) -> bool:
@@ -29,9 +32,18 @@ def corrects(*, guess: bool = False) -> bool:
 
 
 def has_earlier_rules() -> bool:
-    """Reports whether the caller is the code of a run that began below feature level 5."""
+    """Reports whether the caller works for a run that began below feature level 5."""
     copy: Any = _get_running_loop()
-    return hasattr(copy, "corrects_values") and not copy.start.get("rules")
+    return not copy.start.get("rules") if hasattr(copy, "corrects_values") else _earlier.get()
+
+
+def with_rules(earlier: bool, function: Callable[..., T], *args: Any) -> T:
+    """Sets has_earlier_rules for a call outside workflow code."""
+    token = _earlier.set(earlier)
+    try:
+        return function(*args)
+    finally:
+        _earlier.reset(token)
 
 
 def outside_workflow(function: Callable[..., T], *args: Any) -> T:

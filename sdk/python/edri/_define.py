@@ -10,10 +10,11 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
+from ._corrections import with_rules
 from ._errors import Failure
 from ._futures import Future, Operation
 from ._hints import variadic
-from ._json import encode_as, to_json
+from ._json import encode_as, encode_public, to_json
 from ._loop import running_loop
 from ._raised import Classes, Origin
 from ._replay import report_undecoded
@@ -260,10 +261,11 @@ class Step(_Generic[P, Out]):
     def _result(self, value: Any) -> Any:
         return decode(value, self._code.result_type, f"result of step {self.name}")
 
-    def _call(self, arguments: Message) -> Any:
+    def _call(self, arguments: Message, has_earlier_rules: bool) -> Any:
         code, decoded = self._code, {}
         for name, value in arguments.items():
-            decoded[name] = decode(value, code.argument_types.get(name, Any), f"argument {name}")
+            hint = code.argument_types.get(name, Any)
+            decoded[name] = with_rules(has_earlier_rules, decode, value, hint, f"argument {name}")
         if code.positional is not None and len(decoded) == len(code.positional):
             return code.call(*[decoded[name] for name in code.positional])
         bound = code.signature.bind_partial()
@@ -297,8 +299,7 @@ class Workflow(Generic[In, Out]):
         return self._code.result_type
 
     def _encode_result(self, value: Any) -> str:
-        hint = self._code.result_type
-        return encode_as(value, hint, "result of workflow " + self.name, any_is_json=True)
+        return encode_public(value, self._code.result_type, "result of workflow " + self.name)
 
     @property
     def _definition(self) -> Message:

@@ -147,6 +147,8 @@ class Members(Part):
         keys = Keys(message.get("generation", ""))
         event, name = decode_structured(message["event"]), handler.subscription
         delivery = Delivery(event, message["attempt"], message["effectId"], _keys=keys, subscription=name)
+        if message.get("progress"):
+            delivery._on_progress.append(lambda: outbox.send("progress", {"id": message["id"]}))
         tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
         task = asyncio.create_task(self._answer(message["id"], outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)

@@ -103,7 +103,9 @@ class _Child:
         with suppress(OSError):  # _receive reports why
             self._pipe.send((delivery.event, delivery.attempt, delivery.effect_id, delivery._keys))
         try:
-            outcome = self._receive(delivery.lost)
+            while (outcome := self._receive(delivery.lost)) is None:  # the handler has read a piece of an upload
+                for restart in delivery._on_progress:
+                    restart()
         except ChildProcessError:
             self._replace_if_dead()  # it starts during the backoff
             raise
@@ -123,12 +125,12 @@ class _Child:
             self._pipe.close()
             self.spawn()
 
-    def _receive(self, lost: threading.Event) -> list[Message] | tuple[str, Message]:
+    def _receive(self, lost: threading.Event) -> list[Message] | tuple[str, Message] | None:
         with suppress(EOFError, OSError):
             while not self._pipe.poll(_LOOK_SECONDS):
                 if lost.is_set() or not self._process.is_alive():  # its own children may keep the pipe open
                     raise EOFError
-            outcome: list[Message] | tuple[str, Message] = self._pipe.recv()
+            outcome: list[Message] | tuple[str, Message] | None = self._pipe.recv()
             return outcome
         self._process.join(0 if lost.is_set() else 1)
         self._process.kill()
@@ -152,11 +154,17 @@ def _serve(pickled: bytes, pipe: Connection) -> None:
     code: Code = pickle.loads(pickled)
     loop = asyncio.new_event_loop()
     outcome: list[Message] | tuple[str, Message] = []  # says that the process is ready
+    sending = threading.Lock()  # a client's thread reports progress
+
+    def send(message: object = None) -> None:
+        with sending:
+            pipe.send(message)
+
     with suppress(EOFError, OSError):
         while True:
-            pipe.send(outcome)
+            send(outcome)
             event, attempt, effect_id, keys = pipe.recv()
-            delivery = Delivery(event, attempt, effect_id, _keys=keys, subscription=code.subscription)
+            delivery = Delivery(event, attempt, effect_id, _keys=keys, subscription=code.subscription, _on_progress=[send])
             try:
                 begun = code.begin(delivery)
                 outcome = begun if isinstance(begun, list) else loop.run_until_complete(code.end(delivery, begun))

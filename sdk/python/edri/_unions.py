@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from ._corrections import corrects, outside_workflow
+from ._corrections import corrects, has_earlier_rules, outside_workflow
 from ._hints import MAPPINGS, fields, has_fields, name_of, split
 from ._mismatch import Ambiguous, Mismatch
 from ._plain import is_model, to_plain
@@ -79,7 +79,7 @@ def _choose(members: list[_Member], value: Any) -> Any:
         if keys:
             untried = [member for member in untried if member.needs <= keys]
         best = outside_workflow(_nearest, value, first, result, untried) if untried else [first]
-        if best == [first] or not corrects(guess=True):
+        if best == [first] or (first in best and has_earlier_rules()) or not corrects(guess=True):
             return result
         if len(best) > 1:
             raise Ambiguous(

@@ -9,6 +9,7 @@ import conformance_cleanup
 import conformance_errors
 import conformance_replays
 import conformance_timeouts
+import conformance_values
 import edri
 from edri import Failure, RetryPolicy, flow
 
@@ -436,6 +437,7 @@ async def _(_):
 
 
 conformance_timeouts.declare(app, begin, note, echo, record)
+conformance_values.declare(app, workflow, begin, note, record)
 conformance_errors.declare(app, workflow, begin, slow, echo, add)
 conformance_replays.declare(workflow, record)
 

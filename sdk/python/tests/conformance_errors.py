@@ -1,6 +1,6 @@
 """The steps and workflows of scenarios/errors.yaml."""
 
-from edri import Failure
+from edri import Failure, flow
 
 
 class Declined(Exception):
@@ -30,3 +30,13 @@ def declare(app, workflow, begin, slow, echo, add):
             return await echo(timeout.option == "timeout" and "named")
         except Failure:
             return await add(0)
+
+    @workflow("waiting-condition")
+    async def _(_):
+        async def approved():
+            return await flow.receive("go")
+
+        try:
+            await flow.until(approved)
+        except TypeError:
+            return await approved()

@@ -104,14 +104,21 @@ export class Attempts {
   async #run(kept: Kept, message: Message): Promise<void> {
     const { name, input, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
     const writes = new Writes();
+    let mayHaveEffects = false;
+    let hasReturned = false;
     const attempt: Attempt = {
-      ...{ number, effectId, runId, workflow, details, client: this.client },
+      ...{ number, runId, workflow, details, client: this.client },
+      get effectId() {
+        mayHaveEffects = true;
+        return effectId;
+      },
       get signal() {
         return kept.controller.signal;
       },
       commit(...effects: Write[]) {
         if (kept.ended !== undefined) throw new Error(`step ${name} has returned: its effects cannot be committed`);
         writes.add(effects);
+        mayHaveEffects = true;
       },
       heartbeat: (details?: unknown) => {
         kept.beat = details === undefined ? (kept.beat ?? "") : `,"details":${encodeDetails(details)}`;
@@ -124,9 +131,11 @@ export class Attempts {
       if (!step)
         throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
       const value = await executing(message, () => step.run(input as never, attempt));
-      const refused = message.rules && refusal(value, `result of step ${name}`);
+      const effects = await writes.fields();
+      hasReturned = true;
+      const refused = message.rules && refusal(value, `result of step ${name}`, this.warn);
       if (refused) throw new Failure("edri.invalid", refused, { final: true });
-      kept.result = succeeded(value, await writes.fields());
+      kept.result = succeeded(value, effects);
     } catch (thrown) {
       const error = asFailure(thrown, this.#steps.get(name)?.options.throws ?? [], (text) => this.warn(text, thrown));
       const { aborted, reason } = kept.controller.signal;
@@ -134,6 +143,9 @@ export class Attempts {
       const expected = gaveUp || (error instanceof Failure && !error.type.startsWith("edri.")) || error === reason;
       if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
       kept.result = failed(gaveUp ? reason : error);
+      // The code would not compensate a step that has failed.
+      const isRefused = hasReturned && error instanceof Failure && error.type === "edri.invalid";
+      if (isRefused && mayHaveEffects) kept.result += ',"pause":true';
     }
     kept.ended = performance.now();
     if (kept.beatTimer !== undefined) this.#beat(kept);

@@ -97,6 +97,7 @@ export class Calls implements Record<keyof Context, unknown> {
 
   spawn(workflow: { name: string } | string, value?: unknown, options: SpawnOptions = {}) {
     this.#checkInput(workflow, value);
+    this.#copy.mustArrive(options.firstSignal?.input, `input of signal ${options.firstSignal?.name}`);
     const read = (run: unknown) => ({ id: (run as Message).id, number: Number((run as Message).number) });
     return this.#operation(
       { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal },
@@ -106,6 +107,7 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   signalRun(id: string, name: string, value?: unknown) {
+    this.#copy.mustArrive(value, `input of signal ${name}`);
     return this.#operation({ op: "signal", id, name, value }, {});
   }
 

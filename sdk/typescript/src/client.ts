@@ -1,4 +1,5 @@
 import { env } from "node:process";
+import type { Arrived } from "./arrived.js";
 import { Batcher } from "./batcher.js";
 import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
 import { Consumer } from "./consumer.js";
@@ -318,12 +319,17 @@ export class Client {
   }
 
   /** Reads the state of a run. Throws Failure if the run's code refuses. */
-  query<T = unknown>(run: Run | string, name: string, input?: unknown): Promise<T> {
+  query<T = unknown>(run: Run | string, name: string, input?: unknown): Promise<Arrived<T>> {
     return runs.query(this.#transport, run, name, input);
   }
 
   /** Changes a run and returns its answer, or throws Failure. A repeat with the same id gets the same answer. */
-  update<T = unknown>(run: Run | string, name: string, input?: unknown, options: runs.UpdateOptions = {}): Promise<T> {
+  update<T = unknown>(
+    run: Run | string,
+    name: string,
+    input?: unknown,
+    options: runs.UpdateOptions = {},
+  ): Promise<Arrived<T>> {
     return runs.update(this.#transport, run, name, input, options);
   }
 
@@ -341,7 +347,7 @@ export class Client {
   wait<T = unknown>(
     run: Run<T> | Omit<Run, "~result"> | string,
     { signal }: { signal?: AbortSignal } = {},
-  ): Promise<T> {
+  ): Promise<Arrived<T>> {
     return runs.wait(this.#transport, run, signal);
   }
 

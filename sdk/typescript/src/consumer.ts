@@ -10,6 +10,7 @@ import { EdriError, hasCode, NoToken, Reject, Retry } from "./errors.js";
 import { carryInStarts, traceOf } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Handler } from "./types.js";
+import { onProgress } from "./uploads.js";
 import { decodeRecorded, type Message, nanoseconds } from "./wire.js";
 
 // A fetch is never aborted, because its delivery would wait for the lease. So this bounds the time to stop.
@@ -80,7 +81,9 @@ export class Consumer<T> {
     const held = { position: event.position, token };
     // After the handler, the settlement ends the lease, and reports its own failure.
     let handling = true;
-    const stopRenewing = this.#renew(held, Number(lease) / 1e6, (why) => {
+    const time = { began: performance.now() };
+    if (event.attributes.httpfiles) onProgress.set(lost.signal, () => (time.began = performance.now()));
+    const stopRenewing = this.#renew(held, Number(lease) / 1e6, time, (why) => {
       if (handling) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt}: ${why.message}`, why);
       lost.abort(why);
     });
@@ -122,12 +125,11 @@ export class Consumer<T> {
   }
 
   /** Renews a lease until the returned function is called. */
-  #renew(held: Message, leaseMs: number, onLost: (why: Error) => void): () => void {
-    const deadline = performance.now() + this.timeoutMs;
+  #renew(held: Message, leaseMs: number, time: { began: number }, onLost: (why: Error) => void): () => void {
     const everyMs = Math.min(leaseMs / 3, renewMs);
     let done: AbortController | undefined; // most handlers end before the first renewal
     const renew = async () => {
-      if (performance.now() > deadline) {
+      if (performance.now() > time.began + this.timeoutMs) {
         return onLost(new Error(`the handler's time is over: its timeout is ${this.timeoutMs} ms`));
       }
       const { signal } = (done ??= new AbortController());

@@ -1,5 +1,6 @@
 // The calls of a workflow's code.
 
+import type { Arrived } from "./arrived.js";
 import type { EventType, Named, RequestType, Schema } from "./definitions.js";
 import type { Duration } from "./duration.js";
 import type { Startable } from "./runs.js";
@@ -70,8 +71,10 @@ export interface Checking<T> {
   schema?: Schema<unknown, T>;
 }
 
-/** The input may be left out if its type allows that. */
-type Arguments<In, Options> = undefined extends In ? [input?: In, options?: Options] : [input: In, options?: Options];
+/** The input may be left out if its type allows that. A result can be passed on as it has arrived. */
+type Arguments<In, Options> = undefined extends In
+  ? [input?: In | Arrived<In>, options?: Options]
+  : [input: In | Arrived<In>, options?: Options];
 
 /**
  * All waits throw Failure. They begin at the call, so Promise.all and Promise.race work.
@@ -83,12 +86,12 @@ export interface Context {
   readonly signal: AbortSignal;
 
   /** Runs a step. The options replace the step's own options. */
-  run<In, Out>(step: Step<In, Out>, ...rest: Arguments<In, StepOptions & Cancelable>): Promise<Out>;
+  run<In, Out>(step: Step<In, Out>, ...rest: Arguments<In, StepOptions & Cancelable>): Promise<Arrived<Out>>;
   /** Waits for a durable timer. */
   sleep(time: Duration | Date, options?: Cancelable): Promise<void>;
   /** Starts a run, and returns its result. */
-  child<In, Out>(workflow: Startable<In, Out>, ...rest: Arguments<In, ChildOptions>): Promise<Out>;
-  child<Out = unknown>(workflow: string, input?: unknown, options?: ChildOptions): Promise<Out>;
+  child<In, Out>(workflow: Startable<In, Out>, ...rest: Arguments<In, ChildOptions>): Promise<Arrived<Out>>;
+  child<Out = unknown>(workflow: string, input?: unknown, options?: ChildOptions): Promise<Arrived<Out>>;
   /** Starts an independent run. This call and the next two happen exactly once, and cannot be canceled. */
   spawn<In, Out>(workflow: Startable<In, Out>, ...rest: Arguments<In, SpawnOptions>): Promise<Run<Out>>;
   spawn(workflow: string, input?: unknown, options?: SpawnOptions): Promise<Run>;
@@ -102,12 +105,13 @@ export interface Context {
     data: In,
     options?: RequestOptions,
   ): Promise<Response>;
-  request<Response = unknown>(type: string, data?: unknown, options?: RequestOptions): Promise<Response>;
+  request<Response = unknown>(type: string, data?: unknown, options?: RequestOptions): Promise<Arrived<Response>>;
   /** Waits for an event. */
   nextEvent<In, Out>(type: EventType<In, Out>, options?: EventOptions): Promise<Recorded<Out>>;
-  nextEvent<T = unknown>(type: Named, options?: EventOptions): Promise<Recorded<T>>;
+  nextEvent<T = unknown>(type: Named, options?: EventOptions): Promise<Recorded<Arrived<T>>>;
 
   /** Returns the input of the oldest signal with this name. If it does not fit the schema, it throws TypeError. */
+  receive<T = unknown>(name: string, options?: WaitOptions & { schema?: undefined }): Promise<Arrived<T>>;
   receive<T = unknown>(name: string, options?: WaitOptions & Checking<T>): Promise<T>;
   /** Returns the oldest signal that has one of the names. */
   receiveAny<Name extends string>(
@@ -115,7 +119,7 @@ export interface Context {
     options?: WaitOptions,
   ): Promise<{ name: Name; input: unknown }>;
   /** Returns the oldest signal with this name, if one has come. */
-  tryReceive<T = unknown>(name: string): { input: T } | undefined;
+  tryReceive<T = unknown>(name: string): { input: Arrived<T> } | undefined;
   /** Waits until a condition holds. The condition may only read the code's variables, and cannot be async. */
   until(condition: () => unknown, options?: WaitOptions): Promise<void>;
 

@@ -9,7 +9,7 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
-import { refusal } from "./unchanged.js";
+import { checkSent, refusal } from "./unchanged.js";
 import type { Message } from "./wire.js";
 
 const maxCommands = 10_000;
@@ -130,7 +130,9 @@ export class Copy implements Guarded {
       const handler = kind === "query" ? this.queries.get(name) : this.updates.get(name)?.validate;
       if (!handler) throw new Failure("edri.not_found", `the run has no handler of the ${kind} ${name}`);
       const value = await handler(input);
-      if (kind === "query") answer.value = fromJSON(encodeValue(value ?? null));
+      if (kind !== "query") return;
+      checkSent(value, `result of query ${name}`);
+      answer.value = fromJSON(encodeValue(value ?? null));
     };
     ask().then(
       () => (answer.error = undefined),
@@ -218,9 +220,9 @@ export class Copy implements Guarded {
     return error;
   }
 
-  /** Pauses the run if a value would arrive changed. A replay lets it pass, and so does a run with earlier rules. */
+  /** Pauses the run if a value is refused. A replay lets it pass, and so does a run with earlier rules. */
   mustArrive(value: unknown, what: string): void {
-    const message = this.start.rules && !this.turn.replay && refusal(value, what);
+    const message = this.start.rules && !this.turn.replay && refusal(value, what, this.warn);
     if (message) throw this.forbid(message);
   }
 
@@ -286,6 +288,7 @@ export class Copy implements Guarded {
       const handler = this.updates.get(name);
       if (!handler) throw new Failure("edri.not_found", `the run has no handler of the update ${name}`);
       const value = await handler.run(input);
+      this.mustArrive(value, `result of update ${name}`);
       if (this.inTurn()) this.command({ op: "answer", id, value });
     } catch (error) {
       const failure = failureOf(error);

@@ -2,9 +2,9 @@
 //
 // A schema's input travels: the writer checks it, and the reader parses it. So a schema may transform.
 
+import type { Arrived } from "./arrived.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { NewEvent, Recorded } from "./types.js";
-import type { Json } from "./unchanged.js";
 
 /** A validator that follows Standard Schema (standardschema.dev), such as those of Zod, Valibot and ArkType. */
 export interface Schema<In = unknown, Out = In> {
@@ -77,12 +77,12 @@ export interface Visit {
 }
 
 /** Defines a type of events. Without a schema, only the compiler checks the data. */
-export function eventType<In = unknown, Out = Json<In>>(type: string, schema?: Schema<In, Out>): EventType<In, Out> {
+export function eventType<In = unknown, Out = Arrived<In>>(type: string, schema?: Schema<In, Out>): EventType<In, Out> {
   return define(type, "notification", schema, {});
 }
 
 /** Defines a type of requests. With `recorded: false` they stay out of the history, once the type is applied. */
-export function requestType<In = unknown, Answer = unknown, Out = Json<In>, Response = Json<Answer>>(
+export function requestType<In = unknown, Answer = unknown, Out = Arrived<In>, Response = Arrived<Answer>>(
   type: string,
   {
     data,

@@ -11,6 +11,7 @@ import { checkLine, type Link } from "./link.js";
 import { decode } from "./reader.js";
 import type { Delivery, Effect, Handler, Reply } from "./types.js";
 import type { Message } from "./wire.js";
+import { onProgress } from "./uploads.js";
 import type { Write } from "./workflow.js";
 import { Writes } from "./writes.js";
 
@@ -48,7 +49,8 @@ export class Deliveries {
     });
   }
 
-  async deliver({ id, subscription, attempt, effectId, generation, event: raw, tunnel }: Message): Promise<void> {
+  async deliver(message: Message): Promise<void> {
+    const { id, subscription, attempt, effectId, generation, event: raw, tunnel, progress } = message;
     const running: Running = {};
     this.#running.set(id, running);
     // Another connection may use the same id.
@@ -62,6 +64,7 @@ export class Deliveries {
         return (running.controller ??= new AbortController()).signal;
       },
     };
+    if (progress) onProgress.set(delivery.signal, () => send(toJSON({ progress: { id } })));
     if (tunnel) running.tunnel = new Talk(id, delivery, tunnel, send);
     try {
       const handler = handlerOf(this.#subscribers.get(subscription), running.tunnel);

@@ -8,7 +8,7 @@ export type { EventType, RequestType, Schema, TunnelType, Visit } from "./defini
 export type { Duration } from "./duration.js";
 export { EdriError, Failure, OutcomeUnknown, Problem, Reject, Retry, RunFailed } from "./errors.js";
 export { ExactNumber } from "./json.js";
-export type { Json } from "./unchanged.js";
+export type { Arrived, Json } from "./arrived.js";
 export type * from "./types.js";
 export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber } from "./handler.js";
 export { type KeyLimits, type Limits, type Queue, queue, type QueueState } from "./queues.js";

@@ -7,6 +7,7 @@ import { fromJSON } from "./json.js";
 import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Run, RunState } from "./types.js";
+import { checkSent } from "./unchanged.js";
 import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
 
 export const linearizable = "CONSISTENCY_LINEARIZABLE";
@@ -90,6 +91,7 @@ export async function wait<T>(transport: Transport, run: Run | string, signal?: 
 }
 
 export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
+  checkSent(input, `input of query ${name}`);
   const request = { ...encodeRun(run), name, input: encodeInput(input) };
   return answer(await transport.call("Workflows/Query", request, { tries: new Tries(transport.timeoutMs), waitMs }));
 }
@@ -101,6 +103,7 @@ export async function update<T>(
   input: unknown,
   { id = crypto.randomUUID(), timeoutMs = 30_000 }: UpdateOptions,
 ): Promise<T> {
+  checkSent(input, `input of update ${name}`);
   const request = { ...encodeRun(run), updateId: id, name, input: encodeInput(input) };
   const tries = new Tries(timeoutMs);
   const outcome = await transport.call("Workflows/Update", request, { tries, waitMs: timeoutMs }).catch((cause) => {

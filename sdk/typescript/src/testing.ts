@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import { createRequire } from "node:module";
 import { arch, env, platform } from "node:process";
+import type { Arrived } from "./arrived.js";
 import { Client } from "./client.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { EdriError } from "./errors.js";
@@ -20,7 +21,7 @@ export interface TestCluster {
   readonly url: string;
   readonly client: Client;
   /** Lets time pass until a run has ended. Throws EdriError if it is paused, or waits for something that does not come. */
-  result<T = unknown>(run: Run<T> | string): Promise<T>;
+  result<T = unknown>(run: Run<T> | string): Promise<Arrived<T>>;
   /** Lets time pass, waits until all work rests, and returns the cluster's time. */
   advance(time?: Duration): Promise<Date>;
   /** Stops the worker and the cluster. Throws the worker's error, if it had one. */

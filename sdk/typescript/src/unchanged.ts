@@ -1,59 +1,79 @@
 // Values that JSON holds, but gives back as another type. Types do not exist at run time, so nothing restores them.
 
+import { env } from "node:process";
+import { unguarded } from "./guards.js";
 import { ExactNumber, fromJSON } from "./json.js";
-
-/** The type in which a value arrives without a schema. A Date becomes a string. */
-export type Json<T> = unknown extends T
-  ? T
-  : T extends string | number | boolean | Uint8Array | ExactNumber
-    ? T
-    : T extends { toJSON(): infer Written }
-      ? Written
-      : T extends (infer Item)[]
-        ? Item[] extends T
-          ? Json<Item>[]
-          : { [K in keyof T]: Json<T[K]> }
-        : T extends object
-          ? { [K in keyof T]: Json<T[K]> }
-          : T;
 
 interface Target {
   name: string;
   options?: { input?: unknown };
 }
 
-/** Returns the path of a part that would arrive changed, with the remedy, or "". toJSON refuses other faults. */
-function findChange(value: unknown, parents: object[] = []): string {
-  if (typeof value === "bigint" && typeof fromJSON(String(value)) !== "bigint") {
-    return ": this bigint would arrive as a number: send String(x) or Number(x)";
+type Warn = (message: string, error: unknown) => void;
+
+/** Says why an object or a bigint would not arrive as it is, with the remedy, or returns "". */
+type Fault = (value: object | bigint) => string;
+
+const maxWarnings = 1000;
+const warned = new Set<string>();
+
+/** The value arrives in its JSON form, which a reader may expect. */
+const changes: Fault = (value) => {
+  if (typeof value === "bigint") {
+    const stays = typeof fromJSON(String(value)) === "bigint";
+    return stays ? "" : "this bigint would arrive as a number: send String(x) or Number(x)";
   }
-  if (typeof value !== "object" || value === null || value instanceof ExactNumber || parents.includes(value)) return "";
-  if (value instanceof Date) return ": a Date would arrive as a string: send toISOString() or getTime()";
-  if (!Array.isArray(value)) {
-    if (Object.prototype.toString.call(value) === "[object Object]" ? hasMethods(value) : hasToJSON(value)) {
-      return `: a ${value.constructor.name} would arrive without its methods: send its data as a plain value`;
-    }
-    if (ArrayBuffer.isView(value)) return "";
-  }
+  if (value instanceof Date) return "a Date would arrive as a string: send toISOString() or getTime()";
+  if (!hasMethods(value) && !hasToJSON(value)) return "";
+  return `a ${value.constructor?.name} would arrive without its methods: send its data as a plain value`;
+};
+
+/** None of the value's data arrives, as with private fields. */
+const vanishes: Fault = (value) => {
+  const isEmpty = typeof value === "object" && !hasToJSON(value) && Object.keys(value).length === 0;
+  return isEmpty ? changes(value) : "";
+};
+
+/** Returns the first fault with its path, or "". toJSON refuses what JSON cannot hold. */
+function find(fault: Fault, value: unknown, parents: object[] = []): string {
+  if (typeof value !== "bigint" && typeof value !== "object") return "";
+  if (value === null || value instanceof ExactNumber || ArrayBuffer.isView(value)) return "";
+  const own = Array.isArray(value) ? "" : fault(value);
+  if (own) return `: ${own}`;
+  if (typeof value === "bigint" || hasToJSON(value) || parents.includes(value)) return "";
   parents.push(value);
   for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
-    const change = findChange((value as Record<string, unknown>)[key], parents);
-    if (change) return `/${key}${change}`;
+    const found = find(fault, (value as Record<string, unknown>)[key], parents);
+    if (found) return `/${key}${found}`;
   }
   parents.pop();
   return "";
 }
 
-/** Returns the message that refuses a value, or "" if it arrives as it is. `what` names the value. */
-export function refusal(value: unknown, what: string): string {
-  const change = findChange(value);
-  return change && what + (change.startsWith("/") ? ": " : "") + change;
+/** Returns the message that refuses a value, or "". It warns once of a change that it lets pass. */
+export function refusal(value: unknown, what: string, warn: Warn = (message) => console.warn(message)): string {
+  const change = find(changes, value);
+  if (!change) return "";
+  const describe = (found: string) => what + (found.startsWith("/") ? ": " : "") + found;
+  const refused = env.EDRI_STRICT_VALUES === "1" ? change : find(vanishes, value);
+  if (refused) return describe(refused);
+  if (!warned.has(what) && warned.size < maxWarnings) {
+    warned.add(what);
+    unguarded(() => warn(`edri: ${describe(change)}`, new TypeError(describe(change))));
+  }
+  return "";
 }
 
-/** Throws TypeError for an input that would change. A schema may restore it, and a name does not tell. */
-export function checkInput(workflow: string | Target, input: unknown): void {
-  const message = takesAsIs(workflow) && refusal(input, `input of workflow ${workflow.name}`);
+/** Throws the refusal of a value as a TypeError. */
+export function checkSent(value: unknown, what: string): void {
+  const message = refusal(value, what);
   if (message) throw new TypeError(message);
+}
+
+/** A schema may restore a start's input, and a workflow's name does not tell. */
+export function checkStart(workflow: string | Target, input: unknown, signal?: { name: string; input?: unknown }): void {
+  if (takesAsIs(workflow)) checkSent(input, `input of workflow ${workflow.name}`);
+  if (signal) checkSent(signal.input, `input of signal ${signal.name}`);
 }
 
 /** Reports whether a workflow is known to have no schema for its input. */
@@ -67,10 +87,11 @@ function hasToJSON(value: object): boolean {
 
 /** Getters count too. The last prototype is Object's, of any realm. */
 function hasMethods(value: object): boolean {
+  if (Object.prototype.toString.call(value) !== "[object Object]") return false;
   let prototype = Reflect.getPrototypeOf(value);
   while (prototype && Reflect.getPrototypeOf(prototype)) {
     if (Reflect.ownKeys(prototype).some((key) => key !== "constructor")) return true;
     prototype = Reflect.getPrototypeOf(prototype);
   }
-  return hasToJSON(value);
+  return false;
 }

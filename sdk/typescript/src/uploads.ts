@@ -21,6 +21,9 @@ export interface Upload {
   sha256: string;
 }
 
+/** The functions that start the time of a handler anew, by the signal of its delivery. */
+export const onProgress = new WeakMap<AbortSignal, () => unknown>();
+
 export async function* readUpload(
   transport: Transport,
   { event, subscription, signal }: Delivery,
@@ -33,6 +36,7 @@ export async function* readUpload(
   for (let offset = 0; offset < size;) {
     const length = Math.min(size - offset, pieceBytes);
     const piece = await readPiece(transport, { subscription, key, sha256, offset, length }, signal);
+    onProgress.get(signal)?.();
     digest.update(piece);
     offset += piece.length;
     if (offset >= size && digest.digest("hex") !== sha256)

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
-import { checkInput } from "./unchanged.js";
+import { checkSent, checkStart } from "./unchanged.js";
 
 /** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
 export type Message = Record<string, any>;
@@ -58,6 +58,7 @@ export function encodeOp(op: Op, source: string): Message {
     case "terminate":
       return { [op.op + "Run"]: { ...encodeRun(op.run), reason: op.reason } };
     case "signal":
+      checkSent(op.input, `input of signal ${op.name}`);
       return { signalRun: { ...encodeRun(op.run), signal: { name: op.name, input: encodeInput(op.input) } } };
     default:
       throw new TypeError(
@@ -73,7 +74,7 @@ export function runId({ id, cause }: Pick<Start, "id" | "cause">): string {
 
 export function encodeStart(start: Start): Message {
   const { workflow, id, version, correlation, cause, priority, signal } = start;
-  checkInput(workflow, start.input);
+  checkStart(workflow, start.input, signal);
   return {
     type: typeof workflow === "string" ? workflow : workflow.name,
     id,

@@ -4,7 +4,7 @@ import { checkOps } from "./definitions.js";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { NewEvent } from "./types.js";
-import { checkInput } from "./unchanged.js";
+import { checkSent, checkStart } from "./unchanged.js";
 import { copyAttributes, dueTime, encodeData, encodeOp, type Message } from "./wire.js";
 import type { Write } from "./workflow.js";
 
@@ -41,11 +41,12 @@ function encode(write: Write): [string, Message] {
       return ["delete", { bucket: write.bucket, key: write.key, expected: write.expected }];
     case "start": {
       const { workflow, input, id, attributes, priority, signal } = write;
-      checkInput(workflow, input);
+      checkStart(workflow, input, signal);
       const name = typeof workflow === "string" ? workflow : workflow.name;
       return ["start", fromJSON(toJSON({ workflow: name, input, id, attributes, priority, signal })) as Message];
     }
     case "signal":
+      checkSent(write.input, `input of signal ${write.name}`);
       return ["signal", fromJSON(toJSON({ id: write.run, name: write.name, input: write.input })) as Message];
     default:
       throw new TypeError(

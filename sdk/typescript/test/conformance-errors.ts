@@ -18,5 +18,9 @@ export function errorFlows(traced: Traced, slow: Step<null>, echo: Step<unknown>
         return e.name === "TimeoutError" ? ctx.run(echo, e.option === "timeout" && "named") : ctx.run(add, 0);
       }),
     ),
+    workflow("waiting-condition", 1, (ctx) => {
+      const go = ctx.receive("go");
+      return ctx.until(async () => go).catch((e) => e instanceof TypeError && go);
+    }),
   ];
 }

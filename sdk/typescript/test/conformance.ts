@@ -15,6 +15,7 @@ import {
 } from "edri";
 import { errorFlows } from "./conformance-errors.js";
 import { cleanupWorkflows } from "./conformance-cleanup.js";
+import { valueFlows } from "./conformance-values.js";
 import { timeoutFlows } from "./conformance-timeouts.js";
 import { replayFlows } from "./conformance-replays.js";
 
@@ -230,6 +231,7 @@ workflows.push(
 workflows.push(...replayFlows(record));
 
 workflows.push(...timeoutFlows(traced, write, echo, record));
+workflows.push(...valueFlows(traced, write, record));
 workflows.push(...errorFlows(traced, slow, echo, add));
 
 await work({ workflows, steps, warn() {} });

@@ -92,3 +92,16 @@ test("a timeout names its option", async () => {
   deepEqual(await result("child"), "TimeoutError,timeout,child late exceeded its option timeout");
   deepEqual(await result("signal"), "Failure,,no signal never within 1h");
 });
+
+test("a step that gets no slot names slotTimeout", async () => {
+  const options = { slotTimeout: 20, retry: { nonRetryable: ["edri.timeout"] } };
+  const crowded = workflow("crowded", 1, (ctx) =>
+    Promise.race([1, 2].map(() => ctx.run(hang, null, options))).catch((error) => error.message),
+  );
+  const small = await testCluster({ workflows: [crowded], steps: [hang], concurrency: 1, warn: String });
+  try {
+    deepEqual(await small.client.wait(await small.client.start(crowded)), "step hang exceeded its option slotTimeout");
+  } finally {
+    await small.close();
+  }
+});

@@ -1,7 +1,8 @@
 // Values arrive as they were sent, or are refused. It needs the program edri, on the PATH or in EDRI_BINARY.
 import { deepEqual, match, rejects } from "node:assert/strict";
+import { env } from "node:process";
 import { after, test } from "node:test";
-import { type Context, eventType, type Recorded, step, workflow } from "edri";
+import { type Context, eventType, type Recorded, type Step, step, workflow } from "edri";
 import { testCluster } from "edri/testing";
 
 class Money {
@@ -30,29 +31,59 @@ const senders: Record<string, (ctx: Context) => unknown> = {
   child: (ctx) => ctx.child(other, dated),
   spawn: (ctx) => ctx.spawn(other, dated),
   continue: (ctx) => ctx.continueAsNew(dated),
+  signal: (ctx) => ctx.signalRun("r", "s", dated),
+  first: (ctx) => ctx.spawn("other", 1, { firstSignal: { name: "s", input: dated } }),
   result: () => dated,
 };
 const sends = workflow("sends", 1, async (ctx, name: string) => senders[name](ctx));
 
-const cluster = await testCluster({ workflows: [gets, other, parses, sends], steps: [give, take] });
+const pay = step("pay", (_: undefined, { effectId }) => [effectId, new Money()]);
+const pays = workflow("pays", 1, (ctx) => ctx.run(pay));
+
+const warnings: string[] = [];
+const warn = (message: string) => void warnings.push(message);
+const cluster = await testCluster({ workflows: [gets, other, parses, pays, sends], steps: [give, pay, take], warn });
 after(() => cluster.close());
 const { client } = cluster;
 const outcome = ({ id }: { id: string }) => cluster.result(id).then(String, (error: Error) => error.message);
 
-test("a step fails if its result would change", async () => {
+function strictTest(name: string, run: () => Promise<void>): void {
+  test(name, async () => {
+    env.EDRI_STRICT_VALUES = "1";
+    await run().finally(() => delete env.EDRI_STRICT_VALUES);
+  });
+}
+
+test("a Date arrives in its JSON form, with one warning", async () => {
+  for (let i = 0; i < 2; i++)
+    deepEqual(await cluster.result(await client.start(gets, "dated")), { lines: [{ at: "1970-01-01T00:00:00.000Z" }] });
+  deepEqual(warnings.filter((text) => text.includes("step give: /lines/0/at: a Date")).length, 1);
+});
+
+test("a result whose data would be lost fails its step, or pauses the run if the step may have had effects", async () => {
+  await rejects(cluster.result(await client.start(gets, "money")), { type: "edri.invalid" });
+  match(await outcome(await client.start(pays)), /paused.*step pay: \/1: a Money/s);
+});
+
+strictTest("a client refuses a Date in signals, queries and updates", async () => {
+  for (const call of ["signal", "query", "update"] as const) await rejects(client[call]("r", "s", dated), /a Date/);
+  await rejects(client.start(other, 1, { signal: { name: "s", input: dated } }), /a Date/);
+});
+
+strictTest("a step fails if its result would change", async () => {
   match(await outcome(await client.start(gets, "dated")), /step give: \/lines\/0\/at: a Date .* toISOString/);
   match(await outcome(await client.start(gets, "money")), /\/0: a Money would arrive without its methods/);
   match(await outcome(await client.start(gets, "big")), /bigint would arrive as a number/);
   deepEqual(await cluster.result(await client.start(gets, "row")), [{ id: 7 }, 2n ** 70n, ""]);
 });
 
-test("code that sends such a value is paused", async () => {
+strictTest("code that sends such a value is paused", async () => {
   for (const name of Object.keys(senders)) {
     match(await outcome(await client.start(sends, name)), /paused.*\/lines\/0\/at: a Date/s);
   }
 });
 
-test("a start needs a schema that restores a Date", async () => {
+strictTest("a start needs a schema that restores a Date", async () => {
   await rejects(client.start(other, dated), TypeError);
   deepEqual(await cluster.result(await client.start(parses, new Date(7))), 7);
 });
@@ -60,3 +91,22 @@ test("a start needs a schema that restores a Date", async () => {
 // The compiler checks that an event without a schema has the type in which it arrives.
 const Placed = eventType<typeof dated>("placed");
 export const placedAt = async (event: Recorded): Promise<string> => (await Placed.parse(event)).data.lines[0].at;
+
+// So have results and signals. Types that do not change stay as they are, also in generic code.
+type Dated = typeof dated;
+type Tree = string | null | Tree[] | { [key: string]: Tree };
+export async function types<T>(ctx: Context, load: Step<Dated, Dated>, any: Step<void, T>, tree: Step<Tree, Tree>) {
+  const loaded = await ctx.run(load, dated);
+  const texts: { lines: { at: string }[] }[] = [
+    await ctx.run(load, loaded),
+    await ctx.receive<Dated>("s"),
+    await ctx.child<Dated>("w"),
+    await client.wait<Dated>("r"),
+    await client.query<Dated>("r", "q"),
+  ];
+  const parsed: Date = await ctx.receive("s", { schema: dates });
+  const inferred: Row = await ctx.receive("s");
+  const same: T[] = [await ctx.run(any), await ctx.receive<T>("s"), await client.wait<T>("r")];
+  const grown: Tree = await ctx.run(tree, [{ a: null }]);
+  return [texts, parsed, inferred, same, grown];
+}

@@ -24,7 +24,7 @@ async def shows(data: bytes) -> bytes:
     return await show(data, {1: "a"}, Declined("x"), tea=await flow.receive("price", Decimal))
 
 
-@app.step()
+@app.step(retry=edri.RetryPolicy(attempts=1))
 def judge() -> Declined:
     return Fraud("stolen", 9)
 
@@ -38,6 +38,20 @@ async def judges() -> None:
 async def reports() -> None:
     await flow.sleep(1)
     await shop.report(Fraud("stolen", 9))
+
+
+charges = []
+
+
+@app.step()
+def pay() -> Declined:
+    charges.append(edri.attempt().effect_id)
+    return Fraud("stolen", 9) if len(charges) == 1 else Declined("mended")
+
+
+@app.workflow()
+async def pays() -> Declined:
+    return await pay()
 
 
 def command(*args, **env):
@@ -71,8 +85,16 @@ class Arrival(unittest.TestCase):
         self.assertEqual(got, b"\xff {1: 'a'} (Declined(reason='x'),) {'tea': Decimal('1.10')}")
 
     def test_a_step_fails_if_its_result_would_change(self):
+        run = self.client.start(judges)
         with self.assertRaisesRegex(edri.RunFailed, "result of step judge: Fraud would arrive as Declined"):
-            self.cluster.result(self.client.start(judges))
+            self.cluster.result(run)
+        self.assertRaisesRegex(edri.Error, "may have taken effect", self.client.retry, run)
+
+    def test_a_step_that_used_its_effect_id_pauses_the_run_instead(self):
+        run = self.client.start(pays)
+        self.assertRaisesRegex(edri.Error, "paused.*Fraud would arrive", self.cluster.result, run)
+        self.client.retry(run)
+        self.assertEqual((self.cluster.result(run), len(set(charges))), (Declined("mended"), 1))
 
     def test_a_resume_does_not_send_a_refused_value(self):
         run = self.client.start(reports)

@@ -149,3 +149,17 @@ class Raised(unittest.TestCase):
         run = self.client.retry(run)
         self.assertEqual(self.failure(run), want)
         self.assertEqual(self.failure(self.client.reset(run, seq=1)), want)
+
+    def test_a_step_that_gets_no_slot_names_slot_timeout(self):
+        small = edri.App(steps=1)
+        hold = small.step(slot_timeout=0.02, retry=edri.RetryPolicy(non_retryable=["edri.timeout"]))(hang.function)
+
+        @small.workflow()
+        async def crowded():
+            try:
+                await asyncio.gather(hold(), hold())
+            except TimeoutError as error:
+                return error.option
+
+        with testing.Cluster(small) as cluster:
+            self.assertEqual(cluster.client.wait(cluster.client.start(crowded), timeout=60), "slot_timeout")

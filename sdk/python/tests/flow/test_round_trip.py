@@ -10,6 +10,7 @@ import uuid
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from typing import Any, Literal, NamedTuple, Optional, TypedDict, Union
+from unittest.mock import patch
 
 from edri._json import encode_as, from_json, to_json
 from edri._mismatch import Unsendable
@@ -151,6 +152,7 @@ def shape(value, exact):
     return (type(value), str(value) if isinstance(value, Decimal) else value) if exact else value
 
 
+@patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 class RoundTrip(unittest.TestCase):
     def draw(self, models, risky):
         """Returns the share of refused values."""

@@ -5,9 +5,11 @@ from dataclasses import dataclass, field
 from datetime import date, datetime, timezone
 from decimal import Decimal
 from typing import Any, Generic, Literal, Optional, TypedDict, TypeVar, Union
+from unittest.mock import patch
 
 import edri
 from edri import _digits, flow
+from edri._corrections import with_rules
 from edri._json import encode_as, from_json, to_json
 from edri._ops import encode_op, worker_effects
 from edri._typed import from_plain
@@ -68,17 +70,36 @@ class Values(unittest.TestCase):
             (Returned("a"), Declined, "Returned would arrive as Declined"),
             ({"reason": "a"}, Union[Declined, dict], "dict would arrive as Declined"),
             (DAY, Union[str, date], "date would arrive as str"),
-            ({"due": DAY}, Any, "/due: date would arrive as str: annotate"),
             ({"a": [b"x"]}, Any, "/a/0: JSON has no form for bytes .*: put them"),
             ({1: 2}, dict, r"/1 \(the key\): int would arrive as str"),
-            ({"text": "", "by": "ann"}, Note, "/by: would be lost"),
             (Taxed(1), Taxed, "/cents: .*__post_init__"),
             (2**60 + 1, float, "int would arrive as float"),
             (Box([float("nan")]), Box, "/item/0: JSON has no number"),
+            (Decimal("0.1"), Union[float, Decimal], "Decimal would arrive as float"),
             ("7", int, "must be an integer.*change the value or its annotation"),
         ]:
             with self.subTest(want), self.assertRaisesRegex(ValueError, "^it: " + want):
                 encode_as(value, hint, "it")
+
+    def test_a_form_that_the_reader_may_expect_is_only_warned_of(self):
+        for value, hint, want, change in [
+            ({"due": DAY}, Any, {"due": "2026-01-02"}, "/due: date would arrive as str: annotate"),
+            (Taxed(1), Any, {"cents": 2}, "Taxed would arrive as dict"),
+            ([{2, 1}], list, [[1, 2]], "/0: set would arrive as list"),
+            ({"text": "", "by": "ann"}, Note, {"text": ""}, "/by: would be lost"),
+            (Decimal("0.1"), float, 0.1, "Decimal would arrive as float"),
+        ]:
+            with patch("edri._json._warned", set()), self.assertLogs("edri") as logs:
+                self.assertEqual([arrives(value, hint), arrives(value, hint)], [want, want])
+            self.assertEqual([change in line for line in logs.output], [True])
+            with patch.dict("os.environ", EDRI_STRICT_VALUES="1"), self.assertRaisesRegex(ValueError, change):
+                arrives(value, hint)
+
+    def test_a_run_with_earlier_rules_is_refused_only_a_wrong_member(self):
+        either = Union[Declined, Returned]
+        self.assertEqual(with_rules(True, arrives, Declined("a"), either), Declined("a"))
+        self.assertEqual(with_rules(True, arrives, Fraud("a", 1), Declined), Declined("a"))
+        self.assertRaisesRegex(ValueError, "equally", with_rules, True, arrives, Returned("a"), either)
 
     def test_the_nearest_member_of_a_union_is_taken(self):
         for value, hint in [
@@ -124,6 +145,15 @@ class Values(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "/passwords/0: SecretStr would arrive as asterisks") as caught:
             to_json(Account(quotes=[], passwords=["sesame"]))
         self.assertNotIn("sesame", str(caught.exception))
+        self.assertRaisesRegex(ValueError, "asterisks", arrives, Account(quotes=[], passwords=["sesame"]), Any)
+
+    @unittest.skipUnless(pydantic, "needs Pydantic")
+    def test_models_may_keep_fields_out_of_events(self):
+        class User(pydantic.BaseModel):
+            salt: str = pydantic.Field("", exclude=True)
+
+        self.assertEqual(to_json(User(salt="x")), "{}")
+        self.assertRaisesRegex(ValueError, "/salt", arrives, User(salt="x"), User)
 
     def test_attributes_are_declared_by_their_classes(self):
         declare = edri.App().workflow("it", attributes={"a": str, "b": int, "c": bool, "d": datetime, "e": "number"})
