@@ -116,6 +116,8 @@ func (p *play) act(ctx context.Context, a action) (err error) {
 		err = p.client.CancelRun(ctx, run, a.Cancel)
 	case a.Reset != "":
 		_, err = p.client.ResetRun(ctx, run, client.Reset{Step: a.Reset})
+	case a.RetryScheduled != "":
+		err = p.retryScheduled(ctx, a)
 	case a.Complete != "":
 		err = available(ctx, func() error {
 			_, err := p.client.CompleteStep(ctx, run, client.Completion{Step: a.Complete, Result: a.Input})

@@ -49,7 +49,7 @@ type failure struct {
 
 type action struct {
 	Pause, Resume                                                  bool
-	Tell, Reset                                                    string
+	Tell, Reset, RetryScheduled                                    string
 	During                                                         string
 	Pass, Signal, Query, Update, Cancel, Complete, Append, Respond string
 	Attributes                                                     map[string]any

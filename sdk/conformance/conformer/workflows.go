@@ -42,6 +42,7 @@ func all() []workflows.Defined {
 		define("named-timeout", namedTimeout),
 		define("waiting-condition", waitingCondition),
 		define("parallel", parallel),
+		define("group", parallel),
 		define("branches", branches),
 		define("race", race),
 		define("order", order),

@@ -81,3 +81,19 @@
   result: 1
   history: [step.completed echo, run.started, send.completed, timer.set, terminated]
   modes: [plain, replay]
+
+- name: retried-run-counts-for-its-schedule
+  workflow: echo
+  do:
+    - {retryScheduled: uncaught, input: {type: busy, final: false}}
+  history: [completed]
+  modes: [plain, replay]
+
+- name: steps-in-a-task-group
+  workflow: group
+  input: [a, b]
+  result: [a, b]
+  unordered: true
+  ledger: [a, b]
+  history: [step.completed record, step.completed record, completed]
+  modes: [plain, replay]

@@ -1,6 +1,7 @@
 """The workflows of sdk/conformance/scenarios/cleanup.yaml."""
 
 import asyncio
+import sys
 from contextlib import suppress
 
 from edri import Failure, flow
@@ -51,3 +52,11 @@ def declare(app, record, stubborn, fail, echo):
     async def _():
         await echo(None)
         return await flow.child("saga", id=flow.info().id + "/trip", on_close="cancel")
+
+    @app.workflow("group")
+    async def _(values):
+        if sys.version_info < (3, 11):
+            return await asyncio.gather(*(asyncio.create_task(record(value)) for value in values))
+        async with asyncio.TaskGroup() as group:
+            tasks = [group.create_task(record(value)) for value in values]
+        return [task.result() for task in tasks]

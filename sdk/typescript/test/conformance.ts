@@ -133,6 +133,7 @@ flow("gate", (ctx) => ctx.run(gate, null));
 flow("heartbeat", (ctx) => ctx.run(beat, null));
 flow("timeout", (ctx, name: string) => ctx.run(name === "slow" ? slow : silent, null).catch(typeOf));
 flow("parallel", (ctx, values: unknown[]) => Promise.all(values.map((value) => ctx.run(record, value))));
+flow("group", (ctx, values: unknown[]) => Promise.all(values.map(async (value) => ctx.run(record, value))));
 flow("branches", (ctx, numbers: number[]) =>
   Promise.all(numbers.map(async (n) => ctx.run(add, await ctx.run(add, n)))),
 );
