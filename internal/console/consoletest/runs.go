@@ -97,7 +97,11 @@ func (s *Scene) fillRuns() {
 	s.running.Go(func() { _ = runner.Run(s.ctx, s.client) }) // ends with the test
 	Await(s.t, "the workflows are defined", func() bool {
 		list, err := s.client.Definitions(s.ctx)
-		return err == nil && len(list) >= 4
+		defined := map[string]bool{}
+		for _, d := range list {
+			defined[d.Name] = true
+		}
+		return err == nil && defined["pack"] && defined["fulfil"] && defined["import"]
 	})
 	const down = "card service: 503 Service Unavailable"
 	orders := map[string]Order{
