@@ -28,6 +28,11 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 	if !callerOf(ctx).may(core.Read, core.Cluster, core.PartStatus) {
 		return wayToLeader(status), nil
 	}
+	for i, alarm := range status.PrivateAlarms {
+		if !callerOf(ctx).may(core.Read, alarm.Object, alarm.Name) {
+			status.Alarms[i] = alarm.Public
+		}
+	}
 	response := &edriv1.StatusResponse{
 		NodeId: status.ServerID, Version: s.cfg.Version, Role: status.Role, Term: status.Term,
 		LeaderId: status.LeaderID, LeaderUrl: status.LeaderURL,

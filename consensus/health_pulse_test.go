@@ -111,12 +111,12 @@ func TestAlarmsHoldUntilTheyAreCleared(t *testing.T) {
 	a.raise("clock of a", "off by 2s")
 	a.raise("clock of a", "off by 3s")
 	a.raise("space", "full")
-	if got := a.list(); len(got) != 3 || got[0] != "off by 3s" || got[1] != "off by 1s" {
+	if got, _ := a.list(); len(got) != 3 || got[0] != "off by 3s" || got[1] != "off by 1s" {
 		t.Errorf("alarms are %q", got)
 	}
 	a.clearOthers("clock of ", []string{"clock of b"})
 	a.clear("space")
-	if got := a.list(); len(got) != 1 || got[0] != "off by 1s" {
+	if got, _ := a.list(); len(got) != 1 || got[0] != "off by 1s" {
 		t.Errorf("alarms are %q", got)
 	}
 }

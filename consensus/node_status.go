@@ -36,6 +36,8 @@ type Status struct {
 	NotReady     string            // why the node should get no requests; empty: it should
 	Alarms       []string          // faults that need a person
 	Scrub        Scrub
+	// PrivateAlarms has those of Alarms that need a right, by their index.
+	PrivateAlarms map[int]core.PrivateAlarm
 }
 
 // MemberStatus is one member of the cluster.
@@ -81,7 +83,7 @@ func (n *Node) Status() (Status, error) {
 		LastStamp:     meta.Stamp,
 	}
 	s.AppliedIndex, _ = n.progress.get()
-	s.Alarms = n.alarms.list()
+	s.Alarms, s.PrivateAlarms = n.alarms.list()
 	s.FeatureLevel, s.Diverged, s.Paused = meta.Feature, n.health.diverged.Load(), n.Paused() != nil
 	if s.Paused {
 		s.Alarms = append(s.Alarms, errPaused.Message)
@@ -187,6 +189,11 @@ func (n *Node) View() *core.View { return n.core.View() }
 // Alarm tells people, by log and status, that something is wrong with a subject, or updates
 // the description.
 func (n *Node) Alarm(subject, what string) { n.alarms.raise(subject, what) }
+
+// PrivateAlarm is Alarm for a text that needs a right.
+func (n *Node) PrivateAlarm(subject string, alarm core.PrivateAlarm) {
+	n.alarms.raisePrivate(subject, alarm)
+}
 
 // ClearAlarm ends the alarm of a subject.
 func (n *Node) ClearAlarm(subject string) { n.alarms.clear(subject) }

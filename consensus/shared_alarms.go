@@ -2,9 +2,12 @@ package consensus
 
 import (
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/edri-io/edri/core"
 )
 
 // alarms are the faults that need a person, by subject. An alarm is logged when it
@@ -13,21 +16,25 @@ type alarms struct {
 	logger *slog.Logger
 
 	mu     sync.Mutex
-	active map[string]string // descriptions, by subject
+	active map[string]core.PrivateAlarm // by subject; one without Object is for all
 }
 
 func newAlarms(logger *slog.Logger) *alarms {
-	return &alarms{logger: logger, active: map[string]string{}}
+	return &alarms{logger: logger, active: map[string]core.PrivateAlarm{}}
 }
 
 // raise begins an alarm, or updates its description.
 func (a *alarms) raise(subject, what string) {
+	a.raisePrivate(subject, core.PrivateAlarm{Text: what})
+}
+
+func (a *alarms) raisePrivate(subject string, alarm core.PrivateAlarm) {
 	a.mu.Lock()
 	_, holds := a.active[subject]
-	a.active[subject] = what
+	a.active[subject] = alarm
 	a.mu.Unlock()
 	if !holds {
-		a.logger.Error("alarm", "subject", subject, "alarm", what)
+		a.logger.Error("alarm", "subject", subject, "alarm", alarm.Text)
 	}
 }
 
@@ -57,17 +64,17 @@ func (a *alarms) clearOthers(kind string, keep []string) {
 	}
 }
 
-// list returns the descriptions, in the order of the subjects.
-func (a *alarms) list() []string {
+// list returns the descriptions in the order of the subjects, and the private alarms by their index.
+func (a *alarms) list() (texts []string, private map[int]core.PrivateAlarm) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	subjects := make([]string, 0, len(a.active))
-	for subject := range a.active {
-		subjects = append(subjects, subject)
+	texts, private = make([]string, len(a.active)), map[int]core.PrivateAlarm{}
+	for i, subject := range slices.Sorted(maps.Keys(a.active)) {
+		alarm := a.active[subject]
+		texts[i] = alarm.Text
+		if alarm.Object != "" {
+			private[i] = alarm
+		}
 	}
-	slices.Sort(subjects)
-	for i, subject := range subjects {
-		subjects[i] = a.active[subject]
-	}
-	return subjects
+	return texts, private
 }
