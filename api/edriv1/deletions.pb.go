@@ -335,6 +335,7 @@ func (x *Loss) GetHeld() bool {
 type Unreached struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "link": its other side. "delayed": delayed events of purged streams. "queue": keys with their own limits.
+	// "hidden": streams of the prefix that the caller may not read.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Of the link or queue.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`

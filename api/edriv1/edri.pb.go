@@ -997,8 +997,8 @@ type Op_DeleteProducer struct {
 }
 
 type Op_CreateSubscription struct {
-	// 16-99 are other state machines', of which some are the cluster's own and
-	// refused from clients, as 100 and above are (core/internal.go).
+	// 16-99 and 128-255 belong to the other state machines. Some of these are the cluster's own,
+	// and are refused from clients. So are all of 100-127 (core/internal.go).
 	CreateSubscription *CreateSubscription `protobuf:"bytes,17,opt,name=create_subscription,json=createSubscription,proto3,oneof"`
 }
 
@@ -7307,8 +7307,10 @@ type Subscription struct {
 	TargetError string `protobuf:"bytes,20,opt,name=target_error,json=targetError,proto3" json:"target_error,omitempty"`
 	// The latest failed attempt at a pending event or at the last dead letter, with at most 512 bytes of
 	// its reason, and the position of that event. Only from Get and List, for callers who may read it.
-	LastFailure   *Attempt `protobuf:"bytes,21,opt,name=last_failure,json=lastFailure,proto3" json:"last_failure,omitempty"`
-	LastFailed    uint64   `protobuf:"varint,22,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"`
+	LastFailure *Attempt `protobuf:"bytes,21,opt,name=last_failure,json=lastFailure,proto3" json:"last_failure,omitempty"`
+	LastFailed  uint64   `protobuf:"varint,22,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"`
+	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	PausedBy      string `protobuf:"bytes,30,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7495,6 +7497,13 @@ func (x *Subscription) GetLastFailed() uint64 {
 		return x.LastFailed
 	}
 	return 0
+}
+
+func (x *Subscription) GetPausedBy() string {
+	if x != nil {
+		return x.PausedBy
+	}
+	return ""
 }
 
 // SubscriptionBacklog is what a subscription has not done.
@@ -7919,12 +7928,14 @@ func (x *ListDeadResponse) GetMore() bool {
 
 type DeadLetter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Absent where retention has ended it.
+	// Absent if it is deleted or hidden.
 	Event    *RecordedEvent `protobuf:"bytes,1,opt,name=event,proto3" json:"event,omitempty"`
 	Position uint64         `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
 	// When it was given up, in nanoseconds since 1970.
-	Stamp         int64      `protobuf:"varint,3,opt,name=stamp,proto3" json:"stamp,omitempty"`
-	Attempts      []*Attempt `protobuf:"bytes,4,rep,name=attempts,proto3" json:"attempts,omitempty"`
+	Stamp    int64      `protobuf:"varint,3,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Attempts []*Attempt `protobuf:"bytes,4,rep,name=attempts,proto3" json:"attempts,omitempty"`
+	// The event exists, but the caller may not read its stream.
+	Hidden        bool `protobuf:"varint,5,opt,name=hidden,proto3" json:"hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7985,6 +7996,13 @@ func (x *DeadLetter) GetAttempts() []*Attempt {
 		return x.Attempts
 	}
 	return nil
+}
+
+func (x *DeadLetter) GetHidden() bool {
+	if x != nil {
+		return x.Hidden
+	}
+	return false
 }
 
 type Attempt struct {
@@ -9650,7 +9668,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"l\n" +
 	"\x19ListSubscriptionsResponse\x12;\n" +
 	"\rsubscriptions\x18\x01 \x03(\v2\x15.edri.v1.SubscriptionR\rsubscriptions\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xbe\x05\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xdb\x05\n" +
 	"\fSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x06config\x18\x02 \x01(\v2\x1b.edri.v1.SubscriptionConfigR\x06config\x12\x1e\n" +
@@ -9677,7 +9695,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\ftarget_error\x18\x14 \x01(\tR\vtargetError\x123\n" +
 	"\flast_failure\x18\x15 \x01(\v2\x10.edri.v1.AttemptR\vlastFailure\x12\x1f\n" +
 	"\vlast_failed\x18\x16 \x01(\x04R\n" +
-	"lastFailed\"v\n" +
+	"lastFailed\x12\x1b\n" +
+	"\tpaused_by\x18\x1e \x01(\tR\bpausedBy\"v\n" +
 	"\x13SubscriptionBacklog\x12\x1a\n" +
 	"\bmatching\x18\x01 \x01(\rR\bmatching\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12/\n" +
@@ -9706,13 +9725,14 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"O\n" +
 	"\x10ListDeadResponse\x12'\n" +
 	"\x04dead\x18\x01 \x03(\v2\x13.edri.v1.DeadLetterR\x04dead\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\x9a\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xb2\x01\n" +
 	"\n" +
 	"DeadLetter\x12,\n" +
 	"\x05event\x18\x01 \x01(\v2\x16.edri.v1.RecordedEventR\x05event\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x14\n" +
 	"\x05stamp\x18\x03 \x01(\x03R\x05stamp\x12,\n" +
-	"\battempts\x18\x04 \x03(\v2\x10.edri.v1.AttemptR\battempts\"7\n" +
+	"\battempts\x18\x04 \x03(\v2\x10.edri.v1.AttemptR\battempts\x12\x16\n" +
+	"\x06hidden\x18\x05 \x01(\bR\x06hidden\"7\n" +
 	"\aAttempt\x12\x14\n" +
 	"\x05stamp\x18\x01 \x01(\x03R\x05stamp\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xc7\x02\n" +

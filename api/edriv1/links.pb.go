@@ -629,8 +629,10 @@ type Link struct {
 	// Why the link is not connected.
 	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
 	// From this side to the other, and back.
-	Sent          *LinkFlow `protobuf:"bytes,11,opt,name=sent,proto3" json:"sent,omitempty"`
-	Received      *LinkFlow `protobuf:"bytes,12,opt,name=received,proto3" json:"received,omitempty"`
+	Sent     *LinkFlow `protobuf:"bytes,11,opt,name=sent,proto3" json:"sent,omitempty"`
+	Received *LinkFlow `protobuf:"bytes,12,opt,name=received,proto3" json:"received,omitempty"`
+	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	PausedBy      string `protobuf:"bytes,20,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -747,6 +749,13 @@ func (x *Link) GetReceived() *LinkFlow {
 		return x.Received
 	}
 	return nil
+}
+
+func (x *Link) GetPausedBy() string {
+	if x != nil {
+		return x.PausedBy
+	}
+	return ""
 }
 
 // LinkFlow is one direction of a link. Its positions are the source's.
@@ -1560,7 +1569,7 @@ const file_edriv1_links_proto_rawDesc = "" +
 	"\x14SkipLinkEventRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x04R\bposition\"\x14\n" +
-	"\x12DeleteLinkResponse\"\xde\x02\n" +
+	"\x12DeleteLinkResponse\"\xfb\x02\n" +
 	"\x04Link\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x06config\x18\x02 \x01(\v2\x13.edri.v1.LinkConfigR\x06config\x12\x1a\n" +
@@ -1574,7 +1583,8 @@ const file_edriv1_links_proto_rawDesc = "" +
 	"\x06reason\x18\n" +
 	" \x01(\tR\x06reason\x12%\n" +
 	"\x04sent\x18\v \x01(\v2\x11.edri.v1.LinkFlowR\x04sent\x12-\n" +
-	"\breceived\x18\f \x01(\v2\x11.edri.v1.LinkFlowR\breceived\"\xd0\x01\n" +
+	"\breceived\x18\f \x01(\v2\x11.edri.v1.LinkFlowR\breceived\x12\x1b\n" +
+	"\tpaused_by\x18\x14 \x01(\tR\bpausedBy\"\xd0\x01\n" +
 	"\bLinkFlow\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\x04R\x06cursor\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x04R\x03end\x12\x16\n" +

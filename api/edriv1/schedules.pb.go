@@ -300,7 +300,9 @@ type Schedule struct {
 	// Backfills that are under way, at most 10.
 	Backfills []*Backfill `protobuf:"bytes,20,rep,name=backfills,proto3" json:"backfills,omitempty"`
 	// The principal who has given it its spec; empty: nobody with a name.
-	Actor         string `protobuf:"bytes,21,opt,name=actor,proto3" json:"actor,omitempty"`
+	Actor string `protobuf:"bytes,21,opt,name=actor,proto3" json:"actor,omitempty"`
+	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	PausedBy      string `protobuf:"bytes,22,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -478,6 +480,13 @@ func (x *Schedule) GetBackfills() []*Backfill {
 func (x *Schedule) GetActor() string {
 	if x != nil {
 		return x.Actor
+	}
+	return ""
+}
+
+func (x *Schedule) GetPausedBy() string {
+	if x != nil {
+		return x.PausedBy
 	}
 	return ""
 }
@@ -678,7 +687,7 @@ const file_edriv1_schedules_proto_rawDesc = "" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"\\\n" +
 	"\x15ListSchedulesResponse\x12/\n" +
 	"\tschedules\x18\x01 \x03(\v2\x11.edri.v1.ScheduleR\tschedules\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xb1\x04\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xce\x04\n" +
 	"\bSchedule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04spec\x18\x02 \x01(\v2\x15.edri.v1.ScheduleSpecR\x04spec\x12 \n" +
@@ -701,7 +710,8 @@ const file_edriv1_schedules_proto_rawDesc = "" +
 	"\bbuffered\x18\x12 \x01(\rR\bbuffered\x12\x18\n" +
 	"\acreated\x18\x13 \x01(\x03R\acreated\x12/\n" +
 	"\tbackfills\x18\x14 \x03(\v2\x11.edri.v1.BackfillR\tbackfills\x12\x14\n" +
-	"\x05actor\x18\x15 \x01(\tR\x05actor\"J\n" +
+	"\x05actor\x18\x15 \x01(\tR\x05actor\x12\x1b\n" +
+	"\tpaused_by\x18\x16 \x01(\tR\bpausedBy\"J\n" +
 	"\bBackfill\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x0e\n" +

@@ -867,7 +867,11 @@ type WorkflowRun struct {
 	// That it and its steps have or wait for; only of Get.
 	Permits []*RunPermit `protobuf:"bytes,41,rep,name=permits,proto3" json:"permits,omitempty"`
 	// The first step whose last attempt has failed, and that is retried or blocks the run.
-	Failing       *FailingStep `protobuf:"bytes,40,opt,name=failing,proto3" json:"failing,omitempty"`
+	Failing *FailingStep `protobuf:"bytes,40,opt,name=failing,proto3" json:"failing,omitempty"`
+	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	PausedBy string `protobuf:"bytes,50,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
+	// The same for a cancel, also before a worker has seen it.
+	CanceledBy    string `protobuf:"bytes,51,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1110,6 +1114,20 @@ func (x *WorkflowRun) GetFailing() *FailingStep {
 		return x.Failing
 	}
 	return nil
+}
+
+func (x *WorkflowRun) GetPausedBy() string {
+	if x != nil {
+		return x.PausedBy
+	}
+	return ""
+}
+
+func (x *WorkflowRun) GetCanceledBy() string {
+	if x != nil {
+		return x.CanceledBy
+	}
+	return ""
 }
 
 type FailingStep struct {
@@ -2941,7 +2959,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xef\x06\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xad\a\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -2975,7 +2993,10 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\aworkers\x18\x1b \x01(\rH\x00R\aworkers\x88\x01\x01\x12\x16\n" +
 	"\x06queued\x18* \x01(\bR\x06queued\x12,\n" +
 	"\apermits\x18) \x03(\v2\x12.edri.v1.RunPermitR\apermits\x12.\n" +
-	"\afailing\x18( \x01(\v2\x14.edri.v1.FailingStepR\afailingB\n" +
+	"\afailing\x18( \x01(\v2\x14.edri.v1.FailingStepR\afailing\x12\x1b\n" +
+	"\tpaused_by\x182 \x01(\tR\bpausedBy\x12\x1f\n" +
+	"\vcanceled_by\x183 \x01(\tR\n" +
+	"canceledByB\n" +
 	"\n" +
 	"\b_workers\"e\n" +
 	"\vFailingStep\x12\x10\n" +

@@ -179,6 +179,12 @@ const (
 	// signals that came with a start to the next run.
 	UnreadSignals = 5
 
+	// NamedActs makes a run's inbox keep who has sent each entry, and makes a paused thing keep who has
+	// paused it. It adds audit events for the control of subscriptions, schedules, queues and links.
+	NamedActs = 5
+	// ExactNumbers makes a run's attributes keep whole numbers of 64 bits exactly.
+	ExactNumbers = 5
+
 	// EpochInRunCursors makes the cursor of a list of runs name its epoch.
 	EpochInRunCursors = 5
 	// TellLosses lets purges, rules and retention carry their losses, which apply tells the readers. It makes
