@@ -196,6 +196,8 @@ const (
 	PermitTimeouts = 5
 	// SpareOldStreams makes a forgotten tunnel leave users' events in streams whose names are now reserved.
 	SpareOldStreams = 5
+	// SuspendTunnels adds the operation that takes an idle kept tunnel from its handler, and continues it later.
+	SuspendTunnels = 5
 	// RetryContinues makes a retry continue the open work of a run. It makes a reset restore attributes and
 	// wait for children that clean up, and tells a schedule that its run is under way again.
 	RetryContinues = 5

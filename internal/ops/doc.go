@@ -146,6 +146,9 @@ const (
 
 	// Package router. The leader's own.
 	SetIDForm = 128
+
+	// Package router/tunnels. The leader's own.
+	SuspendTunnel = 208
 )
 
 // OfMachine reports whether a number lies in a range of the state machines.
