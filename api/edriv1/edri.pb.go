@@ -4567,7 +4567,11 @@ type ReadRequest struct {
 	// Events of all streams that begin with one of these. No index helps with it, so it is for tails.
 	StreamPrefixes []string `protobuf:"bytes,20,rep,name=stream_prefixes,json=streamPrefixes,proto3" json:"stream_prefixes,omitempty"`
 	// A tail says in position how far it has looked: within about 20 ms.
-	Progress      bool `protobuf:"varint,21,opt,name=progress,proto3" json:"progress,omitempty"`
+	Progress bool `protobuf:"varint,21,opt,name=progress,proto3" json:"progress,omitempty"`
+	// Events with this id. No index helps with it.
+	EventId string `protobuf:"bytes,22,opt,name=event_id,json=eventId,proto3" json:"event_id,omitempty"`
+	// Leaves out edri's own events, whose types begin with "edri.".
+	HideOwn       bool `protobuf:"varint,23,opt,name=hide_own,json=hideOwn,proto3" json:"hide_own,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4745,6 +4749,20 @@ func (x *ReadRequest) GetStreamPrefixes() []string {
 func (x *ReadRequest) GetProgress() bool {
 	if x != nil {
 		return x.Progress
+	}
+	return false
+}
+
+func (x *ReadRequest) GetEventId() string {
+	if x != nil {
+		return x.EventId
+	}
+	return ""
+}
+
+func (x *ReadRequest) GetHideOwn() bool {
+	if x != nil {
+		return x.HideOwn
 	}
 	return false
 }
@@ -9455,7 +9473,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"retryAfter\"A\n" +
 	"\tViolation\x12\x0e\n" +
 	"\x02op\x18\x01 \x01(\rR\x02op\x12$\n" +
-	"\x05error\x18\x02 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"\xcd\x04\n" +
+	"\x05error\x18\x02 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"\x83\x05\n" +
 	"\vReadRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x1f\n" +
@@ -9479,7 +9497,9 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x05actor\x18\x12 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05epoch\x18\x13 \x01(\fR\x05epoch\x12'\n" +
 	"\x0fstream_prefixes\x18\x14 \x03(\tR\x0estreamPrefixes\x12\x1a\n" +
-	"\bprogress\x18\x15 \x01(\bR\bprogress\"\x9e\x01\n" +
+	"\bprogress\x18\x15 \x01(\bR\bprogress\x12\x19\n" +
+	"\bevent_id\x18\x16 \x01(\tR\aeventId\x12\x19\n" +
+	"\bhide_own\x18\x17 \x01(\bR\ahideOwn\"\x9e\x01\n" +
 	"\fReadResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edri.v1.RecordedEventR\x06events\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x10\n" +

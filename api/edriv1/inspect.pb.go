@@ -333,7 +333,9 @@ func (x *RateSample) GetCommitP99() int64 {
 }
 
 type CountRunsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Counts only the runs that match, as in a list. The node reads up to 100,000 runs for it.
+	Filter        string `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -368,11 +370,18 @@ func (*CountRunsRequest) Descriptor() ([]byte, []int) {
 	return file_edriv1_inspect_proto_rawDescGZIP(), []int{5}
 }
 
+func (x *CountRunsRequest) GetFilter() string {
+	if x != nil {
+		return x.Filter
+	}
+	return ""
+}
+
 type CountRunsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// By workflow, then by status. No count is 0.
 	Counts []*RunCount `protobuf:"bytes,1,rep,name=counts,proto3" json:"counts,omitempty"`
-	// False while the node still counts after its start. The counts are too low then.
+	// False while the node still counts after its start, or if a filter needs too many reads. The counts are too low then.
 	Complete      bool `protobuf:"varint,2,opt,name=complete,proto3" json:"complete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -960,8 +969,9 @@ const file_edriv1_inspect_proto_rawDesc = "" +
 	"runsFailed\x12\x1d\n" +
 	"\n" +
 	"commit_p99\x18\n" +
-	" \x01(\x03R\tcommitP99\"\x12\n" +
-	"\x10CountRunsRequest\"Z\n" +
+	" \x01(\x03R\tcommitP99\"*\n" +
+	"\x10CountRunsRequest\x12\x16\n" +
+	"\x06filter\x18\x01 \x01(\tR\x06filter\"Z\n" +
 	"\x11CountRunsResponse\x12)\n" +
 	"\x06counts\x18\x01 \x03(\v2\x11.edri.v1.RunCountR\x06counts\x12\x1a\n" +
 	"\bcomplete\x18\x02 \x01(\bR\bcomplete\"v\n" +

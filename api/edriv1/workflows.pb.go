@@ -78,7 +78,7 @@ func (x OpenItem_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OpenItem_Kind.Descriptor instead.
 func (OpenItem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16, 0}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17, 0}
 }
 
 type ListWorkflowsRequest struct {
@@ -166,7 +166,9 @@ type ListVersionsRequest struct {
 	// Empty: all workflows.
 	Workflow string `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
 	// Count no runs, so that the answer takes the same time however many there are.
-	WorkersOnly   bool `protobuf:"varint,2,opt,name=workers_only,json=workersOnly,proto3" json:"workers_only,omitempty"`
+	WorkersOnly bool `protobuf:"varint,2,opt,name=workers_only,json=workersOnly,proto3" json:"workers_only,omitempty"`
+	// List each worker too.
+	ListWorkers   bool `protobuf:"varint,3,opt,name=list_workers,json=listWorkers,proto3" json:"list_workers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -215,11 +217,20 @@ func (x *ListVersionsRequest) GetWorkersOnly() bool {
 	return false
 }
 
+func (x *ListVersionsRequest) GetListWorkers() bool {
+	if x != nil {
+		return x.ListWorkers
+	}
+	return false
+}
+
 type ListVersionsResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Workflows []*WorkflowVersions    `protobuf:"bytes,1,rep,name=workflows,proto3" json:"workflows,omitempty"`
 	// Only the 100,000 runs under way that were started last are counted: there are more.
-	More          bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	// With list_workers: the workers of these workflows, by name and then by the time of joining.
+	Workers       []*ConnectedWorker `protobuf:"bytes,3,rep,name=workers,proto3" json:"workers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -268,6 +279,93 @@ func (x *ListVersionsResponse) GetMore() bool {
 	return false
 }
 
+func (x *ListVersionsResponse) GetWorkers() []*ConnectedWorker {
+	if x != nil {
+		return x.Workers
+	}
+	return nil
+}
+
+type ConnectedWorker struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Several workers may have the same name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// When it connected to this leader, in nanoseconds since 1970.
+	Joined    int64              `protobuf:"varint,2,opt,name=joined,proto3" json:"joined,omitempty"`
+	Workflows []*WorkflowVersion `protobuf:"bytes,3,rep,name=workflows,proto3" json:"workflows,omitempty"`
+	// Runs that it has in its memory.
+	Runs uint64 `protobuf:"varint,4,opt,name=runs,proto3" json:"runs,omitempty"`
+	// How many steps it runs at a time; 0: it has not said so.
+	Slots         uint32 `protobuf:"varint,5,opt,name=slots,proto3" json:"slots,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConnectedWorker) Reset() {
+	*x = ConnectedWorker{}
+	mi := &file_edriv1_workflows_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConnectedWorker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConnectedWorker) ProtoMessage() {}
+
+func (x *ConnectedWorker) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflows_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConnectedWorker.ProtoReflect.Descriptor instead.
+func (*ConnectedWorker) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ConnectedWorker) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ConnectedWorker) GetJoined() int64 {
+	if x != nil {
+		return x.Joined
+	}
+	return 0
+}
+
+func (x *ConnectedWorker) GetWorkflows() []*WorkflowVersion {
+	if x != nil {
+		return x.Workflows
+	}
+	return nil
+}
+
+func (x *ConnectedWorker) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
+func (x *ConnectedWorker) GetSlots() uint32 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
 type WorkflowVersions struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -283,7 +381,7 @@ type WorkflowVersions struct {
 
 func (x *WorkflowVersions) Reset() {
 	*x = WorkflowVersions{}
-	mi := &file_edriv1_workflows_proto_msgTypes[4]
+	mi := &file_edriv1_workflows_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -295,7 +393,7 @@ func (x *WorkflowVersions) String() string {
 func (*WorkflowVersions) ProtoMessage() {}
 
 func (x *WorkflowVersions) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[4]
+	mi := &file_edriv1_workflows_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -308,7 +406,7 @@ func (x *WorkflowVersions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowVersions.ProtoReflect.Descriptor instead.
 func (*WorkflowVersions) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{4}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WorkflowVersions) GetName() string {
@@ -355,7 +453,7 @@ type VersionUse struct {
 
 func (x *VersionUse) Reset() {
 	*x = VersionUse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[5]
+	mi := &file_edriv1_workflows_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -367,7 +465,7 @@ func (x *VersionUse) String() string {
 func (*VersionUse) ProtoMessage() {}
 
 func (x *VersionUse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[5]
+	mi := &file_edriv1_workflows_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +478,7 @@ func (x *VersionUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionUse.ProtoReflect.Descriptor instead.
 func (*VersionUse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{5}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *VersionUse) GetVersion() uint32 {
@@ -431,7 +529,7 @@ type MoveRunsRequest struct {
 
 func (x *MoveRunsRequest) Reset() {
 	*x = MoveRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[6]
+	mi := &file_edriv1_workflows_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +541,7 @@ func (x *MoveRunsRequest) String() string {
 func (*MoveRunsRequest) ProtoMessage() {}
 
 func (x *MoveRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[6]
+	mi := &file_edriv1_workflows_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +554,7 @@ func (x *MoveRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRunsRequest.ProtoReflect.Descriptor instead.
 func (*MoveRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MoveRunsRequest) GetWorkflow() string {
@@ -489,7 +587,7 @@ type MoveRunsResponse struct {
 
 func (x *MoveRunsResponse) Reset() {
 	*x = MoveRunsResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[7]
+	mi := &file_edriv1_workflows_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -501,7 +599,7 @@ func (x *MoveRunsResponse) String() string {
 func (*MoveRunsResponse) ProtoMessage() {}
 
 func (x *MoveRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[7]
+	mi := &file_edriv1_workflows_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -514,7 +612,7 @@ func (x *MoveRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRunsResponse.ProtoReflect.Descriptor instead.
 func (*MoveRunsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MoveRunsResponse) GetMoved() uint64 {
@@ -537,7 +635,7 @@ type StepCompleted struct {
 
 func (x *StepCompleted) Reset() {
 	*x = StepCompleted{}
-	mi := &file_edriv1_workflows_proto_msgTypes[8]
+	mi := &file_edriv1_workflows_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +647,7 @@ func (x *StepCompleted) String() string {
 func (*StepCompleted) ProtoMessage() {}
 
 func (x *StepCompleted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[8]
+	mi := &file_edriv1_workflows_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +660,7 @@ func (x *StepCompleted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepCompleted.ProtoReflect.Descriptor instead.
 func (*StepCompleted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StepCompleted) GetNumber() uint64 {
@@ -589,7 +687,7 @@ type UpdateOutcome struct {
 
 func (x *UpdateOutcome) Reset() {
 	*x = UpdateOutcome{}
-	mi := &file_edriv1_workflows_proto_msgTypes[9]
+	mi := &file_edriv1_workflows_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +699,7 @@ func (x *UpdateOutcome) String() string {
 func (*UpdateOutcome) ProtoMessage() {}
 
 func (x *UpdateOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[9]
+	mi := &file_edriv1_workflows_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +712,7 @@ func (x *UpdateOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateOutcome.ProtoReflect.Descriptor instead.
 func (*UpdateOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpdateOutcome) GetResult() string {
@@ -643,7 +741,7 @@ type QueryRunRequest struct {
 
 func (x *QueryRunRequest) Reset() {
 	*x = QueryRunRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[10]
+	mi := &file_edriv1_workflows_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +753,7 @@ func (x *QueryRunRequest) String() string {
 func (*QueryRunRequest) ProtoMessage() {}
 
 func (x *QueryRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[10]
+	mi := &file_edriv1_workflows_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +766,7 @@ func (x *QueryRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRunRequest.ProtoReflect.Descriptor instead.
 func (*QueryRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *QueryRunRequest) GetId() string {
@@ -709,7 +807,7 @@ type QueryRunResponse struct {
 
 func (x *QueryRunResponse) Reset() {
 	*x = QueryRunResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[11]
+	mi := &file_edriv1_workflows_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +819,7 @@ func (x *QueryRunResponse) String() string {
 func (*QueryRunResponse) ProtoMessage() {}
 
 func (x *QueryRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[11]
+	mi := &file_edriv1_workflows_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +832,7 @@ func (x *QueryRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRunResponse.ProtoReflect.Descriptor instead.
 func (*QueryRunResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QueryRunResponse) GetResult() string {
@@ -764,7 +862,7 @@ type GetRunRequest struct {
 
 func (x *GetRunRequest) Reset() {
 	*x = GetRunRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[12]
+	mi := &file_edriv1_workflows_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -776,7 +874,7 @@ func (x *GetRunRequest) String() string {
 func (*GetRunRequest) ProtoMessage() {}
 
 func (x *GetRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[12]
+	mi := &file_edriv1_workflows_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -789,7 +887,7 @@ func (x *GetRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunRequest.ProtoReflect.Descriptor instead.
 func (*GetRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetRunRequest) GetId() string {
@@ -871,14 +969,16 @@ type WorkflowRun struct {
 	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
 	PausedBy string `protobuf:"bytes,50,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	// The same for a cancel, also before a worker has seen it.
-	CanceledBy    string `protobuf:"bytes,51,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
+	CanceledBy string `protobuf:"bytes,51,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
+	// The effect ids of its steps are hashes. Otherwise they are counted.
+	HashedIds     bool `protobuf:"varint,52,opt,name=hashed_ids,json=hashedIds,proto3" json:"hashed_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkflowRun) Reset() {
 	*x = WorkflowRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[13]
+	mi := &file_edriv1_workflows_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +990,7 @@ func (x *WorkflowRun) String() string {
 func (*WorkflowRun) ProtoMessage() {}
 
 func (x *WorkflowRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[13]
+	mi := &file_edriv1_workflows_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1003,7 @@ func (x *WorkflowRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowRun.ProtoReflect.Descriptor instead.
 func (*WorkflowRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WorkflowRun) GetId() string {
@@ -1130,6 +1230,13 @@ func (x *WorkflowRun) GetCanceledBy() string {
 	return ""
 }
 
+func (x *WorkflowRun) GetHashedIds() bool {
+	if x != nil {
+		return x.HashedIds
+	}
+	return false
+}
+
 type FailingStep struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Seq      uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1143,7 +1250,7 @@ type FailingStep struct {
 
 func (x *FailingStep) Reset() {
 	*x = FailingStep{}
-	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	mi := &file_edriv1_workflows_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1262,7 @@ func (x *FailingStep) String() string {
 func (*FailingStep) ProtoMessage() {}
 
 func (x *FailingStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	mi := &file_edriv1_workflows_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1275,7 @@ func (x *FailingStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailingStep.ProtoReflect.Descriptor instead.
 func (*FailingStep) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FailingStep) GetSeq() uint64 {
@@ -1211,7 +1318,7 @@ type RevisionRange struct {
 
 func (x *RevisionRange) Reset() {
 	*x = RevisionRange{}
-	mi := &file_edriv1_workflows_proto_msgTypes[15]
+	mi := &file_edriv1_workflows_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1330,7 @@ func (x *RevisionRange) String() string {
 func (*RevisionRange) ProtoMessage() {}
 
 func (x *RevisionRange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[15]
+	mi := &file_edriv1_workflows_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1343,7 @@ func (x *RevisionRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevisionRange.ProtoReflect.Descriptor instead.
 func (*RevisionRange) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RevisionRange) GetFrom() uint64 {
@@ -1274,7 +1381,7 @@ type OpenItem struct {
 
 func (x *OpenItem) Reset() {
 	*x = OpenItem{}
-	mi := &file_edriv1_workflows_proto_msgTypes[16]
+	mi := &file_edriv1_workflows_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1393,7 @@ func (x *OpenItem) String() string {
 func (*OpenItem) ProtoMessage() {}
 
 func (x *OpenItem) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[16]
+	mi := &file_edriv1_workflows_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1406,7 @@ func (x *OpenItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenItem.ProtoReflect.Descriptor instead.
 func (*OpenItem) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenItem) GetKind() OpenItem_Kind {
@@ -1337,16 +1444,18 @@ type ListRunsRequest struct {
 	// Default 100, at most 1,000.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Of the page before.
-	Cursor        string      `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Consistency   Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
-	MinPosition   uint64      `protobuf:"varint,5,opt,name=min_position,json=minPosition,proto3" json:"min_position,omitempty"`
+	Cursor      string      `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Consistency Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
+	MinPosition uint64      `protobuf:"varint,5,opt,name=min_position,json=minPosition,proto3" json:"min_position,omitempty"`
+	// The first started run comes first, whatever the filter.
+	OldestFirst   bool `protobuf:"varint,6,opt,name=oldest_first,json=oldestFirst,proto3" json:"oldest_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[17]
+	mi := &file_edriv1_workflows_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1467,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[17]
+	mi := &file_edriv1_workflows_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1480,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListRunsRequest) GetFilter() string {
@@ -1409,6 +1518,13 @@ func (x *ListRunsRequest) GetMinPosition() uint64 {
 	return 0
 }
 
+func (x *ListRunsRequest) GetOldestFirst() bool {
+	if x != nil {
+		return x.OldestFirst
+	}
+	return false
+}
+
 type ListRunsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Runs  []*WorkflowRun         `protobuf:"bytes,1,rep,name=runs,proto3" json:"runs,omitempty"`
@@ -1420,7 +1536,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[18]
+	mi := &file_edriv1_workflows_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1432,7 +1548,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[18]
+	mi := &file_edriv1_workflows_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1445,7 +1561,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListRunsResponse) GetRuns() []*WorkflowRun {
@@ -1476,7 +1592,7 @@ type WaitRunRequest struct {
 
 func (x *WaitRunRequest) Reset() {
 	*x = WaitRunRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[19]
+	mi := &file_edriv1_workflows_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1604,7 @@ func (x *WaitRunRequest) String() string {
 func (*WaitRunRequest) ProtoMessage() {}
 
 func (x *WaitRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[19]
+	mi := &file_edriv1_workflows_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1617,7 @@ func (x *WaitRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRunRequest.ProtoReflect.Descriptor instead.
 func (*WaitRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WaitRunRequest) GetId() string {
@@ -1545,7 +1661,7 @@ type RunOutcome struct {
 
 func (x *RunOutcome) Reset() {
 	*x = RunOutcome{}
-	mi := &file_edriv1_workflows_proto_msgTypes[20]
+	mi := &file_edriv1_workflows_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1673,7 @@ func (x *RunOutcome) String() string {
 func (*RunOutcome) ProtoMessage() {}
 
 func (x *RunOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[20]
+	mi := &file_edriv1_workflows_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1686,7 @@ func (x *RunOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunOutcome.ProtoReflect.Descriptor instead.
 func (*RunOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RunOutcome) GetNumber() uint64 {
@@ -1617,7 +1733,7 @@ type WaitRunsRequest struct {
 
 func (x *WaitRunsRequest) Reset() {
 	*x = WaitRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[21]
+	mi := &file_edriv1_workflows_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1629,7 +1745,7 @@ func (x *WaitRunsRequest) String() string {
 func (*WaitRunsRequest) ProtoMessage() {}
 
 func (x *WaitRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[21]
+	mi := &file_edriv1_workflows_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1642,7 +1758,7 @@ func (x *WaitRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRunsRequest.ProtoReflect.Descriptor instead.
 func (*WaitRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WaitRunsRequest) GetRuns() []*WaitRunRequest {
@@ -1661,7 +1777,7 @@ type RunOutcomes struct {
 
 func (x *RunOutcomes) Reset() {
 	*x = RunOutcomes{}
-	mi := &file_edriv1_workflows_proto_msgTypes[22]
+	mi := &file_edriv1_workflows_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1789,7 @@ func (x *RunOutcomes) String() string {
 func (*RunOutcomes) ProtoMessage() {}
 
 func (x *RunOutcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[22]
+	mi := &file_edriv1_workflows_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1802,7 @@ func (x *RunOutcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunOutcomes.ProtoReflect.Descriptor instead.
 func (*RunOutcomes) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RunOutcomes) GetOutcomes() []*RunOutcome {
@@ -1727,7 +1843,7 @@ type WorkRequest struct {
 
 func (x *WorkRequest) Reset() {
 	*x = WorkRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[23]
+	mi := &file_edriv1_workflows_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1739,7 +1855,7 @@ func (x *WorkRequest) String() string {
 func (*WorkRequest) ProtoMessage() {}
 
 func (x *WorkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[23]
+	mi := &file_edriv1_workflows_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1752,7 +1868,7 @@ func (x *WorkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkRequest.ProtoReflect.Descriptor instead.
 func (*WorkRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WorkRequest) GetWorker() string {
@@ -1854,7 +1970,7 @@ type WorkLoad struct {
 
 func (x *WorkLoad) Reset() {
 	*x = WorkLoad{}
-	mi := &file_edriv1_workflows_proto_msgTypes[24]
+	mi := &file_edriv1_workflows_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +1982,7 @@ func (x *WorkLoad) String() string {
 func (*WorkLoad) ProtoMessage() {}
 
 func (x *WorkLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[24]
+	mi := &file_edriv1_workflows_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +1995,7 @@ func (x *WorkLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkLoad.ProtoReflect.Descriptor instead.
 func (*WorkLoad) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WorkLoad) GetSteps() uint32 {
@@ -1913,7 +2029,7 @@ type WorkflowVersion struct {
 
 func (x *WorkflowVersion) Reset() {
 	*x = WorkflowVersion{}
-	mi := &file_edriv1_workflows_proto_msgTypes[25]
+	mi := &file_edriv1_workflows_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +2041,7 @@ func (x *WorkflowVersion) String() string {
 func (*WorkflowVersion) ProtoMessage() {}
 
 func (x *WorkflowVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[25]
+	mi := &file_edriv1_workflows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2054,7 @@ func (x *WorkflowVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowVersion.ProtoReflect.Descriptor instead.
 func (*WorkflowVersion) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WorkflowVersion) GetType() string {
@@ -1967,7 +2083,7 @@ type HeldRun struct {
 
 func (x *HeldRun) Reset() {
 	*x = HeldRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[26]
+	mi := &file_edriv1_workflows_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2095,7 @@ func (x *HeldRun) String() string {
 func (*HeldRun) ProtoMessage() {}
 
 func (x *HeldRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[26]
+	mi := &file_edriv1_workflows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2108,7 @@ func (x *HeldRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldRun.ProtoReflect.Descriptor instead.
 func (*HeldRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HeldRun) GetNumber() uint64 {
@@ -2020,7 +2136,7 @@ type Advancing struct {
 
 func (x *Advancing) Reset() {
 	*x = Advancing{}
-	mi := &file_edriv1_workflows_proto_msgTypes[27]
+	mi := &file_edriv1_workflows_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +2148,7 @@ func (x *Advancing) String() string {
 func (*Advancing) ProtoMessage() {}
 
 func (x *Advancing) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[27]
+	mi := &file_edriv1_workflows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +2161,7 @@ func (x *Advancing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advancing.ProtoReflect.Descriptor instead.
 func (*Advancing) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Advancing) GetAdvance() *AdvanceRun {
@@ -2073,7 +2189,7 @@ type QueryAnswer struct {
 
 func (x *QueryAnswer) Reset() {
 	*x = QueryAnswer{}
-	mi := &file_edriv1_workflows_proto_msgTypes[28]
+	mi := &file_edriv1_workflows_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2201,7 @@ func (x *QueryAnswer) String() string {
 func (*QueryAnswer) ProtoMessage() {}
 
 func (x *QueryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[28]
+	mi := &file_edriv1_workflows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2214,7 @@ func (x *QueryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryAnswer.ProtoReflect.Descriptor instead.
 func (*QueryAnswer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *QueryAnswer) GetId() uint64 {
@@ -2134,7 +2250,7 @@ type WorkResponse struct {
 
 func (x *WorkResponse) Reset() {
 	*x = WorkResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[29]
+	mi := &file_edriv1_workflows_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2146,7 +2262,7 @@ func (x *WorkResponse) String() string {
 func (*WorkResponse) ProtoMessage() {}
 
 func (x *WorkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[29]
+	mi := &file_edriv1_workflows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2159,7 +2275,7 @@ func (x *WorkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkResponse.ProtoReflect.Descriptor instead.
 func (*WorkResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *WorkResponse) GetItems() []*WorkItem {
@@ -2194,7 +2310,7 @@ type WorkItem struct {
 
 func (x *WorkItem) Reset() {
 	*x = WorkItem{}
-	mi := &file_edriv1_workflows_proto_msgTypes[30]
+	mi := &file_edriv1_workflows_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2322,7 @@ func (x *WorkItem) String() string {
 func (*WorkItem) ProtoMessage() {}
 
 func (x *WorkItem) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[30]
+	mi := &file_edriv1_workflows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2335,7 @@ func (x *WorkItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkItem.ProtoReflect.Descriptor instead.
 func (*WorkItem) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WorkItem) GetItem() isWorkItem_Item {
@@ -2352,7 +2468,7 @@ type GiveBackRuns struct {
 
 func (x *GiveBackRuns) Reset() {
 	*x = GiveBackRuns{}
-	mi := &file_edriv1_workflows_proto_msgTypes[31]
+	mi := &file_edriv1_workflows_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2364,7 +2480,7 @@ func (x *GiveBackRuns) String() string {
 func (*GiveBackRuns) ProtoMessage() {}
 
 func (x *GiveBackRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[31]
+	mi := &file_edriv1_workflows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2377,7 +2493,7 @@ func (x *GiveBackRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveBackRuns.ProtoReflect.Descriptor instead.
 func (*GiveBackRuns) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GiveBackRuns) GetMost() uint32 {
@@ -2416,7 +2532,7 @@ type RunState struct {
 
 func (x *RunState) Reset() {
 	*x = RunState{}
-	mi := &file_edriv1_workflows_proto_msgTypes[32]
+	mi := &file_edriv1_workflows_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2428,7 +2544,7 @@ func (x *RunState) String() string {
 func (*RunState) ProtoMessage() {}
 
 func (x *RunState) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[32]
+	mi := &file_edriv1_workflows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2441,7 +2557,7 @@ func (x *RunState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunState.ProtoReflect.Descriptor instead.
 func (*RunState) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RunState) GetId() string {
@@ -2533,7 +2649,7 @@ type RunEntry struct {
 
 func (x *RunEntry) Reset() {
 	*x = RunEntry{}
-	mi := &file_edriv1_workflows_proto_msgTypes[33]
+	mi := &file_edriv1_workflows_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2545,7 +2661,7 @@ func (x *RunEntry) String() string {
 func (*RunEntry) ProtoMessage() {}
 
 func (x *RunEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[33]
+	mi := &file_edriv1_workflows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2558,7 +2674,7 @@ func (x *RunEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunEntry.ProtoReflect.Descriptor instead.
 func (*RunEntry) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RunEntry) GetNumber() uint64 {
@@ -2601,7 +2717,7 @@ type AssignedRun struct {
 
 func (x *AssignedRun) Reset() {
 	*x = AssignedRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[34]
+	mi := &file_edriv1_workflows_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2613,7 +2729,7 @@ func (x *AssignedRun) String() string {
 func (*AssignedRun) ProtoMessage() {}
 
 func (x *AssignedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[34]
+	mi := &file_edriv1_workflows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2626,7 +2742,7 @@ func (x *AssignedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignedRun.ProtoReflect.Descriptor instead.
 func (*AssignedRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AssignedRun) GetRun() *RunState {
@@ -2662,7 +2778,7 @@ type RunEntries struct {
 
 func (x *RunEntries) Reset() {
 	*x = RunEntries{}
-	mi := &file_edriv1_workflows_proto_msgTypes[35]
+	mi := &file_edriv1_workflows_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +2790,7 @@ func (x *RunEntries) String() string {
 func (*RunEntries) ProtoMessage() {}
 
 func (x *RunEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[35]
+	mi := &file_edriv1_workflows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +2803,7 @@ func (x *RunEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunEntries.ProtoReflect.Descriptor instead.
 func (*RunEntries) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RunEntries) GetNumber() uint64 {
@@ -2724,7 +2840,7 @@ type AdvanceResult struct {
 
 func (x *AdvanceResult) Reset() {
 	*x = AdvanceResult{}
-	mi := &file_edriv1_workflows_proto_msgTypes[36]
+	mi := &file_edriv1_workflows_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2852,7 @@ func (x *AdvanceResult) String() string {
 func (*AdvanceResult) ProtoMessage() {}
 
 func (x *AdvanceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[36]
+	mi := &file_edriv1_workflows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2865,7 @@ func (x *AdvanceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceResult.ProtoReflect.Descriptor instead.
 func (*AdvanceResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AdvanceResult) GetNumber() uint64 {
@@ -2794,7 +2910,7 @@ type RunQuery struct {
 
 func (x *RunQuery) Reset() {
 	*x = RunQuery{}
-	mi := &file_edriv1_workflows_proto_msgTypes[37]
+	mi := &file_edriv1_workflows_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +2922,7 @@ func (x *RunQuery) String() string {
 func (*RunQuery) ProtoMessage() {}
 
 func (x *RunQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[37]
+	mi := &file_edriv1_workflows_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +2935,7 @@ func (x *RunQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunQuery.ProtoReflect.Descriptor instead.
 func (*RunQuery) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RunQuery) GetId() uint64 {
@@ -2867,7 +2983,7 @@ type RevokedRun struct {
 
 func (x *RevokedRun) Reset() {
 	*x = RevokedRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[38]
+	mi := &file_edriv1_workflows_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2879,7 +2995,7 @@ func (x *RevokedRun) String() string {
 func (*RevokedRun) ProtoMessage() {}
 
 func (x *RevokedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[38]
+	mi := &file_edriv1_workflows_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2892,7 +3008,7 @@ func (x *RevokedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokedRun.ProtoReflect.Descriptor instead.
 func (*RevokedRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RevokedRun) GetNumber() uint64 {
@@ -2916,13 +3032,21 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x16edriv1/workflows.proto\x12\aedri.v1\x1a\x15edriv1/workflow.proto\x1a\x11edriv1/edri.proto\x1a\x13edriv1/queues.proto\"\x16\n" +
 	"\x14ListWorkflowsRequest\"N\n" +
 	"\x15ListWorkflowsResponse\x125\n" +
-	"\tworkflows\x18\x01 \x03(\v2\x17.edri.v1.DefineWorkflowR\tworkflows\"T\n" +
+	"\tworkflows\x18\x01 \x03(\v2\x17.edri.v1.DefineWorkflowR\tworkflows\"w\n" +
 	"\x13ListVersionsRequest\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12!\n" +
-	"\fworkers_only\x18\x02 \x01(\bR\vworkersOnly\"c\n" +
+	"\fworkers_only\x18\x02 \x01(\bR\vworkersOnly\x12!\n" +
+	"\flist_workers\x18\x03 \x01(\bR\vlistWorkers\"\x97\x01\n" +
 	"\x14ListVersionsResponse\x127\n" +
 	"\tworkflows\x18\x01 \x03(\v2\x19.edri.v1.WorkflowVersionsR\tworkflows\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\x84\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\x122\n" +
+	"\aworkers\x18\x03 \x03(\v2\x18.edri.v1.ConnectedWorkerR\aworkers\"\x9f\x01\n" +
+	"\x0fConnectedWorker\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06joined\x18\x02 \x01(\x03R\x06joined\x126\n" +
+	"\tworkflows\x18\x03 \x03(\v2\x18.edri.v1.WorkflowVersionR\tworkflows\x12\x12\n" +
+	"\x04runs\x18\x04 \x01(\x04R\x04runs\x12\x14\n" +
+	"\x05slots\x18\x05 \x01(\rR\x05slots\"\x84\x01\n" +
 	"\x10WorkflowVersions\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bnew_runs\x18\x02 \x01(\rR\anewRuns\x12\x10\n" +
@@ -2959,7 +3083,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xad\a\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xcc\a\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -2996,7 +3120,9 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\afailing\x18( \x01(\v2\x14.edri.v1.FailingStepR\afailing\x12\x1b\n" +
 	"\tpaused_by\x182 \x01(\tR\bpausedBy\x12\x1f\n" +
 	"\vcanceled_by\x183 \x01(\tR\n" +
-	"canceledByB\n" +
+	"canceledBy\x12\x1d\n" +
+	"\n" +
+	"hashed_ids\x184 \x01(\bR\thashedIdsB\n" +
 	"\n" +
 	"\b_workers\"e\n" +
 	"\vFailingStep\x12\x10\n" +
@@ -3019,13 +3145,14 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x05EVENT\x10\x02\x12\t\n" +
 	"\x05CHILD\x10\x03\x12\t\n" +
 	"\x05DELAY\x10\x04\x12\v\n" +
-	"\aTIMEOUT\x10\x05\"\xb2\x01\n" +
+	"\aTIMEOUT\x10\x05\"\xd5\x01\n" +
 	"\x0fListRunsRequest\x12\x16\n" +
 	"\x06filter\x18\x01 \x01(\tR\x06filter\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x126\n" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x05 \x01(\x04R\vminPosition\"T\n" +
+	"\fmin_position\x18\x05 \x01(\x04R\vminPosition\x12!\n" +
+	"\foldest_first\x18\x06 \x01(\bR\voldestFirst\"T\n" +
 	"\x10ListRunsResponse\x12(\n" +
 	"\x04runs\x18\x01 \x03(\v2\x14.edri.v1.WorkflowRunR\x04runs\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"^\n" +
@@ -3169,157 +3296,160 @@ func file_edriv1_workflows_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflows_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edriv1_workflows_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_edriv1_workflows_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_edriv1_workflows_proto_goTypes = []any{
 	(OpenItem_Kind)(0),            // 0: edri.v1.OpenItem.Kind
 	(*ListWorkflowsRequest)(nil),  // 1: edri.v1.ListWorkflowsRequest
 	(*ListWorkflowsResponse)(nil), // 2: edri.v1.ListWorkflowsResponse
 	(*ListVersionsRequest)(nil),   // 3: edri.v1.ListVersionsRequest
 	(*ListVersionsResponse)(nil),  // 4: edri.v1.ListVersionsResponse
-	(*WorkflowVersions)(nil),      // 5: edri.v1.WorkflowVersions
-	(*VersionUse)(nil),            // 6: edri.v1.VersionUse
-	(*MoveRunsRequest)(nil),       // 7: edri.v1.MoveRunsRequest
-	(*MoveRunsResponse)(nil),      // 8: edri.v1.MoveRunsResponse
-	(*StepCompleted)(nil),         // 9: edri.v1.StepCompleted
-	(*UpdateOutcome)(nil),         // 10: edri.v1.UpdateOutcome
-	(*QueryRunRequest)(nil),       // 11: edri.v1.QueryRunRequest
-	(*QueryRunResponse)(nil),      // 12: edri.v1.QueryRunResponse
-	(*GetRunRequest)(nil),         // 13: edri.v1.GetRunRequest
-	(*WorkflowRun)(nil),           // 14: edri.v1.WorkflowRun
-	(*FailingStep)(nil),           // 15: edri.v1.FailingStep
-	(*RevisionRange)(nil),         // 16: edri.v1.RevisionRange
-	(*OpenItem)(nil),              // 17: edri.v1.OpenItem
-	(*ListRunsRequest)(nil),       // 18: edri.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),      // 19: edri.v1.ListRunsResponse
-	(*WaitRunRequest)(nil),        // 20: edri.v1.WaitRunRequest
-	(*RunOutcome)(nil),            // 21: edri.v1.RunOutcome
-	(*WaitRunsRequest)(nil),       // 22: edri.v1.WaitRunsRequest
-	(*RunOutcomes)(nil),           // 23: edri.v1.RunOutcomes
-	(*WorkRequest)(nil),           // 24: edri.v1.WorkRequest
-	(*WorkLoad)(nil),              // 25: edri.v1.WorkLoad
-	(*WorkflowVersion)(nil),       // 26: edri.v1.WorkflowVersion
-	(*HeldRun)(nil),               // 27: edri.v1.HeldRun
-	(*Advancing)(nil),             // 28: edri.v1.Advancing
-	(*QueryAnswer)(nil),           // 29: edri.v1.QueryAnswer
-	(*WorkResponse)(nil),          // 30: edri.v1.WorkResponse
-	(*WorkItem)(nil),              // 31: edri.v1.WorkItem
-	(*GiveBackRuns)(nil),          // 32: edri.v1.GiveBackRuns
-	(*RunState)(nil),              // 33: edri.v1.RunState
-	(*RunEntry)(nil),              // 34: edri.v1.RunEntry
-	(*AssignedRun)(nil),           // 35: edri.v1.AssignedRun
-	(*RunEntries)(nil),            // 36: edri.v1.RunEntries
-	(*AdvanceResult)(nil),         // 37: edri.v1.AdvanceResult
-	(*RunQuery)(nil),              // 38: edri.v1.RunQuery
-	(*RevokedRun)(nil),            // 39: edri.v1.RevokedRun
-	(*DefineWorkflow)(nil),        // 40: edri.v1.DefineWorkflow
-	(Consistency)(0),              // 41: edri.v1.Consistency
-	(RunStatus)(0),                // 42: edri.v1.RunStatus
-	(*RunPermit)(nil),             // 43: edri.v1.RunPermit
-	(*AdvanceRun)(nil),            // 44: edri.v1.AdvanceRun
-	(*Op)(nil),                    // 45: edri.v1.Op
-	(*RecordedEvent)(nil),         // 46: edri.v1.RecordedEvent
-	(*Error)(nil),                 // 47: edri.v1.Error
-	(*SetWorkflowVersion)(nil),    // 48: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),              // 49: edri.v1.StartRun
-	(*SignalRun)(nil),             // 50: edri.v1.SignalRun
-	(*UpdateRun)(nil),             // 51: edri.v1.UpdateRun
-	(*CancelRun)(nil),             // 52: edri.v1.CancelRun
-	(*TerminateRun)(nil),          // 53: edri.v1.TerminateRun
-	(*PauseRun)(nil),              // 54: edri.v1.PauseRun
-	(*RetryRun)(nil),              // 55: edri.v1.RetryRun
-	(*CompleteStep)(nil),          // 56: edri.v1.CompleteStep
-	(*ResetRun)(nil),              // 57: edri.v1.ResetRun
-	(*DeleteRun)(nil),             // 58: edri.v1.DeleteRun
-	(*WorkflowDefined)(nil),       // 59: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),            // 60: edri.v1.RunStarted
-	(*RunChanged)(nil),            // 61: edri.v1.RunChanged
+	(*ConnectedWorker)(nil),       // 5: edri.v1.ConnectedWorker
+	(*WorkflowVersions)(nil),      // 6: edri.v1.WorkflowVersions
+	(*VersionUse)(nil),            // 7: edri.v1.VersionUse
+	(*MoveRunsRequest)(nil),       // 8: edri.v1.MoveRunsRequest
+	(*MoveRunsResponse)(nil),      // 9: edri.v1.MoveRunsResponse
+	(*StepCompleted)(nil),         // 10: edri.v1.StepCompleted
+	(*UpdateOutcome)(nil),         // 11: edri.v1.UpdateOutcome
+	(*QueryRunRequest)(nil),       // 12: edri.v1.QueryRunRequest
+	(*QueryRunResponse)(nil),      // 13: edri.v1.QueryRunResponse
+	(*GetRunRequest)(nil),         // 14: edri.v1.GetRunRequest
+	(*WorkflowRun)(nil),           // 15: edri.v1.WorkflowRun
+	(*FailingStep)(nil),           // 16: edri.v1.FailingStep
+	(*RevisionRange)(nil),         // 17: edri.v1.RevisionRange
+	(*OpenItem)(nil),              // 18: edri.v1.OpenItem
+	(*ListRunsRequest)(nil),       // 19: edri.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 20: edri.v1.ListRunsResponse
+	(*WaitRunRequest)(nil),        // 21: edri.v1.WaitRunRequest
+	(*RunOutcome)(nil),            // 22: edri.v1.RunOutcome
+	(*WaitRunsRequest)(nil),       // 23: edri.v1.WaitRunsRequest
+	(*RunOutcomes)(nil),           // 24: edri.v1.RunOutcomes
+	(*WorkRequest)(nil),           // 25: edri.v1.WorkRequest
+	(*WorkLoad)(nil),              // 26: edri.v1.WorkLoad
+	(*WorkflowVersion)(nil),       // 27: edri.v1.WorkflowVersion
+	(*HeldRun)(nil),               // 28: edri.v1.HeldRun
+	(*Advancing)(nil),             // 29: edri.v1.Advancing
+	(*QueryAnswer)(nil),           // 30: edri.v1.QueryAnswer
+	(*WorkResponse)(nil),          // 31: edri.v1.WorkResponse
+	(*WorkItem)(nil),              // 32: edri.v1.WorkItem
+	(*GiveBackRuns)(nil),          // 33: edri.v1.GiveBackRuns
+	(*RunState)(nil),              // 34: edri.v1.RunState
+	(*RunEntry)(nil),              // 35: edri.v1.RunEntry
+	(*AssignedRun)(nil),           // 36: edri.v1.AssignedRun
+	(*RunEntries)(nil),            // 37: edri.v1.RunEntries
+	(*AdvanceResult)(nil),         // 38: edri.v1.AdvanceResult
+	(*RunQuery)(nil),              // 39: edri.v1.RunQuery
+	(*RevokedRun)(nil),            // 40: edri.v1.RevokedRun
+	(*DefineWorkflow)(nil),        // 41: edri.v1.DefineWorkflow
+	(Consistency)(0),              // 42: edri.v1.Consistency
+	(RunStatus)(0),                // 43: edri.v1.RunStatus
+	(*RunPermit)(nil),             // 44: edri.v1.RunPermit
+	(*AdvanceRun)(nil),            // 45: edri.v1.AdvanceRun
+	(*Op)(nil),                    // 46: edri.v1.Op
+	(*RecordedEvent)(nil),         // 47: edri.v1.RecordedEvent
+	(*Error)(nil),                 // 48: edri.v1.Error
+	(*SetWorkflowVersion)(nil),    // 49: edri.v1.SetWorkflowVersion
+	(*StartRun)(nil),              // 50: edri.v1.StartRun
+	(*SignalRun)(nil),             // 51: edri.v1.SignalRun
+	(*UpdateRun)(nil),             // 52: edri.v1.UpdateRun
+	(*CancelRun)(nil),             // 53: edri.v1.CancelRun
+	(*TerminateRun)(nil),          // 54: edri.v1.TerminateRun
+	(*PauseRun)(nil),              // 55: edri.v1.PauseRun
+	(*RetryRun)(nil),              // 56: edri.v1.RetryRun
+	(*CompleteStep)(nil),          // 57: edri.v1.CompleteStep
+	(*ResetRun)(nil),              // 58: edri.v1.ResetRun
+	(*DeleteRun)(nil),             // 59: edri.v1.DeleteRun
+	(*WorkflowDefined)(nil),       // 60: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),            // 61: edri.v1.RunStarted
+	(*RunChanged)(nil),            // 62: edri.v1.RunChanged
 }
 var file_edriv1_workflows_proto_depIdxs = []int32{
-	40, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
-	5,  // 1: edri.v1.ListVersionsResponse.workflows:type_name -> edri.v1.WorkflowVersions
-	6,  // 2: edri.v1.WorkflowVersions.versions:type_name -> edri.v1.VersionUse
-	41, // 3: edri.v1.GetRunRequest.consistency:type_name -> edri.v1.Consistency
-	42, // 4: edri.v1.WorkflowRun.status:type_name -> edri.v1.RunStatus
-	16, // 5: edri.v1.WorkflowRun.history:type_name -> edri.v1.RevisionRange
-	17, // 6: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
-	43, // 7: edri.v1.WorkflowRun.permits:type_name -> edri.v1.RunPermit
-	15, // 8: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
-	0,  // 9: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
-	41, // 10: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
-	14, // 11: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
-	42, // 12: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
-	20, // 13: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
-	21, // 14: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
-	26, // 15: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
-	27, // 16: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
-	28, // 17: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
-	29, // 18: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
-	25, // 19: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
-	44, // 20: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
-	45, // 21: edri.v1.Advancing.effects:type_name -> edri.v1.Op
-	31, // 22: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
-	35, // 23: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
-	36, // 24: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
-	37, // 25: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
-	38, // 26: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
-	39, // 27: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
-	32, // 28: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
-	26, // 29: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
-	16, // 30: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
-	33, // 31: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
-	34, // 32: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
-	46, // 33: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
-	34, // 34: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
-	47, // 35: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
-	33, // 36: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
-	34, // 37: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
-	40, // 38: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
-	1,  // 39: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
-	3,  // 40: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
-	48, // 41: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
-	7,  // 42: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
-	49, // 43: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
-	50, // 44: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
-	51, // 45: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
-	11, // 46: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
-	52, // 47: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
-	53, // 48: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
-	54, // 49: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
-	55, // 50: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
-	56, // 51: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
-	57, // 52: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
-	58, // 53: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
-	13, // 54: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
-	18, // 55: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
-	20, // 56: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
-	22, // 57: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
-	24, // 58: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
-	59, // 59: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
-	2,  // 60: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
-	4,  // 61: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
-	59, // 62: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
-	8,  // 63: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
-	60, // 64: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
-	61, // 65: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
-	10, // 66: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
-	12, // 67: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
-	61, // 68: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
-	61, // 69: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
-	61, // 70: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
-	61, // 71: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
-	9,  // 72: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
-	60, // 73: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
-	61, // 74: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
-	14, // 75: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
-	19, // 76: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
-	21, // 77: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
-	23, // 78: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
-	30, // 79: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
-	59, // [59:80] is the sub-list for method output_type
-	38, // [38:59] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	41, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
+	6,  // 1: edri.v1.ListVersionsResponse.workflows:type_name -> edri.v1.WorkflowVersions
+	5,  // 2: edri.v1.ListVersionsResponse.workers:type_name -> edri.v1.ConnectedWorker
+	27, // 3: edri.v1.ConnectedWorker.workflows:type_name -> edri.v1.WorkflowVersion
+	7,  // 4: edri.v1.WorkflowVersions.versions:type_name -> edri.v1.VersionUse
+	42, // 5: edri.v1.GetRunRequest.consistency:type_name -> edri.v1.Consistency
+	43, // 6: edri.v1.WorkflowRun.status:type_name -> edri.v1.RunStatus
+	17, // 7: edri.v1.WorkflowRun.history:type_name -> edri.v1.RevisionRange
+	18, // 8: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
+	44, // 9: edri.v1.WorkflowRun.permits:type_name -> edri.v1.RunPermit
+	16, // 10: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
+	0,  // 11: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
+	42, // 12: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
+	15, // 13: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
+	43, // 14: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
+	21, // 15: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
+	22, // 16: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
+	27, // 17: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
+	28, // 18: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
+	29, // 19: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
+	30, // 20: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
+	26, // 21: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
+	45, // 22: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
+	46, // 23: edri.v1.Advancing.effects:type_name -> edri.v1.Op
+	32, // 24: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
+	36, // 25: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
+	37, // 26: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
+	38, // 27: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
+	39, // 28: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
+	40, // 29: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
+	33, // 30: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
+	27, // 31: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
+	17, // 32: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
+	34, // 33: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
+	35, // 34: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
+	47, // 35: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
+	35, // 36: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
+	48, // 37: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
+	34, // 38: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
+	35, // 39: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
+	41, // 40: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
+	1,  // 41: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
+	3,  // 42: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
+	49, // 43: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
+	8,  // 44: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
+	50, // 45: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
+	51, // 46: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
+	52, // 47: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
+	12, // 48: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
+	53, // 49: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
+	54, // 50: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
+	55, // 51: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
+	56, // 52: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
+	57, // 53: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
+	58, // 54: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
+	59, // 55: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
+	14, // 56: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
+	19, // 57: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
+	21, // 58: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
+	23, // 59: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
+	25, // 60: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
+	60, // 61: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
+	2,  // 62: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
+	4,  // 63: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
+	60, // 64: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
+	9,  // 65: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
+	61, // 66: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
+	62, // 67: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
+	11, // 68: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
+	13, // 69: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
+	62, // 70: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
+	62, // 71: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
+	62, // 72: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
+	62, // 73: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
+	10, // 74: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
+	61, // 75: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
+	62, // 76: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
+	15, // 77: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
+	20, // 78: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
+	22, // 79: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
+	24, // 80: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
+	31, // 81: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
+	61, // [61:82] is the sub-list for method output_type
+	40, // [40:61] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflows_proto_init() }
@@ -3330,8 +3460,8 @@ func file_edriv1_workflows_proto_init() {
 	file_edriv1_workflow_proto_init()
 	file_edriv1_edri_proto_init()
 	file_edriv1_queues_proto_init()
-	file_edriv1_workflows_proto_msgTypes[13].OneofWrappers = []any{}
-	file_edriv1_workflows_proto_msgTypes[30].OneofWrappers = []any{
+	file_edriv1_workflows_proto_msgTypes[14].OneofWrappers = []any{}
+	file_edriv1_workflows_proto_msgTypes[31].OneofWrappers = []any{
 		(*WorkItem_Assigned)(nil),
 		(*WorkItem_Entries)(nil),
 		(*WorkItem_Advanced)(nil),
@@ -3346,7 +3476,7 @@ func file_edriv1_workflows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflows_proto_rawDesc), len(file_edriv1_workflows_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   39,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
