@@ -417,6 +417,9 @@ type Op struct {
 	//	*Op_AttachTunnel
 	//	*Op_WriteTunnel
 	//	*Op_CloseTunnel
+	//	*Op_DismissRun
+	//	*Op_StartBulkRepair
+	//	*Op_StopBulkRepair
 	Op            isOp_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -972,6 +975,33 @@ func (x *Op) GetCloseTunnel() *CloseTunnel {
 	return nil
 }
 
+func (x *Op) GetDismissRun() *DismissRun {
+	if x != nil {
+		if x, ok := x.Op.(*Op_DismissRun); ok {
+			return x.DismissRun
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetStartBulkRepair() *StartBulkRepair {
+	if x != nil {
+		if x, ok := x.Op.(*Op_StartBulkRepair); ok {
+			return x.StartBulkRepair
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetStopBulkRepair() *StopBulkRepair {
+	if x != nil {
+		if x, ok := x.Op.(*Op_StopBulkRepair); ok {
+			return x.StopBulkRepair
+		}
+	}
+	return nil
+}
+
 type isOp_Op interface {
 	isOp_Op()
 }
@@ -1206,6 +1236,18 @@ type Op_CloseTunnel struct {
 	CloseTunnel *CloseTunnel `protobuf:"bytes,98,opt,name=close_tunnel,json=closeTunnel,proto3,oneof"`
 }
 
+type Op_DismissRun struct {
+	DismissRun *DismissRun `protobuf:"bytes,192,opt,name=dismiss_run,json=dismissRun,proto3,oneof"`
+}
+
+type Op_StartBulkRepair struct {
+	StartBulkRepair *StartBulkRepair `protobuf:"bytes,193,opt,name=start_bulk_repair,json=startBulkRepair,proto3,oneof"`
+}
+
+type Op_StopBulkRepair struct {
+	StopBulkRepair *StopBulkRepair `protobuf:"bytes,194,opt,name=stop_bulk_repair,json=stopBulkRepair,proto3,oneof"`
+}
+
 func (*Op_Append) isOp_Op() {}
 
 func (*Op_OpenSession) isOp_Op() {}
@@ -1319,6 +1361,12 @@ func (*Op_AttachTunnel) isOp_Op() {}
 func (*Op_WriteTunnel) isOp_Op() {}
 
 func (*Op_CloseTunnel) isOp_Op() {}
+
+func (*Op_DismissRun) isOp_Op() {}
+
+func (*Op_StartBulkRepair) isOp_Op() {}
+
+func (*Op_StopBulkRepair) isOp_Op() {}
 
 // Append adds one event to a stream.
 type Append struct {
@@ -3698,6 +3746,7 @@ type OpResult struct {
 	//	*OpResult_RunAdvanced
 	//	*OpResult_RequestClaimed
 	//	*OpResult_RequestWithdrawn
+	//	*OpResult_BulkRepairStarted
 	Result        isOpResult_Result `protobuf_oneof:"result"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3947,6 +3996,15 @@ func (x *OpResult) GetRequestWithdrawn() *RequestWithdrawn {
 	return nil
 }
 
+func (x *OpResult) GetBulkRepairStarted() *BulkRepairStarted {
+	if x != nil {
+		if x, ok := x.Result.(*OpResult_BulkRepairStarted); ok {
+			return x.BulkRepairStarted
+		}
+	}
+	return nil
+}
+
 type isOpResult_Result interface {
 	isOpResult_Result()
 }
@@ -4044,6 +4102,10 @@ type OpResult_RequestWithdrawn struct {
 	RequestWithdrawn *RequestWithdrawn `protobuf:"bytes,89,opt,name=request_withdrawn,json=requestWithdrawn,proto3,oneof"`
 }
 
+type OpResult_BulkRepairStarted struct {
+	BulkRepairStarted *BulkRepairStarted `protobuf:"bytes,193,opt,name=bulk_repair_started,json=bulkRepairStarted,proto3,oneof"`
+}
+
 func (*OpResult_Appended) isOpResult_Result() {}
 
 func (*OpResult_SessionOpened) isOpResult_Result() {}
@@ -4089,6 +4151,8 @@ func (*OpResult_RunAdvanced) isOpResult_Result() {}
 func (*OpResult_RequestClaimed) isOpResult_Result() {}
 
 func (*OpResult_RequestWithdrawn) isOpResult_Result() {}
+
+func (*OpResult_BulkRepairStarted) isOpResult_Result() {}
 
 type Appended struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -9176,7 +9240,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\xd4\x1a\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\x9c\x1c\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -9244,7 +9308,11 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"openTunnel\x12<\n" +
 	"\rattach_tunnel\x18` \x01(\v2\x15.edri.v1.AttachTunnelH\x00R\fattachTunnel\x129\n" +
 	"\fwrite_tunnel\x18a \x01(\v2\x14.edri.v1.WriteTunnelH\x00R\vwriteTunnel\x129\n" +
-	"\fclose_tunnel\x18b \x01(\v2\x14.edri.v1.CloseTunnelH\x00R\vcloseTunnelB\x04\n" +
+	"\fclose_tunnel\x18b \x01(\v2\x14.edri.v1.CloseTunnelH\x00R\vcloseTunnel\x127\n" +
+	"\vdismiss_run\x18\xc0\x01 \x01(\v2\x13.edri.v1.DismissRunH\x00R\n" +
+	"dismissRun\x12G\n" +
+	"\x11start_bulk_repair\x18\xc1\x01 \x01(\v2\x18.edri.v1.StartBulkRepairH\x00R\x0fstartBulkRepair\x12D\n" +
+	"\x10stop_bulk_repair\x18\xc2\x01 \x01(\v2\x17.edri.v1.StopBulkRepairH\x00R\x0estopBulkRepairB\x04\n" +
 	"\x02op\"\x8f\x01\n" +
 	"\x06Append\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x18\n" +
@@ -9412,7 +9480,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\bposition\x18\x03 \x01(\x04R\bposition\x12+\n" +
 	"\aresults\x18\x04 \x03(\v2\x11.edri.v1.OpResultR\aresults\x12$\n" +
 	"\x05error\x18\x05 \x01(\v2\x0e.edri.v1.ErrorR\x05error\x12\x12\n" +
-	"\x04open\x18\x06 \x01(\bR\x04open\"\x98\v\n" +
+	"\x04open\x18\x06 \x01(\bR\x04open\"\xe7\v\n" +
 	"\bOpResult\x12/\n" +
 	"\bappended\x18\x01 \x01(\v2\x11.edri.v1.AppendedH\x00R\bappended\x12?\n" +
 	"\x0esession_opened\x18\x02 \x01(\v2\x16.edri.v1.SessionOpenedH\x00R\rsessionOpened\x12B\n" +
@@ -9439,7 +9507,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"runChanged\x129\n" +
 	"\frun_advanced\x18+ \x01(\v2\x14.edri.v1.RunAdvancedH\x00R\vrunAdvanced\x12B\n" +
 	"\x0frequest_claimed\x18X \x01(\v2\x17.edri.v1.RequestClaimedH\x00R\x0erequestClaimed\x12H\n" +
-	"\x11request_withdrawn\x18Y \x01(\v2\x19.edri.v1.RequestWithdrawnH\x00R\x10requestWithdrawnB\b\n" +
+	"\x11request_withdrawn\x18Y \x01(\v2\x19.edri.v1.RequestWithdrawnH\x00R\x10requestWithdrawn\x12M\n" +
+	"\x13bulk_repair_started\x18\xc1\x01 \x01(\v2\x1a.edri.v1.BulkRepairStartedH\x00R\x11bulkRepairStartedB\b\n" +
 	"\x06result\"`\n" +
 	"\bAppended\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x1a\n" +
@@ -10049,18 +10118,22 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*AttachTunnel)(nil),               // 143: edri.v1.AttachTunnel
 	(*WriteTunnel)(nil),                // 144: edri.v1.WriteTunnel
 	(*CloseTunnel)(nil),                // 145: edri.v1.CloseTunnel
-	(*CloudEvent)(nil),                 // 146: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 147: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 148: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 149: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 150: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 151: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 152: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 153: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 154: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 155: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 156: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 157: edri.v1.RunAdvanced
+	(*DismissRun)(nil),                 // 146: edri.v1.DismissRun
+	(*StartBulkRepair)(nil),            // 147: edri.v1.StartBulkRepair
+	(*StopBulkRepair)(nil),             // 148: edri.v1.StopBulkRepair
+	(*CloudEvent)(nil),                 // 149: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 150: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 151: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 152: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 153: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 154: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 155: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 156: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 157: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 158: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 159: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 160: edri.v1.RunAdvanced
+	(*BulkRepairStarted)(nil),          // 161: edri.v1.BulkRepairStarted
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -10121,173 +10194,177 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	143, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
 	144, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
 	145, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
-	146, // 58: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	12,  // 59: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	11,  // 60: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 61: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 62: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 63: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 64: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	146, // 65: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	25,  // 66: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	146, // 67: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	38,  // 68: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	44,  // 69: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	39,  // 70: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	40,  // 71: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	41,  // 72: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	31,  // 73: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	32,  // 74: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	34,  // 75: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	33,  // 76: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	35,  // 77: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	36,  // 78: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	147, // 79: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	148, // 80: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	149, // 81: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	44,  // 82: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	150, // 83: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	151, // 84: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	152, // 85: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	153, // 86: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	154, // 87: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	155, // 88: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	156, // 89: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	157, // 90: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	28,  // 91: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	30,  // 92: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	3,   // 93: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	37,  // 94: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	45,  // 95: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	44,  // 96: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 97: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	48,  // 98: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	146, // 99: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 100: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 101: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	52,  // 102: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 103: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	55,  // 104: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 105: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	60,  // 106: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	62,  // 107: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	69,  // 108: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	70,  // 109: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	71,  // 110: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	77,  // 111: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	79,  // 112: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 113: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 114: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	84,  // 115: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 116: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	85,  // 117: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	92,  // 118: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
-	86,  // 119: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	92,  // 120: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 121: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	91,  // 122: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	48,  // 123: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	92,  // 124: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	94,  // 125: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	95,  // 126: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	94,  // 127: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	94,  // 128: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	23,  // 129: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 130: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	97,  // 131: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	98,  // 132: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	94,  // 133: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	48,  // 134: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	37,  // 135: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	44,  // 136: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	97,  // 137: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	94,  // 138: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	94,  // 139: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	94,  // 140: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	105, // 141: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	24,  // 142: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	107, // 143: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	108, // 144: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	44,  // 145: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 146: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	48,  // 147: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 148: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	42,  // 149: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	46,  // 150: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	46,  // 151: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	49,  // 152: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	50,  // 153: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	53,  // 154: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 155: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	67,  // 156: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	72,  // 157: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	73,  // 158: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	74,  // 159: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	57,  // 160: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	58,  // 161: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	59,  // 162: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	63,  // 163: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	65,  // 164: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	13,  // 165: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	15,  // 166: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	16,  // 167: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	18,  // 168: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	19,  // 169: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	81,  // 170: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	82,  // 171: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	89,  // 172: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	22,  // 173: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	20,  // 174: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	87,  // 175: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	93,  // 176: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	99,  // 177: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	101, // 178: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	24,  // 179: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	24,  // 180: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	104, // 181: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	103, // 182: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	78,  // 183: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	37,  // 184: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	43,  // 185: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	47,  // 186: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	47,  // 187: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	48,  // 188: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	51,  // 189: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	54,  // 190: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	56,  // 191: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	68,  // 192: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	76,  // 193: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	76,  // 194: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	75,  // 195: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	61,  // 196: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	61,  // 197: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	61,  // 198: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	64,  // 199: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	66,  // 200: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	84,  // 201: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	84,  // 202: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	17,  // 203: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	84,  // 204: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	84,  // 205: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	84,  // 206: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	83,  // 207: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	90,  // 208: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	32,  // 209: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	33,  // 210: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	88,  // 211: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	96,  // 212: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	100, // 213: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	102, // 214: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	35,  // 215: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	108, // 216: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	106, // 217: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	108, // 218: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	80,  // 219: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	184, // [184:220] is the sub-list for method output_type
-	148, // [148:184] is the sub-list for method input_type
-	148, // [148:148] is the sub-list for extension type_name
-	148, // [148:148] is the sub-list for extension extendee
-	0,   // [0:148] is the sub-list for field type_name
+	146, // 58: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
+	147, // 59: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
+	148, // 60: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
+	149, // 61: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	12,  // 62: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	11,  // 63: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 64: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	11,  // 65: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	14,  // 66: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 67: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	149, // 68: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	25,  // 69: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	149, // 70: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	38,  // 71: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	44,  // 72: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	39,  // 73: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	40,  // 74: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	41,  // 75: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	31,  // 76: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	32,  // 77: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	34,  // 78: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	33,  // 79: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	35,  // 80: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	36,  // 81: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	150, // 82: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	151, // 83: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	152, // 84: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	44,  // 85: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	153, // 86: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	154, // 87: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	155, // 88: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	156, // 89: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	157, // 90: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	158, // 91: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	159, // 92: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	160, // 93: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	28,  // 94: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	30,  // 95: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	161, // 96: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
+	3,   // 97: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	37,  // 98: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	45,  // 99: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	44,  // 100: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 101: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	48,  // 102: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	149, // 103: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 104: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 105: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	52,  // 106: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 107: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	55,  // 108: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 109: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	60,  // 110: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	62,  // 111: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	69,  // 112: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	70,  // 113: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	71,  // 114: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	77,  // 115: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	79,  // 116: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 117: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 118: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	84,  // 119: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	11,  // 120: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	85,  // 121: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	92,  // 122: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	86,  // 123: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	92,  // 124: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 125: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	91,  // 126: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	48,  // 127: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	92,  // 128: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	94,  // 129: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	95,  // 130: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	94,  // 131: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	94,  // 132: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	23,  // 133: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 134: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	97,  // 135: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	98,  // 136: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	94,  // 137: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	48,  // 138: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	37,  // 139: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	44,  // 140: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	97,  // 141: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	94,  // 142: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	94,  // 143: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	94,  // 144: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	105, // 145: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	24,  // 146: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	107, // 147: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	108, // 148: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	44,  // 149: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 150: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	48,  // 151: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 152: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	42,  // 153: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	46,  // 154: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	46,  // 155: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	49,  // 156: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	50,  // 157: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	53,  // 158: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	10,  // 159: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	67,  // 160: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	72,  // 161: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	73,  // 162: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	74,  // 163: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	57,  // 164: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	58,  // 165: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	59,  // 166: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	63,  // 167: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	65,  // 168: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	13,  // 169: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	15,  // 170: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	16,  // 171: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	18,  // 172: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	19,  // 173: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	81,  // 174: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	82,  // 175: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	89,  // 176: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	22,  // 177: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	20,  // 178: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	87,  // 179: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	93,  // 180: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	99,  // 181: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	101, // 182: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	24,  // 183: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	24,  // 184: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	104, // 185: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	103, // 186: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	78,  // 187: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	37,  // 188: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	43,  // 189: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	47,  // 190: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	47,  // 191: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	48,  // 192: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	51,  // 193: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	54,  // 194: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	56,  // 195: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	68,  // 196: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	76,  // 197: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	76,  // 198: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	75,  // 199: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	61,  // 200: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	61,  // 201: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	61,  // 202: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	64,  // 203: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	66,  // 204: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	84,  // 205: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	84,  // 206: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	17,  // 207: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	84,  // 208: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	84,  // 209: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	84,  // 210: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	83,  // 211: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	90,  // 212: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	32,  // 213: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	33,  // 214: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	88,  // 215: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	96,  // 216: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	100, // 217: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	102, // 218: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	35,  // 219: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	108, // 220: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	106, // 221: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	108, // 222: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	80,  // 223: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	188, // [188:224] is the sub-list for method output_type
+	152, // [152:188] is the sub-list for method input_type
+	152, // [152:152] is the sub-list for extension type_name
+	152, // [152:152] is the sub-list for extension extendee
+	0,   // [0:152] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -10359,6 +10436,9 @@ func file_edriv1_edri_proto_init() {
 		(*Op_AttachTunnel)(nil),
 		(*Op_WriteTunnel)(nil),
 		(*Op_CloseTunnel)(nil),
+		(*Op_DismissRun)(nil),
+		(*Op_StartBulkRepair)(nil),
+		(*Op_StopBulkRepair)(nil),
 	}
 	file_edriv1_edri_proto_msgTypes[2].OneofWrappers = []any{
 		(*Append_Exists)(nil),
@@ -10395,6 +10475,7 @@ func file_edriv1_edri_proto_init() {
 		(*OpResult_RunAdvanced)(nil),
 		(*OpResult_RequestClaimed)(nil),
 		(*OpResult_RequestWithdrawn)(nil),
+		(*OpResult_BulkRepairStarted)(nil),
 	}
 	file_edriv1_edri_proto_msgTypes[55].OneofWrappers = []any{}
 	type x struct{}

@@ -659,7 +659,11 @@ type StoryEvent struct {
 	// Subscriptions that still owe the event or gave it up, by name; at most 20.
 	Open []*OpenDelivery `protobuf:"bytes,21,rep,name=open,proto3" json:"open,omitempty"`
 	// How many more there are.
-	MoreOpen      uint32 `protobuf:"varint,22,opt,name=more_open,json=moreOpen,proto3" json:"more_open,omitempty"`
+	MoreOpen uint32 `protobuf:"varint,22,opt,name=more_open,json=moreOpen,proto3" json:"more_open,omitempty"`
+	// Of a run's first event: the error with which the run ended, or the fault that has paused it.
+	RunError string `protobuf:"bytes,30,opt,name=run_error,json=runError,proto3" json:"run_error,omitempty"`
+	// Of a run's first event: up to 20 steps that are being retried or block the run.
+	Failing       []*FailingStep `protobuf:"bytes,31,rep,name=failing,proto3" json:"failing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -848,6 +852,20 @@ func (x *StoryEvent) GetMoreOpen() uint32 {
 	return 0
 }
 
+func (x *StoryEvent) GetRunError() string {
+	if x != nil {
+		return x.RunError
+	}
+	return ""
+}
+
+func (x *StoryEvent) GetFailing() []*FailingStep {
+	if x != nil {
+		return x.Failing
+	}
+	return nil
+}
+
 // OpenDelivery is an event that a subscription has not handled.
 type OpenDelivery struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -941,7 +959,7 @@ var File_edriv1_inspect_proto protoreflect.FileDescriptor
 
 const file_edriv1_inspect_proto_rawDesc = "" +
 	"\n" +
-	"\x14edriv1/inspect.proto\x12\aedri.v1\x1a\x11edriv1/edri.proto\x1a\x13edriv1/access.proto\x1a\x15edriv1/workflow.proto\"\x0f\n" +
+	"\x14edriv1/inspect.proto\x12\aedri.v1\x1a\x11edriv1/edri.proto\x1a\x13edriv1/access.proto\x1a\x15edriv1/workflow.proto\x1a\x16edriv1/workflows.proto\"\x0f\n" +
 	"\rWhoAmIRequest\"\x86\x01\n" +
 	"\bIdentity\x12\x1c\n" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x14\n" +
@@ -987,7 +1005,7 @@ const file_edriv1_inspect_proto_rawDesc = "" +
 	"\x06events\x18\x01 \x03(\v2\x13.edri.v1.StoryEventR\x06events\x12\x18\n" +
 	"\amissing\x18\x02 \x01(\x04R\amissing\x12\x12\n" +
 	"\x04more\x18\x03 \x01(\bR\x04more\x12#\n" +
-	"\rdeleted_cause\x18\x04 \x01(\x04R\fdeletedCause\"\xdb\x04\n" +
+	"\rdeleted_cause\x18\x04 \x01(\x04R\fdeletedCause\"\xa8\x05\n" +
 	"\n" +
 	"StoryEvent\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x16\n" +
@@ -1014,7 +1032,9 @@ const file_edriv1_inspect_proto_rawDesc = "" +
 	"run_paused\x18\x13 \x01(\bR\trunPaused\x12#\n" +
 	"\rscheduled_for\x18\x14 \x01(\x03R\fscheduledFor\x12)\n" +
 	"\x04open\x18\x15 \x03(\v2\x15.edri.v1.OpenDeliveryR\x04open\x12\x1b\n" +
-	"\tmore_open\x18\x16 \x01(\rR\bmoreOpen\"\xb8\x01\n" +
+	"\tmore_open\x18\x16 \x01(\rR\bmoreOpen\x12\x1b\n" +
+	"\trun_error\x18\x1e \x01(\tR\brunError\x12.\n" +
+	"\afailing\x18\x1f \x03(\v2\x14.edri.v1.FailingStepR\afailing\"\xb8\x01\n" +
 	"\fOpenDelivery\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x12\n" +
 	"\x04dead\x18\x02 \x01(\bR\x04dead\x12\x16\n" +
@@ -1057,7 +1077,8 @@ var file_edriv1_inspect_proto_goTypes = []any{
 	(*Grant)(nil),             // 12: edri.v1.Grant
 	(RunStatus)(0),            // 13: edri.v1.RunStatus
 	(Consistency)(0),          // 14: edri.v1.Consistency
-	(*Attempt)(nil),           // 15: edri.v1.Attempt
+	(*FailingStep)(nil),       // 15: edri.v1.FailingStep
+	(*Attempt)(nil),           // 16: edri.v1.Attempt
 }
 var file_edriv1_inspect_proto_depIdxs = []int32{
 	12, // 0: edri.v1.Identity.grants:type_name -> edri.v1.Grant
@@ -1068,20 +1089,21 @@ var file_edriv1_inspect_proto_depIdxs = []int32{
 	10, // 5: edri.v1.StoryResponse.events:type_name -> edri.v1.StoryEvent
 	13, // 6: edri.v1.StoryEvent.run_status:type_name -> edri.v1.RunStatus
 	11, // 7: edri.v1.StoryEvent.open:type_name -> edri.v1.OpenDelivery
-	15, // 8: edri.v1.OpenDelivery.last:type_name -> edri.v1.Attempt
-	0,  // 9: edri.v1.Inspect.WhoAmI:input_type -> edri.v1.WhoAmIRequest
-	2,  // 10: edri.v1.Inspect.Rates:input_type -> edri.v1.RatesRequest
-	5,  // 11: edri.v1.Inspect.CountRuns:input_type -> edri.v1.CountRunsRequest
-	8,  // 12: edri.v1.Inspect.Story:input_type -> edri.v1.StoryRequest
-	1,  // 13: edri.v1.Inspect.WhoAmI:output_type -> edri.v1.Identity
-	3,  // 14: edri.v1.Inspect.Rates:output_type -> edri.v1.RatesResponse
-	6,  // 15: edri.v1.Inspect.CountRuns:output_type -> edri.v1.CountRunsResponse
-	9,  // 16: edri.v1.Inspect.Story:output_type -> edri.v1.StoryResponse
-	13, // [13:17] is the sub-list for method output_type
-	9,  // [9:13] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	15, // 8: edri.v1.StoryEvent.failing:type_name -> edri.v1.FailingStep
+	16, // 9: edri.v1.OpenDelivery.last:type_name -> edri.v1.Attempt
+	0,  // 10: edri.v1.Inspect.WhoAmI:input_type -> edri.v1.WhoAmIRequest
+	2,  // 11: edri.v1.Inspect.Rates:input_type -> edri.v1.RatesRequest
+	5,  // 12: edri.v1.Inspect.CountRuns:input_type -> edri.v1.CountRunsRequest
+	8,  // 13: edri.v1.Inspect.Story:input_type -> edri.v1.StoryRequest
+	1,  // 14: edri.v1.Inspect.WhoAmI:output_type -> edri.v1.Identity
+	3,  // 15: edri.v1.Inspect.Rates:output_type -> edri.v1.RatesResponse
+	6,  // 16: edri.v1.Inspect.CountRuns:output_type -> edri.v1.CountRunsResponse
+	9,  // 17: edri.v1.Inspect.Story:output_type -> edri.v1.StoryResponse
+	14, // [14:18] is the sub-list for method output_type
+	10, // [10:14] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_inspect_proto_init() }
@@ -1092,6 +1114,7 @@ func file_edriv1_inspect_proto_init() {
 	file_edriv1_edri_proto_init()
 	file_edriv1_access_proto_init()
 	file_edriv1_workflow_proto_init()
+	file_edriv1_workflows_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

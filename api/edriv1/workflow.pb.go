@@ -290,7 +290,7 @@ func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartChildRun_OnClose.Descriptor instead.
 func (StartChildRun_OnClose) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28, 0}
 }
 
 // DefineWorkflow makes a workflow known, or a newer version of it. An older version
@@ -1538,6 +1538,235 @@ func (x *DeleteRun) GetNumber() uint64 {
 	return 0
 }
 
+// DismissRun says that a run which has failed or timed out needs no repair. The run keeps its status.
+type DismissRun struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Note          string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DismissRun) Reset() {
+	*x = DismissRun{}
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DismissRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DismissRun) ProtoMessage() {}
+
+func (x *DismissRun) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DismissRun.ProtoReflect.Descriptor instead.
+func (*DismissRun) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *DismissRun) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *DismissRun) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *DismissRun) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
+// StartBulkRepair has the leader retry or dismiss the unresolved failures that a workflow has now, with
+// the caller's rights. If the same repair is under way, the result names that one.
+type StartBulkRepair struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// The id of a FailureGroup; empty: all groups.
+	Group         string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Dismiss       bool   `protobuf:"varint,3,opt,name=dismiss,proto3" json:"dismiss,omitempty"`
+	Note          string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartBulkRepair) Reset() {
+	*x = StartBulkRepair{}
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartBulkRepair) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartBulkRepair) ProtoMessage() {}
+
+func (x *StartBulkRepair) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartBulkRepair.ProtoReflect.Descriptor instead.
+func (*StartBulkRepair) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *StartBulkRepair) GetWorkflow() string {
+	if x != nil {
+		return x.Workflow
+	}
+	return ""
+}
+
+func (x *StartBulkRepair) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *StartBulkRepair) GetDismiss() bool {
+	if x != nil {
+		return x.Dismiss
+	}
+	return false
+}
+
+func (x *StartBulkRepair) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
+type BulkRepairStarted struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BulkRepairStarted) Reset() {
+	*x = BulkRepairStarted{}
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BulkRepairStarted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BulkRepairStarted) ProtoMessage() {}
+
+func (x *BulkRepairStarted) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BulkRepairStarted.ProtoReflect.Descriptor instead.
+func (*BulkRepairStarted) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *BulkRepairStarted) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+// StopBulkRepair leaves the remaining runs of a bulk repair as they are.
+type StopBulkRepair struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Workflow      string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopBulkRepair) Reset() {
+	*x = StopBulkRepair{}
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopBulkRepair) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopBulkRepair) ProtoMessage() {}
+
+func (x *StopBulkRepair) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopBulkRepair.ProtoReflect.Descriptor instead.
+func (*StopBulkRepair) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *StopBulkRepair) GetWorkflow() string {
+	if x != nil {
+		return x.Workflow
+	}
+	return ""
+}
+
+func (x *StopBulkRepair) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
 // AdvanceRun is the progress of a run, from a worker, all of it or nothing.
 type AdvanceRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1583,7 +1812,7 @@ type AdvanceRun struct {
 
 func (x *AdvanceRun) Reset() {
 	*x = AdvanceRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1824,7 @@ func (x *AdvanceRun) String() string {
 func (*AdvanceRun) ProtoMessage() {}
 
 func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1837,7 @@ func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRun.ProtoReflect.Descriptor instead.
 func (*AdvanceRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AdvanceRun) GetId() string {
@@ -1747,7 +1976,7 @@ type UnreadSignals struct {
 
 func (x *UnreadSignals) Reset() {
 	*x = UnreadSignals{}
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1988,7 @@ func (x *UnreadSignals) String() string {
 func (*UnreadSignals) ProtoMessage() {}
 
 func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +2001,7 @@ func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadSignals.ProtoReflect.Descriptor instead.
 func (*UnreadSignals) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UnreadSignals) GetName() string {
@@ -1799,7 +2028,7 @@ type RunBlock struct {
 
 func (x *RunBlock) Reset() {
 	*x = RunBlock{}
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +2040,7 @@ func (x *RunBlock) String() string {
 func (*RunBlock) ProtoMessage() {}
 
 func (x *RunBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +2053,7 @@ func (x *RunBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunBlock.ProtoReflect.Descriptor instead.
 func (*RunBlock) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RunBlock) GetReason() string {
@@ -1877,7 +2106,7 @@ type RunRecord struct {
 
 func (x *RunRecord) Reset() {
 	*x = RunRecord{}
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +2118,7 @@ func (x *RunRecord) String() string {
 func (*RunRecord) ProtoMessage() {}
 
 func (x *RunRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2131,7 @@ func (x *RunRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRecord.ProtoReflect.Descriptor instead.
 func (*RunRecord) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RunRecord) GetEntry() uint64 {
@@ -2185,7 +2414,7 @@ type AskPermit struct {
 
 func (x *AskPermit) Reset() {
 	*x = AskPermit{}
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2426,7 @@ func (x *AskPermit) String() string {
 func (*AskPermit) ProtoMessage() {}
 
 func (x *AskPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2439,7 @@ func (x *AskPermit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskPermit.ProtoReflect.Descriptor instead.
 func (*AskPermit) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AskPermit) GetSeq() uint64 {
@@ -2257,7 +2486,7 @@ type RunSend struct {
 
 func (x *RunSend) Reset() {
 	*x = RunSend{}
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2498,7 @@ func (x *RunSend) String() string {
 func (*RunSend) ProtoMessage() {}
 
 func (x *RunSend) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2511,7 @@ func (x *RunSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend.ProtoReflect.Descriptor instead.
 func (*RunSend) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RunSend) GetSeq() uint64 {
@@ -2358,7 +2587,7 @@ type SetRunTimer struct {
 
 func (x *SetRunTimer) Reset() {
 	*x = SetRunTimer{}
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2599,7 @@ func (x *SetRunTimer) String() string {
 func (*SetRunTimer) ProtoMessage() {}
 
 func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2612,7 @@ func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRunTimer.ProtoReflect.Descriptor instead.
 func (*SetRunTimer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetRunTimer) GetSeq() uint64 {
@@ -2414,7 +2643,7 @@ type SendRunRequest struct {
 
 func (x *SendRunRequest) Reset() {
 	*x = SendRunRequest{}
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2655,7 @@ func (x *SendRunRequest) String() string {
 func (*SendRunRequest) ProtoMessage() {}
 
 func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2668,7 @@ func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRunRequest.ProtoReflect.Descriptor instead.
 func (*SendRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SendRunRequest) GetSeq() uint64 {
@@ -2496,7 +2725,7 @@ type AwaitRunEvent struct {
 
 func (x *AwaitRunEvent) Reset() {
 	*x = AwaitRunEvent{}
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2737,7 @@ func (x *AwaitRunEvent) String() string {
 func (*AwaitRunEvent) ProtoMessage() {}
 
 func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2750,7 @@ func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRunEvent.ProtoReflect.Descriptor instead.
 func (*AwaitRunEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AwaitRunEvent) GetSeq() uint64 {
@@ -2577,7 +2806,7 @@ type StartChildRun struct {
 
 func (x *StartChildRun) Reset() {
 	*x = StartChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +2818,7 @@ func (x *StartChildRun) String() string {
 func (*StartChildRun) ProtoMessage() {}
 
 func (x *StartChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +2831,7 @@ func (x *StartChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartChildRun.ProtoReflect.Descriptor instead.
 func (*StartChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StartChildRun) GetSeq() uint64 {
@@ -2636,7 +2865,7 @@ type CancelChildRun struct {
 
 func (x *CancelChildRun) Reset() {
 	*x = CancelChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2648,7 +2877,7 @@ func (x *CancelChildRun) String() string {
 func (*CancelChildRun) ProtoMessage() {}
 
 func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2661,7 +2890,7 @@ func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChildRun.ProtoReflect.Descriptor instead.
 func (*CancelChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CancelChildRun) GetSeq() uint64 {
@@ -2689,7 +2918,7 @@ type FinishUpdate struct {
 
 func (x *FinishUpdate) Reset() {
 	*x = FinishUpdate{}
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2701,7 +2930,7 @@ func (x *FinishUpdate) String() string {
 func (*FinishUpdate) ProtoMessage() {}
 
 func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2714,7 +2943,7 @@ func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpdate.ProtoReflect.Descriptor instead.
 func (*FinishUpdate) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *FinishUpdate) GetId() string {
@@ -2756,7 +2985,7 @@ type EndRun struct {
 
 func (x *EndRun) Reset() {
 	*x = EndRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2768,7 +2997,7 @@ func (x *EndRun) String() string {
 func (*EndRun) ProtoMessage() {}
 
 func (x *EndRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2781,7 +3010,7 @@ func (x *EndRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRun.ProtoReflect.Descriptor instead.
 func (*EndRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EndRun) GetStatus() RunStatus {
@@ -2844,7 +3073,7 @@ type WorkflowDefined struct {
 
 func (x *WorkflowDefined) Reset() {
 	*x = WorkflowDefined{}
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +3085,7 @@ func (x *WorkflowDefined) String() string {
 func (*WorkflowDefined) ProtoMessage() {}
 
 func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +3098,7 @@ func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDefined.ProtoReflect.Descriptor instead.
 func (*WorkflowDefined) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *WorkflowDefined) GetVersion() uint32 {
@@ -2897,7 +3126,7 @@ type RunStarted struct {
 
 func (x *RunStarted) Reset() {
 	*x = RunStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +3138,7 @@ func (x *RunStarted) String() string {
 func (*RunStarted) ProtoMessage() {}
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3151,7 @@ func (x *RunStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunStarted.ProtoReflect.Descriptor instead.
 func (*RunStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RunStarted) GetNumber() uint64 {
@@ -2949,7 +3178,7 @@ type RunChanged struct {
 
 func (x *RunChanged) Reset() {
 	*x = RunChanged{}
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2961,7 +3190,7 @@ func (x *RunChanged) String() string {
 func (*RunChanged) ProtoMessage() {}
 
 func (x *RunChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3203,7 @@ func (x *RunChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunChanged.ProtoReflect.Descriptor instead.
 func (*RunChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RunChanged) GetNumber() uint64 {
@@ -2997,7 +3226,7 @@ type RunAdvanced struct {
 
 func (x *RunAdvanced) Reset() {
 	*x = RunAdvanced{}
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3009,7 +3238,7 @@ func (x *RunAdvanced) String() string {
 func (*RunAdvanced) ProtoMessage() {}
 
 func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3022,7 +3251,7 @@ func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunAdvanced.ProtoReflect.Descriptor instead.
 func (*RunAdvanced) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RunAdvanced) GetAdvance() uint64 {
@@ -3058,7 +3287,7 @@ type RunSend_Later struct {
 
 func (x *RunSend_Later) Reset() {
 	*x = RunSend_Later{}
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3070,7 +3299,7 @@ func (x *RunSend_Later) String() string {
 func (*RunSend_Later) ProtoMessage() {}
 
 func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3083,7 +3312,7 @@ func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend_Later.ProtoReflect.Descriptor instead.
 func (*RunSend_Later) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24, 0}
 }
 
 func (x *RunSend_Later) GetStream() string {
@@ -3236,6 +3465,21 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\athrough\x18\b \x01(\x04R\athrough\"3\n" +
 	"\tDeleteRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"H\n" +
+	"\n" +
+	"DismissRun\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\"q\n" +
+	"\x0fStartBulkRepair\x12\x1a\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x18\n" +
+	"\adismiss\x18\x03 \x01(\bR\adismiss\x12\x12\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\"+\n" +
+	"\x11BulkRepairStarted\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\"D\n" +
+	"\x0eStopBulkRepair\x12\x1a\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\"\xc6\x04\n" +
 	"\n" +
 	"AdvanceRun\x12\x0e\n" +
@@ -3393,7 +3637,7 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_edriv1_workflow_proto_goTypes = []any{
 	(RunStatus)(0),              // 0: edri.v1.RunStatus
 	(WorkflowAttribute_Type)(0), // 1: edri.v1.WorkflowAttribute.Type
@@ -3415,62 +3659,66 @@ var file_edriv1_workflow_proto_goTypes = []any{
 	(*ResetRun)(nil),            // 17: edri.v1.ResetRun
 	(*CompleteStep)(nil),        // 18: edri.v1.CompleteStep
 	(*DeleteRun)(nil),           // 19: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),          // 20: edri.v1.AdvanceRun
-	(*UnreadSignals)(nil),       // 21: edri.v1.UnreadSignals
-	(*RunBlock)(nil),            // 22: edri.v1.RunBlock
-	(*RunRecord)(nil),           // 23: edri.v1.RunRecord
-	(*AskPermit)(nil),           // 24: edri.v1.AskPermit
-	(*RunSend)(nil),             // 25: edri.v1.RunSend
-	(*SetRunTimer)(nil),         // 26: edri.v1.SetRunTimer
-	(*SendRunRequest)(nil),      // 27: edri.v1.SendRunRequest
-	(*AwaitRunEvent)(nil),       // 28: edri.v1.AwaitRunEvent
-	(*StartChildRun)(nil),       // 29: edri.v1.StartChildRun
-	(*CancelChildRun)(nil),      // 30: edri.v1.CancelChildRun
-	(*FinishUpdate)(nil),        // 31: edri.v1.FinishUpdate
-	(*EndRun)(nil),              // 32: edri.v1.EndRun
-	(*WorkflowDefined)(nil),     // 33: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),          // 34: edri.v1.RunStarted
-	(*RunChanged)(nil),          // 35: edri.v1.RunChanged
-	(*RunAdvanced)(nil),         // 36: edri.v1.RunAdvanced
-	nil,                         // 37: edri.v1.RetryRun.ResultsEntry
-	(*RunSend_Later)(nil),       // 38: edri.v1.RunSend.Later
-	(*DeclaredQueue)(nil),       // 39: edri.v1.DeclaredQueue
-	(*CloudEvent)(nil),          // 40: edri.v1.CloudEvent
+	(*DismissRun)(nil),          // 20: edri.v1.DismissRun
+	(*StartBulkRepair)(nil),     // 21: edri.v1.StartBulkRepair
+	(*BulkRepairStarted)(nil),   // 22: edri.v1.BulkRepairStarted
+	(*StopBulkRepair)(nil),      // 23: edri.v1.StopBulkRepair
+	(*AdvanceRun)(nil),          // 24: edri.v1.AdvanceRun
+	(*UnreadSignals)(nil),       // 25: edri.v1.UnreadSignals
+	(*RunBlock)(nil),            // 26: edri.v1.RunBlock
+	(*RunRecord)(nil),           // 27: edri.v1.RunRecord
+	(*AskPermit)(nil),           // 28: edri.v1.AskPermit
+	(*RunSend)(nil),             // 29: edri.v1.RunSend
+	(*SetRunTimer)(nil),         // 30: edri.v1.SetRunTimer
+	(*SendRunRequest)(nil),      // 31: edri.v1.SendRunRequest
+	(*AwaitRunEvent)(nil),       // 32: edri.v1.AwaitRunEvent
+	(*StartChildRun)(nil),       // 33: edri.v1.StartChildRun
+	(*CancelChildRun)(nil),      // 34: edri.v1.CancelChildRun
+	(*FinishUpdate)(nil),        // 35: edri.v1.FinishUpdate
+	(*EndRun)(nil),              // 36: edri.v1.EndRun
+	(*WorkflowDefined)(nil),     // 37: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),          // 38: edri.v1.RunStarted
+	(*RunChanged)(nil),          // 39: edri.v1.RunChanged
+	(*RunAdvanced)(nil),         // 40: edri.v1.RunAdvanced
+	nil,                         // 41: edri.v1.RetryRun.ResultsEntry
+	(*RunSend_Later)(nil),       // 42: edri.v1.RunSend.Later
+	(*DeclaredQueue)(nil),       // 43: edri.v1.DeclaredQueue
+	(*CloudEvent)(nil),          // 44: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
 	6,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
-	39, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
+	43, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
 	1,  // 2: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
 	2,  // 3: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
 	3,  // 4: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
 	9,  // 5: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
 	9,  // 6: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
-	37, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
+	41, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
 	9,  // 8: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	23, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	22, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	27, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	26, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
 	9,  // 11: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	21, // 12: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
-	26, // 13: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	27, // 14: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	28, // 15: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	29, // 16: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	30, // 17: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	31, // 18: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	32, // 19: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	24, // 20: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
-	25, // 21: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
-	39, // 22: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
-	38, // 23: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
+	25, // 12: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
+	30, // 13: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	31, // 14: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	32, // 15: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	33, // 16: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	34, // 17: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	35, // 18: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	36, // 19: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	28, // 20: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
+	29, // 21: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
+	43, // 22: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
+	42, // 23: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
 	8,  // 24: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
 	10, // 25: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
-	40, // 26: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	44, // 26: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
 	8,  // 27: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
 	4,  // 28: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
 	0,  // 29: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
 	8,  // 30: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
 	9,  // 31: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
-	40, // 32: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
+	44, // 32: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
 	33, // [33:33] is the sub-list for method output_type
 	33, // [33:33] is the sub-list for method input_type
 	33, // [33:33] is the sub-list for extension type_name
@@ -3485,7 +3733,7 @@ func file_edriv1_workflow_proto_init() {
 	}
 	file_edriv1_cloudevents_proto_init()
 	file_edriv1_queue_proto_init()
-	file_edriv1_workflow_proto_msgTypes[18].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[22].OneofWrappers = []any{
 		(*RunRecord_SetTimer)(nil),
 		(*RunRecord_CancelTimer)(nil),
 		(*RunRecord_SendRequest)(nil),
@@ -3501,7 +3749,7 @@ func file_edriv1_workflow_proto_init() {
 		(*RunRecord_DropPermit)(nil),
 		(*RunRecord_Send)(nil),
 	}
-	file_edriv1_workflow_proto_msgTypes[20].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[24].OneofWrappers = []any{
 		(*RunSend_AppendLater)(nil),
 		(*RunSend_StartRun)(nil),
 		(*RunSend_SignalRun)(nil),
@@ -3512,7 +3760,7 @@ func file_edriv1_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   34,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

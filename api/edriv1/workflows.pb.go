@@ -966,6 +966,8 @@ type WorkflowRun struct {
 	Permits []*RunPermit `protobuf:"bytes,41,rep,name=permits,proto3" json:"permits,omitempty"`
 	// The first step whose last attempt has failed, and that is retried or blocks the run.
 	Failing *FailingStep `protobuf:"bytes,40,opt,name=failing,proto3" json:"failing,omitempty"`
+	// The fault of its code that has paused it, such as an exception; cut after 300 bytes.
+	Fault string `protobuf:"bytes,60,opt,name=fault,proto3" json:"fault,omitempty"`
 	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
 	PausedBy string `protobuf:"bytes,50,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	// The same for a cancel, also before a worker has seen it.
@@ -1214,6 +1216,13 @@ func (x *WorkflowRun) GetFailing() *FailingStep {
 		return x.Failing
 	}
 	return nil
+}
+
+func (x *WorkflowRun) GetFault() string {
+	if x != nil {
+		return x.Fault
+	}
+	return ""
 }
 
 func (x *WorkflowRun) GetPausedBy() string {
@@ -3083,7 +3092,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xcc\a\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xe2\a\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -3117,7 +3126,8 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\aworkers\x18\x1b \x01(\rH\x00R\aworkers\x88\x01\x01\x12\x16\n" +
 	"\x06queued\x18* \x01(\bR\x06queued\x12,\n" +
 	"\apermits\x18) \x03(\v2\x12.edri.v1.RunPermitR\apermits\x12.\n" +
-	"\afailing\x18( \x01(\v2\x14.edri.v1.FailingStepR\afailing\x12\x1b\n" +
+	"\afailing\x18( \x01(\v2\x14.edri.v1.FailingStepR\afailing\x12\x14\n" +
+	"\x05fault\x18< \x01(\tR\x05fault\x12\x1b\n" +
 	"\tpaused_by\x182 \x01(\tR\bpausedBy\x12\x1f\n" +
 	"\vcanceled_by\x183 \x01(\tR\n" +
 	"canceledBy\x12\x1d\n" +

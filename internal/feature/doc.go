@@ -203,6 +203,9 @@ const (
 	RetryContinues = 5
 	// CancelChains hands a pause, and a cancel that the code has seen, to the run that continues as new.
 	CancelChains = 5
+	// ResolveFailures adds the operations that dismiss a failed run and repair runs in bulk. It marks a failed
+	// child whose parent gets the error.
+	ResolveFailures = 5
 	// RunKeys adds the causes of starts, the keys of runs, hashed ids of their calls, and the operation
 	// that sets a run's replay rules.
 	RunKeys = 5

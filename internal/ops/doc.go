@@ -147,6 +147,12 @@ const (
 	// Package router. The leader's own.
 	SetIDForm = 128
 
+	// Package workflows/engine. AdvanceBulkRepair is the leader's own.
+	DismissRun        = 192
+	StartBulkRepair   = 193
+	StopBulkRepair    = 194
+	AdvanceBulkRepair = 195
+
 	// Package router/tunnels. The leader's own.
 	SuspendTunnel = 208
 )
