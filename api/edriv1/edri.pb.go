@@ -1988,7 +1988,10 @@ type SubscriptionTarget struct {
 	RunId string `protobuf:"bytes,6,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
 	// The principal who set the target last, with whose current rights the nodes act. It stays if a
 	// request has the stored target unchanged, with this field. Otherwise the caller becomes the maker.
-	Maker         string `protobuf:"bytes,7,opt,name=maker,proto3" json:"maker,omitempty"`
+	Maker string `protobuf:"bytes,7,opt,name=maker,proto3" json:"maker,omitempty"`
+	// The file in each node's secrets directory whose lines are headers of each push. It stays if a request
+	// has the rest of the stored target unchanged, with its maker. From feature level 5 on.
+	Headers       string `protobuf:"bytes,8,opt,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2068,6 +2071,13 @@ func (x *SubscriptionTarget) GetRunId() string {
 func (x *SubscriptionTarget) GetMaker() string {
 	if x != nil {
 		return x.Maker
+	}
+	return ""
+}
+
+func (x *SubscriptionTarget) GetHeaders() string {
+	if x != nil {
+		return x.Headers
 	}
 	return ""
 }
@@ -9362,7 +9372,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\aon_dead\x18\x0e \x01(\tR\x06onDead\x12\x16\n" +
 	"\x06stream\x18\x0f \x01(\tR\x06stream\x12#\n" +
 	"\rstream_prefix\x18\x10 \x01(\tR\fstreamPrefix\x123\n" +
-	"\x06target\x18\x11 \x01(\v2\x1b.edri.v1.SubscriptionTargetR\x06target\"\xc4\x01\n" +
+	"\x06target\x18\x11 \x01(\v2\x1b.edri.v1.SubscriptionTargetR\x06target\"\xde\x01\n" +
 	"\x12SubscriptionTarget\x12\x12\n" +
 	"\x04push\x18\x01 \x01(\tR\x04push\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x16\n" +
@@ -9370,7 +9380,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x0estart_workflow\x18\x04 \x01(\tR\rstartWorkflow\x12\x16\n" +
 	"\x06signal\x18\x05 \x01(\tR\x06signal\x12\x15\n" +
 	"\x06run_id\x18\x06 \x01(\tR\x05runId\x12\x14\n" +
-	"\x05maker\x18\a \x01(\tR\x05maker\"\xb3\x01\n" +
+	"\x05maker\x18\a \x01(\tR\x05maker\x12\x18\n" +
+	"\aheaders\x18\b \x01(\tR\aheaders\"\xb3\x01\n" +
 	"\x12CreateSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x06config\x18\x02 \x01(\v2\x1b.edri.v1.SubscriptionConfigR\x06config\x12$\n" +

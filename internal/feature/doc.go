@@ -169,6 +169,8 @@ const (
 	// CountedCopies makes the window know a copy with a counted id by its first cluster too. It makes a link
 	// count the copies that it skips for a conflict.
 	CountedCopies = 5
+	// PushHeaders lets a target name a secret with headers.
+	PushHeaders = 5
 
 	// Calls makes the attempts of a run's request, or of a request with an idempotency key, share one
 	// answer. It also keeps links and subscriptions from answering the same request.
