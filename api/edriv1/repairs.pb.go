@@ -287,7 +287,9 @@ type ListFailuresResponse struct {
 	// False while a new leader still counts. The counts are too low then.
 	Complete bool `protobuf:"varint,3,opt,name=complete,proto3" json:"complete,omitempty"`
 	// Those under way and the latest others, the newest first.
-	Repairs       []*BulkRepair `protobuf:"bytes,4,rep,name=repairs,proto3" json:"repairs,omitempty"`
+	Repairs []*BulkRepair `protobuf:"bytes,4,rep,name=repairs,proto3" json:"repairs,omitempty"`
+	// The cluster's feature level allows StartBulkRepair and DismissRun.
+	RepairsInBulk bool `protobuf:"varint,5,opt,name=repairs_in_bulk,json=repairsInBulk,proto3" json:"repairs_in_bulk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -348,6 +350,13 @@ func (x *ListFailuresResponse) GetRepairs() []*BulkRepair {
 		return x.Repairs
 	}
 	return nil
+}
+
+func (x *ListFailuresResponse) GetRepairsInBulk() bool {
+	if x != nil {
+		return x.RepairsInBulk
+	}
+	return false
 }
 
 type FailureCount struct {
@@ -696,12 +705,13 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\vrepeat_only\x18\x03 \x01(\bR\n" +
 	"repeatOnly\"1\n" +
 	"\x13ListFailuresRequest\x12\x1a\n" +
-	"\bworkflow\x18\x01 \x01(\tR\bworkflow\"\xbf\x01\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\"\xe7\x01\n" +
 	"\x14ListFailuresResponse\x12-\n" +
 	"\x06groups\x18\x01 \x03(\v2\x15.edri.v1.FailureGroupR\x06groups\x12-\n" +
 	"\x06counts\x18\x02 \x03(\v2\x15.edri.v1.FailureCountR\x06counts\x12\x1a\n" +
 	"\bcomplete\x18\x03 \x01(\bR\bcomplete\x12-\n" +
-	"\arepairs\x18\x04 \x03(\v2\x13.edri.v1.BulkRepairR\arepairs\"n\n" +
+	"\arepairs\x18\x04 \x03(\v2\x13.edri.v1.BulkRepairR\arepairs\x12&\n" +
+	"\x0frepairs_in_bulk\x18\x05 \x01(\bR\rrepairsInBulk\"n\n" +
 	"\fFailureCount\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
