@@ -251,7 +251,7 @@ func scheduleMessage(s *cron.Schedule) (*edriv1.Schedule, error) {
 		Name: s.Name, Spec: new(edriv1.ScheduleSpec), Incarnation: s.Incarnation, Revision: s.Revision,
 		Paused: s.Paused, Note: s.Note, Ended: s.Ended, Next: s.Next, NextDue: s.Due, Through: s.Through, Left: s.Left,
 		Fired: s.Fired, Skipped: s.Skipped, Missed: s.Missed, Late: s.Late, Failed: s.Failed,
-		Running: uint32(s.Running), Buffered: uint32(s.Buffered), Created: s.Created, Actor: s.Actor,
+		Running: uint32(s.Running), Buffered: uint32(s.Buffered), Created: s.Created, Actor: s.Actor, PausedBy: s.PausedBy,
 	}
 	for _, b := range s.Backfills {
 		m.Backfills = append(m.Backfills, &edriv1.Backfill{Batch: b.Batch, Through: b.Through, To: b.To})

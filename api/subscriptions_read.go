@@ -150,7 +150,7 @@ func (s *service) subscriptionMessage(v *core.View, i *router.Info) (*edriv1.Sub
 		return nil, err
 	}
 	m := &edriv1.Subscription{
-		Name: i.Config.Name, Config: config, Generation: i.Generation, Paused: i.Paused, Note: i.Note, Actor: i.Actor,
+		Name: i.Config.Name, Config: config, Generation: i.Generation, Paused: i.Paused, Note: i.Note, Actor: i.Actor, PausedBy: i.PausedBy,
 		Cursor: uint64(i.Cursor), Behind: uint64(v.Mark.Last - min(i.Cursor, v.Mark.Last)),
 		Pending: uint32(i.Pending), Dead: uint32(i.Dead),
 		OldestPosition: uint64(i.Oldest), OldestStamp: i.OldestStamp,

@@ -189,6 +189,10 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		ScheduledFor: d.Scheduled, Queued: r.Queued,
 	}
 	m.AwaitedSignals = r.Signals
+	m.CanceledBy = d.CanceledBy
+	if r.Paused {
+		m.PausedBy = d.PausedBy
+	}
 	if f := d.Failing; f.Seq != 0 {
 		m.Failing = &edriv1.FailingStep{Seq: f.Seq, Name: f.Name, Attempts: uint32(f.Attempts), Error: f.Error}
 	}

@@ -87,6 +87,8 @@ type Link struct {
 	// Reason says why the link is not connected.
 	Reason         string
 	Sent, Received LinkFlow
+	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	PausedBy string
 }
 
 // LinkFlow is one direction of a link. Its positions are the source's.
@@ -202,7 +204,7 @@ func (c *LinkConfig) message() *edriv1.LinkConfig {
 func newLink(m *edriv1.Link) Link {
 	c := m.Config
 	return Link{
-		Name: m.Name, Accepted: m.Accepted, Actor: m.Actor, Cluster: m.Cluster, Peer: m.Peer, PeerName: m.PeerName,
+		Name: m.Name, Accepted: m.Accepted, Actor: m.Actor, PausedBy: m.PausedBy, Cluster: m.Cluster, Peer: m.Peer, PeerName: m.PeerName,
 		State: LinkState(m.State), Since: timeOf(m.Since), Reason: m.Reason, Sent: newLinkFlow(m.Sent), Received: newLinkFlow(m.Received),
 		Config: LinkConfig{
 			To: c.GetTo(), Token: c.GetToken(), CA: c.GetCa(), Cert: c.GetCert(), Key: c.GetKey(),

@@ -144,6 +144,8 @@ type Schedule struct {
 	Running, Buffered int
 	// Backfills are the backfills in progress.
 	Backfills []Backfill
+	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	PausedBy string
 }
 
 // Backfill describes a backfill in progress. It has processed the times up to Through.

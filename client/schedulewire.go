@@ -101,7 +101,7 @@ func timeOf(nanoseconds int64) time.Time {
 func newSchedule(m *edriv1.Schedule) (Schedule, error) {
 	s := Schedule{
 		Name: m.Name, Incarnation: m.Incarnation, Revision: m.Revision, Created: timeOf(m.Created),
-		Paused: m.Paused, Note: m.Note, Actor: m.Actor, Ended: m.Ended, Next: timeOf(m.Next), Due: timeOf(m.NextDue), Left: m.Left,
+		Paused: m.Paused, Note: m.Note, Actor: m.Actor, PausedBy: m.PausedBy, Ended: m.Ended, Next: timeOf(m.Next), Due: timeOf(m.NextDue), Left: m.Left,
 		Fired: m.Fired, Skipped: m.Skipped, Missed: m.Missed, Late: m.Late, Failed: m.Failed,
 		Running: int(m.Running), Buffered: int(m.Buffered),
 	}

@@ -67,6 +67,8 @@ type SubscriptionInfo struct {
 
 	// Backlog is set only by SubscriptionBacklog.
 	Backlog *Backlog
+	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	PausedBy string
 }
 
 // CreateSubscription makes a subscription that begins at start, or fails with exists. If the client

@@ -61,7 +61,7 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 	info := SubscriptionInfo{
 		Subscription: event.Subscription{Name: m.Name},
 		Generation:   m.Generation,
-		Paused:       m.Paused, Note: m.Note, Actor: m.Actor,
+		Paused:       m.Paused, Note: m.Note, Actor: m.Actor, PausedBy: m.PausedBy,
 		Cursor: event.Position(m.Cursor), Behind: m.Behind,
 		Pending: int(m.Pending), Dead: int(m.Dead),
 		OldestPosition: event.Position(m.OldestPosition),

@@ -51,6 +51,8 @@ type Run struct {
 	Workers *int
 	// Failing is the first step that is being retried or blocks the run; nil: none.
 	Failing *FailingStep
+	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
+	PausedBy, CanceledBy string
 }
 
 // FailingStep is a step whose last attempt has failed.
@@ -95,6 +97,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		History: rangesOf(m.History), ScheduledFor: timeOf(m.ScheduledFor),
 	}
 	r.Signals, r.Queued = m.AwaitedSignals, m.Queued
+	r.PausedBy, r.CanceledBy = m.PausedBy, m.CanceledBy
 	for _, p := range m.Permits {
 		r.Permits = append(r.Permits, runwire.PermitOf(p))
 	}

@@ -17,7 +17,7 @@ import (
 // auditTypes begin the types of all events in the audit stream, and of none elsewhere.
 var auditTypes = [...]string{
 	"edri.role.", "edri.token.", "edri.key.",
-	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", erasureType,
+	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", erasureType, actTypePrefix,
 }
 
 // typesOfTypes begin the types of all events in the stream of changes of event types.

@@ -47,6 +47,7 @@ func parseDefinition(row []byte) (definition, error) {
 // out, and where the schedule has ended.
 type state struct {
 	paused, ended bool
+	pausedBy      string // stands before the row, see wire.AppendActor
 	changed       bool   // there are earlier specs
 	revision      uint64 // of spec and pauses
 	through       int64  // its times up to here are dealt with
@@ -65,6 +66,7 @@ type Counters struct {
 
 func (s *state) append(dst []byte) []byte {
 	flags := byte(flag(s.paused) | flag(s.ended)<<1 | flag(s.changed)<<2)
+	dst = wire.AppendActor(dst, []byte(s.pausedBy))
 	dst = binary.AppendUvarint(append(dst, rowVersion, flags), s.revision)
 	for _, t := range []int64{s.through, s.next, s.due} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(t))
@@ -77,6 +79,7 @@ func (s *state) append(dst []byte) []byte {
 
 // parseState reads a row, which note and name alias.
 func parseState(row []byte) (state, error) {
+	pausedBy, row := wire.CutActor(row)
 	r := wire.ReadRow(row)
 	r.Version(rowVersion)
 	flags := r.Byte()
@@ -87,7 +90,7 @@ func parseState(row []byte) (state, error) {
 	for _, n := range []*uint64{&s.left, &s.Fired, &s.Skipped, &s.Missed, &s.Late, &s.Failed, &s.buffered} {
 		*n = r.Uvarint()
 	}
-	s.note = r.Text()
+	s.pausedBy, s.note = string(pausedBy), r.Text()
 	s.name = r.Rest()
 	if flags > 7 {
 		r.Fail()

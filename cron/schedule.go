@@ -186,7 +186,10 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 	if err := m.finish(tx, s); err != nil {
 		return nil, err
 	}
-	s.paused, s.note = o.paused, o.note
+	s.paused, s.note, s.pausedBy = o.paused, o.note, ""
+	if o.paused {
+		s.pausedBy = tx.Actor()
+	}
 	if was == o.paused {
 		s.put(tx)
 	} else {

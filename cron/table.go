@@ -18,14 +18,19 @@ func (m *Machine) StateMachine() core.StateMachine {
 			SinceFor(func(o updateOp) uint32 { return m.levelOfSpec(o.spec) }).
 			NeedsIn(m.redefines),
 		core.Op(ops.DeleteSchedule, "delete_schedule", kept(decodeName), checkName, m.delete).Spares().
+			Audits(func(name []byte) core.Act { return act("deleted", name) }).
 			Needs(func(name []byte) []core.Right { return on(core.Define, name) }),
 		core.Op(ops.PauseSchedule, "pause_schedule", kept(decodePause), checkPause, m.pause).Spares().
+			Audits(func(o pauseOp) core.Act { return act(core.PausedOrResumed(o.paused), o.name) }).
 			Needs(func(o pauseOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.TriggerSchedule, "trigger_schedule", kept(decodeName), checkName, m.trigger).
+			Audits(func(name []byte) core.Act { return act("triggered", name) }).
 			Needs(func(name []byte) []core.Right { return on(core.Control, name) }),
 		core.Op(ops.BackfillSchedule, "backfill_schedule", kept(decodeBackfill), checkBackfill, m.backfill).SinceFor(levelOfBackfill).
+			Audits(func(o backfillOp) core.Act { return act("backfilled", o.name) }).
 			Needs(func(o backfillOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.StopBackfill, "stop_backfill", kept(decodeStop), checkStop, m.stopBackfill).Spares().Since(feature.StopBackfill).
+			Audits(func(o stopOp) core.Act { return act("stopped", o.name) }).
 			Needs(func(o stopOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.AppendLater, "append_later", kept(decodeLater), m.checkLater, m.appendLater).
 			Needs(func(o laterOp) []core.Right { return core.Appends(o.stream, o.event) }),
@@ -45,3 +50,7 @@ func kept[T any](decode func([]byte) (T, error)) func([]byte) (T, error) {
 func (m *Machine) checkUpdate(o updateOp) error { return m.checkNamed(o.name, o.spec) }
 
 func checkStop(o stopOp) error { return checkName(o.name) }
+
+func act(done string, name []byte) core.Act {
+	return core.Act{Done: done, Kind: "schedule", Name: string(name)}
+}

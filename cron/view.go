@@ -31,6 +31,8 @@ type Schedule struct {
 
 	spec    Spec
 	changed bool // there are earlier specs
+	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	PausedBy string
 }
 
 // Backfill is one that is under way. Its times up to Through are dealt with.
@@ -92,7 +94,7 @@ func readSchedule(v *core.View, name string, row []byte) (Schedule, error) {
 	}
 	out := Schedule{
 		Name: name, Actor: string(d.actor), Wire: d.spec, Incarnation: d.incarnation, Revision: s.revision, Created: d.created,
-		Paused: s.paused, Note: string(s.note), Ended: s.ended, Next: s.next, Due: s.due, Through: s.through,
+		Paused: s.paused, PausedBy: s.pausedBy, Note: string(s.note), Ended: s.ended, Next: s.next, Due: s.due, Through: s.through,
 		Left: s.left, Counters: s.Counters, Buffered: int(s.buffered), changed: s.changed,
 	}
 	if out.spec, err = storedSpec(d.spec); err != nil {

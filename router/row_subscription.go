@@ -13,11 +13,12 @@ import (
 const (
 	flagPaused = 1 << iota
 	flagLinked
+	flagPausedBy
 )
 
 // subscription is the row of a subscription:
 //
-//	version | uvarint generation | uvarint id | flags | uvarint length, note | config
+//	version | uvarint generation | uvarint id | flags | uvarint length, note | with flagPausedBy: uvarint length, principal | config
 //
 // The actor stands before it, see wire.AppendActor.
 // The config is the edri.v1.SubscriptionConfig as it came.
@@ -26,6 +27,7 @@ type subscription struct {
 	generation uint64
 	id         uint64 // the incarnation at its creation, under which its dead letters are
 	paused     bool
+	pausedBy   string
 	linked     bool // a link has made it
 	note       []byte
 	config     []byte
@@ -42,7 +44,14 @@ func (s *subscription) append(dst []byte) []byte {
 	if s.linked {
 		flags |= flagLinked
 	}
-	return append(wire.AppendText(append(dst, flags), s.note), s.config...)
+	if s.pausedBy != "" {
+		flags |= flagPausedBy
+	}
+	dst = wire.AppendText(append(dst, flags), s.note)
+	if s.pausedBy != "" {
+		dst = wire.AppendText(dst, s.pausedBy)
+	}
+	return append(dst, s.config...)
 }
 
 // parseSubscription reads a row, which note and config alias.
@@ -54,6 +63,9 @@ func parseSubscription(row []byte) (subscription, error) {
 	flags := r.Byte()
 	s.paused, s.linked = flags&flagPaused != 0, flags&flagLinked != 0
 	s.note = r.Text()
+	if flags&flagPausedBy != 0 {
+		s.pausedBy = string(r.Text())
+	}
 	s.config = r.Rest()
 	return s, r.Done(errRow, "subscription")
 }

@@ -146,7 +146,10 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 		return nil, err
 	}
 	if s.paused != o.paused || !bytes.Equal(s.note, o.note) {
-		s.paused, s.note = o.paused, o.note
+		s.paused, s.note, s.pausedBy = o.paused, o.note, ""
+		if o.paused {
+			s.pausedBy = tx.Actor()
+		}
 		putSubscription(tx, o.name, &s)
 		tx.Note(noteSubscription{string(o.name), tx.Stamp()})
 		_, err = tellTarget(tx, o.name)

@@ -17,16 +17,22 @@ func (m *Machine) StateMachine() core.StateMachine {
 			SinceFor(func(o updateOp) uint32 { return levelOfConfig(o.config) }).
 			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),
 		core.Op(ops.DeleteSubscription, "delete_subscription", decodeDelete, checkName, m.delete).Spares().
+			Audits(func(name []byte) core.Act { return act("deleted", name) }).
 			Needs(func(name []byte) []core.Right { return on(core.Define, name) }),
 		core.Op(ops.PauseSubscription, "pause_subscription", decodePause, checkPause, m.pause).Spares().
+			Audits(func(o pauseOp) core.Act { return act(core.PausedOrResumed(o.paused), o.name) }).
 			Needs(func(o pauseOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.SeekSubscription, "seek_subscription", decodeSeek, checkSeek, m.seek).
+			Audits(func(o seekOp) core.Act { return act("moved", o.name) }).
 			Needs(func(o seekOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Redrive, "redrive", decodeRedrive, checkRedrive, m.redrive).
+			Audits(func(o redriveOp) core.Act { return act("redriven", o.name) }).
 			Needs(func(o redriveOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.dismiss).Since(feature.Barriers).
+			Audits(func(o dismissOp) core.Act { return act("dismissed", o.name) }).
 			Needs(func(o dismissOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.ChangePending, "change_pending", decodeChangePending, checkChangePending, m.changePending).Since(feature.RetryNow).
+			Audits(actOnPending).
 			Needs(func(o changePendingOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Settle, "settle", decodeSettle, checkSettle, m.settle).Spares().Alone(settlesAlone).
 			Needs(settles),
@@ -121,4 +127,15 @@ func settlesAlone(o settleOp) *event.Error {
 		return nil
 	}
 	return event.Errorf(event.CodeInvalid, "effects are committed with an ack alone: a nak, park or skip has none")
+}
+
+func act(done string, name []byte) core.Act {
+	return core.Act{Done: done, Kind: "subscription", Name: string(name)}
+}
+
+func actOnPending(o changePendingOp) core.Act {
+	if o.skip {
+		return act("skipped", o.name)
+	}
+	return act("retried", o.name)
 }

@@ -28,6 +28,8 @@ type Subscription struct {
 	Wire []byte
 	// Linked says that a link has made it. Only links get its events.
 	Linked bool
+	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	PausedBy string
 }
 
 // SubscriptionOf returns the subscription of a name, false if there is none.
@@ -71,7 +73,7 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 	if err != nil {
 		return Subscription{}, err
 	}
-	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, Note: string(s.note), Wire: bytes.Clone(s.config), Linked: s.linked}
+	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, PausedBy: s.pausedBy, Note: string(s.note), Wire: bytes.Clone(s.config), Linked: s.linked}
 	if out.Config, err = readConfig(name, s.config); err != nil {
 		return Subscription{}, fmt.Errorf("%w: config of %q: %v", errRow, name, err)
 	}

@@ -60,6 +60,8 @@ type QueueStatus struct {
 	// Oldest is since when the oldest work waits; zero: none does.
 	Oldest time.Time
 	Keys   []KeyStatus
+	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	PausedBy string
 }
 
 // KeyStatus is a key of a queue as it stands.

@@ -17,6 +17,7 @@ type linkJSON struct {
 	Reason   string    `json:"reason,omitempty"`
 	Accepted bool      `json:"accepted"`
 	Actor    string    `json:"actor,omitempty"`
+	PausedBy string    `json:"paused_by,omitempty"`
 	Cluster  string    `json:"cluster"`
 	Peer     string    `json:"peer,omitempty"`
 	PeerName string    `json:"peer_name,omitempty"`
@@ -57,7 +58,7 @@ func newLinkJSON(l client.Link) linkJSON {
 		}
 	}
 	return linkJSON{
-		Name: l.Name, State: string(l.State), Since: l.Since.UTC(), Reason: l.Reason, Accepted: l.Accepted, Actor: l.Actor,
+		Name: l.Name, State: string(l.State), Since: l.Since.UTC(), Reason: l.Reason, Accepted: l.Accepted, Actor: l.Actor, PausedBy: l.PausedBy,
 		Cluster: l.Cluster, Peer: l.Peer, PeerName: l.PeerName, Config: config,
 		Sent: newLinkFlowJSON(l.Sent), Received: newLinkFlowJSON(l.Received),
 	}

@@ -74,6 +74,9 @@ func (a *app) queuesShowCommand() *cobra.Command {
 func (a *app) writeQueue(q workflows.QueueStatus) error {
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "name\t%s\nstate\t%s\nlimits\t%s\n", printable(q.Name), queueState(q), explain.QueueLimits(q.Limits))
+	if q.PausedBy != "" {
+		fmt.Fprintf(table, "paused by\t%s\n", printable(q.PausedBy))
+	}
 	fmt.Fprintf(table, "held\t%d\nwaiting\t%d of at most %d\n", q.Held, q.Waiting, q.Limits.MaxWaiting)
 	if q.Suspended > 0 {
 		fmt.Fprintf(table, "suspended\t%d, until their runs are resumed\n", q.Suspended)
@@ -105,6 +108,7 @@ func oldestWait(q workflows.QueueStatus) string {
 type queueJSON struct {
 	Name         string         `json:"name"`
 	Paused       bool           `json:"paused"`
+	PausedBy     string         `json:"pausedBy,omitempty"`
 	AtOnce       int            `json:"atOnce"`
 	AtOncePerKey int            `json:"atOncePerKey"`
 	Rate         int            `json:"rate"`
@@ -132,7 +136,7 @@ type queueKeyJSON struct {
 func newQueueJSON(q workflows.QueueStatus) queueJSON {
 	l := q.Limits
 	j := queueJSON{
-		Name: q.Name, Paused: q.Paused, AtOnce: l.AtOnce, AtOncePerKey: l.AtOncePerKey, Rate: l.Rate, RatePerKey: l.RatePerKey,
+		Name: q.Name, Paused: q.Paused, PausedBy: q.PausedBy, AtOnce: l.AtOnce, AtOncePerKey: l.AtOncePerKey, Rate: l.Rate, RatePerKey: l.RatePerKey,
 		Per: l.Per.String(), MaxWaiting: l.MaxWaiting, AlarmAfter: l.AlarmAfter.String(),
 		Held: q.Held, Waiting: q.Waiting, Suspended: q.Suspended, Granted: q.Granted, Oldest: timeOrNil(q.Oldest),
 	}

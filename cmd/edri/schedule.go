@@ -31,6 +31,7 @@ type scheduleJSON struct {
 	State         string     `json:"state"`
 	Note          string     `json:"note,omitempty"`
 	Actor         string     `json:"actor,omitempty"`
+	PausedBy      string     `json:"paused_by,omitempty"`
 	Cron          string     `json:"cron,omitempty"`
 	Every         string     `json:"every,omitempty"`
 	At            *time.Time `json:"at,omitempty"`
@@ -110,7 +111,7 @@ func newScheduleJSON(s client.Schedule) scheduleJSON {
 	}
 	return scheduleJSON{
 		Backfills: backfills,
-		Name:      s.Name, State: explain.ScheduleState(s), Note: s.Note, Actor: s.Actor,
+		Name:      s.Name, State: explain.ScheduleState(s), Note: s.Note, Actor: s.Actor, PausedBy: s.PausedBy,
 		Cron: spec.Cron, Every: durationText(spec.Every), At: timeOrNil(spec.At), Zone: spec.Zone,
 		ExcludeDates: spec.ExcludeDates, ExcludeCron: spec.ExcludeCron, Jitter: durationText(spec.Jitter),
 		Start: timeOrNil(spec.Start), End: timeOrNil(spec.End), Limit: spec.Limit,

@@ -45,6 +45,7 @@ func (a *app) writeSchedule(s client.Schedule) error {
 	row("state", explain.ScheduleState(s))
 	row("note", s.Note)
 	row("actor", s.Actor)
+	row("paused by", s.PausedBy)
 	for _, f := range explain.ScheduleSettings(spec) {
 		row(f.Name, f.Value)
 	}

@@ -45,6 +45,7 @@ type standingJSON struct {
 	Paused         bool           `json:"paused"`
 	Note           string         `json:"note,omitempty"`
 	Actor          string         `json:"actor,omitempty"`
+	PausedBy       string         `json:"paused_by,omitempty"`
 	Cursor         event.Position `json:"cursor,string"`
 	Behind         uint64         `json:"behind,string"`
 	Pending        int            `json:"pending"`
@@ -100,7 +101,7 @@ func newBacklogJSON(b *client.Backlog) *backlogJSON {
 
 func newStandingJSON(s *subscriptionJSON) standingJSON {
 	j := standingJSON{
-		Generation: s.Generation, Paused: s.Paused, Note: s.Note, Actor: s.Actor, Cursor: s.Cursor, Behind: s.Behind,
+		Generation: s.Generation, Paused: s.Paused, Note: s.Note, Actor: s.Actor, PausedBy: s.PausedBy, Cursor: s.Cursor, Behind: s.Behind,
 		Pending: s.Pending, Dead: s.Dead, OldestPosition: s.OldestPosition,
 		Members: s.Members, InFlight: s.InFlight, Warnings: s.Warnings, TargetError: s.TargetError,
 		Matched: s.Matched, Blocked: s.Blocked, BlockingKey: s.BlockingKey, Backlog: newBacklogJSON(s.Backlog),

@@ -72,6 +72,7 @@ func (a *app) writeSubscription(s client.SubscriptionInfo) error {
 	row("state", explain.SubscriptionState(s))
 	row("note", s.Note)
 	row("actor", s.Actor)
+	row("paused by", s.PausedBy)
 	for _, f := range explain.SubscriptionSettings(s) {
 		row(f.Name, f.Value)
 	}

@@ -45,6 +45,8 @@ type runJSON struct {
 	Version     uint32           `json:"version"`
 	Status      workflows.Status `json:"status"`
 	Paused      bool             `json:"paused,omitempty"`
+	PausedBy    string           `json:"paused_by,omitempty"`
+	CanceledBy  string           `json:"canceled_by,omitempty"`
 	Note        string           `json:"note,omitempty"`
 	Started     time.Time        `json:"started"`
 	Ended       *time.Time       `json:"ended,omitempty"`
@@ -97,6 +99,7 @@ type openJSON struct {
 func newRunJSON(r client.Run) runJSON {
 	j := runJSON{
 		ID: r.ID, Number: r.Number, Type: r.Type, Version: r.Version, Status: r.Status, Paused: r.Paused, Note: r.Note,
+		PausedBy: r.PausedBy, CanceledBy: r.CanceledBy,
 		Started: r.Started, Ended: timeOrNil(r.Ended), Advance: r.Advance, Events: r.Events, Attributes: r.Attributes,
 		Memo: r.Memo, Correlation: r.Correlation, Result: r.Result, Error: r.Err, Parent: r.Parent, Scheduled: timeOrNil(r.ScheduledFor), First: r.First,
 		Next: r.Next, Unread: r.Unread, Busy: r.Busy, Worker: r.Worker, Workers: r.Workers, Signals: r.Signals,

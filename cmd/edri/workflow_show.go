@@ -135,6 +135,8 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 		}
 	}
 	row("note", r.Note)
+	row("paused by", r.PausedBy)
+	row("canceled by", r.CanceledBy)
 	row("started", formatTime(r.Started))
 	if !r.Ended.IsZero() {
 		row("ended", formatTime(r.Ended))

@@ -11,6 +11,7 @@ import (
 func LinkSettings(l client.Link) (facts Facts) {
 	facts.add("dialled by", map[bool]string{false: "this side", true: "the other side"}[l.Accepted])
 	facts.add("actor", l.Actor)
+	facts.add("paused by", l.PausedBy)
 	facts.add("this cluster", l.Cluster)
 	facts.add("other cluster", l.Peer)
 	facts.add("name there", l.PeerName)

@@ -44,6 +44,7 @@ func NewTimeline(r client.Run, now time.Time) *Timeline {
 func (t *Timeline) Add(e *event.Recorded) {
 	known := len(t.Items)
 	t.add(e)
+	t.nameActor(e, known)
 	for i := known; i < len(t.Items); i++ {
 		t.Items[i].Position, t.Items[i].Before = e.Position, t.previous
 	}
@@ -73,7 +74,7 @@ func (t *Timeline) add(e *event.Recorded) {
 		t.step(kind, &d, at)
 		t.Items[t.bySeq[d.Seq]].revision = e.Revision
 	case workflows.KindStepResolved:
-		t.resolve(&d, at, e.Revision)
+		t.resolve(&d, at, e)
 	case workflows.KindPermitAsked:
 		item := t.ask("step", d.Name, &d, at)
 		item.Tries, item.State, item.once = d.Attempt, "waits in queue "+d.Queue, false
@@ -120,7 +121,7 @@ func (t *Timeline) add(e *event.Recorded) {
 		t.paused = len(t.Items)
 		t.Pause = &Pause{At: at, Revision: e.Revision, Reason: d.Reason, Details: d.Details, signals: maps.Clone(t.signals)}
 	case workflows.KindResumed:
-		t.resume(at, strings.TrimSuffix("resumed: "+d.Reason, ": "))
+		t.resume(at, strings.TrimSuffix("resumed"+byActor(e)+": "+d.Reason, ": "))
 	case workflows.KindRetryRequested:
 		t.unblock()
 	case workflows.KindReset:

@@ -22,6 +22,7 @@ type Item struct {
 	State      string    // for people, use Timeline.StateOf
 	Blocks     bool      // a step that waits for a person
 	Child      string    // the id of a child run
+	by         string    // names who has asked for it, such as "sent by token/ann"
 
 	Input, Result json.RawMessage
 	InputBytes    int              // of a step's input that was too large to record
@@ -146,8 +147,16 @@ func (i *Item) wanted(known string) string {
 	return strings.TrimSpace(i.Name + " " + known)
 }
 
-// StateOf says how an item stands, and what happens to it next.
+// StateOf says how an item stands, what happens to it next, and who has asked for it.
 func (t *Timeline) StateOf(item *Item) string {
+	state := t.bareState(item)
+	if item.by != "" && state != "" {
+		return item.by + ", " + state
+	}
+	return item.by + state
+}
+
+func (t *Timeline) bareState(item *Item) string {
 	switch {
 	case item.End.IsZero():
 		return t.lasting(item)

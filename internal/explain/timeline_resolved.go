@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -8,8 +9,8 @@ import (
 )
 
 // resolve ends a step by what a person gave it.
-func (t *Timeline) resolve(d *told, at time.Time, revision event.Revision) {
-	by := " by a person"
+func (t *Timeline) resolve(d *told, at time.Time, e *event.Recorded) {
+	by := cmp.Or(byActor(e), " by a person")
 	if d.Reason != "" {
 		by += ": " + d.Reason
 	}
@@ -38,5 +39,5 @@ func (t *Timeline) resolve(d *told, at time.Time, revision event.Revision) {
 	}
 	t.finish(i, at, state)
 	t.Items[i].keep(d)
-	t.Items[i].Blocks, t.Items[i].revision = false, revision
+	t.Items[i].Blocks, t.Items[i].revision = false, e.Revision
 }

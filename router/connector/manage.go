@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -203,6 +204,9 @@ func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*ed
 			if err := f.skip(ctx, r.Position); err != nil {
 				return nil, err
 			}
+			if err := c.auditSkip(ctx, name); err != nil {
+				return nil, event.Errorf(event.CodeOutcomeUnknown, "the event was skipped, but its audit event may be missing: %v", err)
+			}
 			return c.changed(name)
 		}
 	}
@@ -210,6 +214,17 @@ func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*ed
 		return nil, errNotRefused(position)
 	}
 	return nil, event.Errorf(event.CodeCheckFailed, "link %q does not stand at a refused event", name)
+}
+
+// auditSkip records who has skipped an event. The skip itself is a commit of the link, at either side.
+func (c *Connector) auditSkip(ctx context.Context, name string) error {
+	v := c.cfg.Node.View()
+	known := v.Feature >= feature.NamedActs
+	v.Close()
+	if !known {
+		return nil
+	}
+	return c.propose(ctx, &links.Control{Name: name, Skipped: true})
 }
 
 // Delete removes a link. If this side dials, it tries to remove the link at the other side too.

@@ -239,7 +239,7 @@ func (c *Connector) describe(v *core.View, l *links.Link) (*edriv1.Link, error) 
 	}
 	k, s, now := c.conditionOf(l), c.stateOf(l), c.cfg.Node.Now()
 	m := &edriv1.Link{
-		Name: l.Name, Config: new(edriv1.LinkConfig), Accepted: l.Accepted, Actor: l.Actor, Cluster: own.Cluster().String(),
+		Name: l.Name, Config: new(edriv1.LinkConfig), Accepted: l.Accepted, Actor: l.Actor, PausedBy: l.PausedBy, Cluster: own.Cluster().String(),
 		PeerName: l.PeerName, State: k.state, Since: k.since.UnixNano(), Reason: k.reason,
 	}
 	if err := proto.Unmarshal(l.Config.Encode(), m.Config); err != nil {

@@ -85,12 +85,25 @@ type Control struct {
 	Note                  string
 	// ID is the link's; 0: any.
 	ID uint64
+	// Skipped changes nothing. It leaves the audit event of a skip, from feature.NamedActs on.
+	Skipped bool
 }
 
 func (*Control) number() uint32 { return ops.ControlLink }
 
 func (o *Control) fields() []any {
-	return []any{&o.Name, &o.Pause, &o.Resume, &o.Delete, &o.Note, &o.ID}
+	return []any{&o.Name, &o.Pause, &o.Resume, &o.Delete, &o.Note, &o.ID, &o.Skipped}
+}
+
+func (o *Control) act() core.Act {
+	done := core.PausedOrResumed(o.Pause)
+	switch {
+	case o.Skipped:
+		done = "skipped"
+	case o.Delete:
+		done = "deleted"
+	}
+	return core.Act{Done: done, Kind: "link", Name: o.Name}
 }
 
 func control(tx *core.Tx, o *Control) ([]byte, error) {
@@ -100,10 +113,13 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 		return nil, err
 	case o.ID != 0 && o.ID != l.ID:
 		return nil, errMissing(o.Name)
+	case o.Skipped:
+		return nil, nil
 	case o.Delete:
 		return nil, remove(tx, l)
 	case o.Pause:
 		l.Paused, l.Note, l.Resumed = true, o.Note, false
+		l.PausedBy = tx.Actor()
 	case o.Resume:
 		own, err := tx.Lineage()
 		if err != nil {
@@ -114,7 +130,7 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 			l.Actor = ""
 		}
 		l.Paused, l.Note, l.Resumed, l.Epoch = false, "", true, own.Current()
-		l.Conflicts = 0
+		l.Conflicts, l.PausedBy = 0, ""
 	}
 	return nil, revise(tx, l, l.Pin)
 }

@@ -63,6 +63,8 @@ type Link struct {
 	Purged event.Position
 	// Conflicts counts the copies that were skipped for a conflict since the link was last resumed.
 	Conflicts uint64
+	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	PausedBy string
 }
 
 // Number distinguishes the link from earlier links between the two clusters, whichever side dialled them.
@@ -120,7 +122,7 @@ func (l *Link) fields() []any {
 	return []any{
 		&l.Name, &l.ID, &l.Revision, &l.Config, &l.Accepted, &l.Actor, &l.Paused, &l.Note, &l.Resumed, &l.Epoch,
 		&l.Peer, &l.PeerName, &l.PeerPaused, &l.From, &l.Cursor, &l.Gap, &l.Start, &l.Held, &l.Pin, &l.Ruled,
-		&l.Stamp, &l.Marks, &l.Purged, &l.Conflicts,
+		&l.Stamp, &l.Marks, &l.Purged, &l.Conflicts, &l.PausedBy,
 	}
 }
 

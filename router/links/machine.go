@@ -29,7 +29,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 			core.Op(ops.Receive, "receive", decodeAs[Receive], checkReceive, receive).Since(feature.Links).Leads().
 				Needs(func(o *Receive) []core.Right { return []core.Right{Right(core.Connect, o.Link)} }),
 			core.Op(ops.SetLink, "set_link", decodeAs[Set], nil, set).Since(feature.Links),
-			core.Op(ops.ControlLink, "control_link", decodeAs[Control], nil, control).Since(feature.Links).Spares(),
+			core.Op(ops.ControlLink, "control_link", decodeAs[Control], nil, control).Since(feature.Links).Spares().Audits((*Control).act),
 			core.Op(ops.JoinLink, "join_link", decodeAs[Join], nil, join).Since(feature.Links),
 			core.Op(ops.HoldForLink, "hold_for_link", decodeAs[Hold], nil, hold).Since(feature.Links).Spares(),
 		},

@@ -144,7 +144,7 @@ func (w *work) consume(r *run, o *record) error {
 			return err
 		}
 	}
-	return w.recordWith(r, string(e.kind), e.time, e.data, callsAttribute(o))
+	return w.recordAs(w.actorOf(&e), r, string(e.kind), e.time, e.data, callsAttribute(o))
 }
 
 // do executes the command of a record.
@@ -234,7 +234,7 @@ func (w *work) timerFired(r *run, number, seq uint64) error {
 		return fmt.Errorf("%w: timer of run %d, which has ended", errRow, number)
 	}
 	r.open--
-	w.deliver(r, workflows.KindTimerFired, seqData(seq))
+	w.deliverFrom(w.tx.Actor(), r, workflows.KindTimerFired, seqData(seq)) // a person may end a backoff
 	return nil
 }
 

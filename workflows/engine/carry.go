@@ -77,10 +77,11 @@ func (w *work) carry(r *run, signals []signal, from uint64) error {
 }
 
 // carryTo puts a signal of the run before into the inbox of one that begins.
-func (w *work) carryTo(next *run, data []byte) {
+func (w *work) carryTo(next *run, s *signal) {
+	data := signalData(s)
 	next.unreceived++
 	next.unreceivedBytes += uint64(len(data))
-	w.enter(next, entry{mail: true, carried: true, kind: []byte(workflows.KindSignal), data: data})
+	w.enter(next, entry{actor: s.actor, mail: true, carried: true, kind: []byte(workflows.KindSignal), data: data})
 }
 
 // endCarry returns the signals that went ahead of a run's end, if they go on: the end says how

@@ -106,7 +106,7 @@ func (w *work) complete(o completeOp) ([]byte, error) {
 		data.Number("seq", o.seq)
 	}
 	data.Text("name", o.step).JSON("result", o.result).JSON("error", o.failure).Text("reason", o.note)
-	if err := w.deliverMail(r, workflows.KindStepResolved, data.Done()); err != nil {
+	if err := w.deliverMail(w.tx.Actor(), r, workflows.KindStepResolved, data.Done()); err != nil {
 		return nil, err
 	}
 	r.marks |= markRepaired

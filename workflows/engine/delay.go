@@ -18,11 +18,14 @@ func (w *work) idle(r *run) bool {
 }
 
 // cancelIdle cancels a run that waits for its delay.
-func (w *work) cancelIdle(r *run, reason []byte) error {
+func (w *work) cancelIdle(actor string, r *run, reason []byte) error {
 	r.set(flagCanceling, true)
 	why := failure(workflows.ErrorCanceled, string(reason))
 	var data jsonwrite.Object
-	if err := w.record(r, workflows.KindCanceled, w.now(), data.JSON("error", why).Done()); err != nil {
+	if err := w.keepActor(r, canceledBy, actor); err != nil {
+		return err
+	}
+	if err := w.recordAs(actor, r, workflows.KindCanceled, w.now(), data.JSON("error", why).Done(), nil); err != nil {
 		return err
 	}
 	return w.end(r, endRun{status: statusCanceled, outcome: outcome{failure: why}})

@@ -148,7 +148,7 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 		next.unreceivedBytes += uint64(len(signalData(&c.signals[i])))
 	}
 	for i := range c.signals[n:] {
-		w.carryTo(next, signalData(&c.signals[n+i]))
+		w.carryTo(next, &c.signals[n+i])
 	}
 	for _, e := range moved {
 		if string(e.kind) == workflows.KindCancelRequested {

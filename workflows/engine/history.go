@@ -26,14 +26,19 @@ func (w *work) record(r *run, kind string, at int64, data []byte) error {
 
 // recordWith is record for an event with more attributes, which are encoded.
 func (w *work) recordWith(r *run, kind string, at int64, data, attributes []byte) error {
+	return w.recordAs(w.tx.Principal(), r, kind, at, data, attributes)
+}
+
+// recordAs is recordWith for an event that an actor has asked for, perhaps in an earlier commit.
+func (w *work) recordAs(actor string, r *run, kind string, at int64, data, attributes []byte) error {
 	r.dirty = true
 	r.events++
 	stream := workflows.HistoryStream(string(r.id))
-	position, revision, err := w.tx.Append(stream, event.ExpectAny, append(historyEvent(r, 0, kind, at, data), attributes...))
+	position, revision, err := w.tx.AppendAs(actor, stream, append(historyEvent(r, 0, kind, at, data), attributes...))
 	// Anyone may have appended an event of this source and id. A run must go on, and end,
 	// nevertheless.
 	for again := uint64(1); event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0; again++ {
-		position, revision, err = w.tx.Append(stream, event.ExpectAny, append(historyEvent(r, again, kind, at, data), attributes...))
+		position, revision, err = w.tx.AppendAs(actor, stream, append(historyEvent(r, again, kind, at, data), attributes...))
 	}
 	if err != nil {
 		return err

@@ -51,14 +51,14 @@ func (w *work) sendSignal(r *run, s *signal, start []byte) error {
 	case bytes+uint64(len(data)) > maxUnreceivedBytes:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has signals and updates of %d bytes that its code has not received; %d more would be above %d", r.name(), bytes, len(data), maxUnreceivedBytes)
 	}
-	if err := w.deliverMail(r, workflows.KindSignal, data); err != nil {
+	if err := w.deliverMail(w.tx.Actor(), r, workflows.KindSignal, data); err != nil {
 		return err
 	}
 	return w.keepStart(r, s.name, start)
 }
 
 // deliverMail is deliver for signals and updates, which it refuses from a run with too many.
-func (w *work) deliverMail(r *run, kind string, data []byte) error {
+func (w *work) deliverMail(actor string, r *run, kind string, data []byte) error {
 	switch events := r.events + r.last - r.read; {
 	case events >= maxMailEvents && w.tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, and takes no signals and updates from %d on: let it continue as new", r.name(), events, maxMailEvents)
@@ -69,7 +69,7 @@ func (w *work) deliverMail(r *run, kind string, data []byte) error {
 	}
 	r.mail++
 	r.mailBytes += uint64(len(data))
-	w.enter(r, entry{mail: true, kind: []byte(kind), data: data})
+	w.enter(r, entry{actor: actor, mail: true, kind: []byte(kind), data: data})
 	return nil
 }
 
@@ -136,7 +136,7 @@ func (w *work) update(o updateOp) ([]byte, error) {
 	}
 	var data jsonwrite.Object
 	data.Text("id", o.updateID).Text("name", o.name).JSON("input", o.input)
-	if err := w.deliverMail(r, workflows.KindUpdate, data.Done()); err != nil {
+	if err := w.deliverMail(w.tx.Actor(), r, workflows.KindUpdate, data.Done()); err != nil {
 		return nil, err
 	}
 	w.openUpdate(r, o.updateID)
@@ -196,14 +196,19 @@ func (w *work) cancel(o noteOp) ([]byte, error) {
 
 // cancelRun asks a run to end, once.
 func (w *work) cancelRun(r *run, reason []byte) error {
-	if w.idle(r) {
-		return w.cancelIdle(r, reason)
+	return w.cancelAs(w.tx.Actor(), r, reason)
+}
+
+func (w *work) cancelAs(actor string, r *run, reason []byte) error {
+	switch {
+	case w.idle(r):
+		return w.cancelIdle(actor, r, reason)
+	case r.is(flagCanceling):
+		return nil
 	}
-	if !r.is(flagCanceling) {
-		r.set(flagCanceling, true)
-		w.deliver(r, workflows.KindCancelRequested, noteData(reason, nil))
-	}
-	return nil
+	r.set(flagCanceling, true)
+	w.deliverFrom(actor, r, workflows.KindCancelRequested, noteData(reason, nil))
+	return w.keepActor(r, canceledBy, actor)
 }
 
 // lose notes that the workers of runs are gone, unless these have gone on since.
@@ -234,28 +239,37 @@ func (w *work) pause(o pauseOp) ([]byte, error) {
 		kind = workflows.KindResumed
 	}
 	blocked := r.is(flagBlocked)
+	if o.paused {
+		if err := w.keepActor(r, pausedBy, w.tx.Actor()); err != nil {
+			return nil, err
+		}
+	}
 	if err := w.setPaused(r, kind, o.paused, o.note, nil); err != nil {
 		return nil, err
 	}
 	if blocked && !o.paused {
 		// A step that blocked the run would else wait for ever.
-		w.deliver(r, workflows.KindRetryRequested, noteData(o.note, nil))
+		w.deliverFrom(w.tx.Actor(), r, workflows.KindRetryRequested, noteData(o.note, nil))
 	}
 	return changed(r), nil
 }
 
 func (w *work) setPaused(r *run, kind string, paused bool, reason, details []byte) error {
+	return w.setPausedAs(w.tx.Actor(), r, kind, paused, reason, details)
+}
+
+func (w *work) setPausedAs(actor string, r *run, kind string, paused bool, reason, details []byte) error {
 	r.set(flagPaused, paused)
 	r.set(flagBlocked, false)
 	if err := w.setNote(r, reason); err != nil {
 		return err
 	}
 	if !paused {
-		if err := w.resumeClaims(r); err != nil {
+		if err := first(w.keepActor(r, pausedBy, ""), w.resumeClaims(r)); err != nil {
 			return err
 		}
 	}
-	return w.record(r, kind, w.now(), noteData(reason, details))
+	return w.recordAs(actor, r, kind, w.now(), noteData(reason, details), nil)
 }
 
 // retry executes retry_run. It refuses a run that a person paused: nothing has failed there that
@@ -274,7 +288,7 @@ func (w *work) retry(o noteOp) ([]byte, error) {
 	if err := w.setPaused(r, workflows.KindResumed, false, o.note, nil); err != nil {
 		return nil, err
 	}
-	w.deliver(r, workflows.KindRetryRequested, noteData(o.note, nil))
+	w.deliverFrom(w.tx.Actor(), r, workflows.KindRetryRequested, noteData(o.note, nil))
 	return changed(r), nil
 }
 

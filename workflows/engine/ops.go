@@ -30,7 +30,10 @@ type startOp struct {
 }
 
 // signal is an edri.v1.RunSignal.
-type signal struct{ name, input []byte }
+type signal struct {
+	name, input []byte
+	actor       string // of a signal that a reset takes from an inbox
+}
 
 // target names a run: an id and, unless 0, its number.
 type target struct {

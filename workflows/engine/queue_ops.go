@@ -216,10 +216,14 @@ func (w *work) setQueue(o queueOp) ([]byte, error) {
 // pauseQueue executes pause_queue.
 func (w *work) pauseQueue(o pauseQueueOp) ([]byte, error) {
 	q, err := w.existing(o.name)
-	if err == nil {
-		q.paused = o.paused
+	if err != nil || q.paused == o.paused {
+		return nil, err
 	}
-	return nil, err
+	q.paused, q.pausedBy = o.paused, ""
+	if o.paused {
+		q.pausedBy = w.tx.Actor()
+	}
+	return nil, nil
 }
 
 // deleteQueue executes delete_queue.

@@ -57,6 +57,8 @@ type permitQueue struct {
 	id     uint64
 	limits [limitCount]uint64
 	paused bool
+	// pausedBy stands before the row, see wire.AppendActor.
+	pausedBy string
 
 	held, waiting, suspended uint64 // claims in these states
 	granted                  uint64
@@ -95,13 +97,15 @@ func (q *permitQueue) numbers() []*uint64 {
 }
 
 func (q *permitQueue) append(dst []byte) []byte {
+	dst = wire.AppendActor(dst, []byte(q.pausedBy))
 	return wire.AppendText(appendNumbers(append(dst, rowVersion, flag(q.paused)), q.numbers()), q.sweep)
 }
 
 func parseQueue(name, row []byte) (*permitQueue, error) {
+	pausedBy, row := wire.CutActor(row)
 	b := wire.ReadRow(row)
 	b.Version(rowVersion)
-	q := &permitQueue{name: clone(name), paused: b.Byte() != 0}
+	q := &permitQueue{name: clone(name), paused: b.Byte() != 0, pausedBy: string(pausedBy)}
 	readNumbers(&b, q.numbers())
 	q.sweep = clone(b.Text())
 	return q, b.Done(errRow, "queue")

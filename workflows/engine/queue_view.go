@@ -53,7 +53,7 @@ func Queues(v *core.View) (list []workflows.QueueStatus, _ error) {
 
 func (q *permitQueue) state(v *core.View) (workflows.QueueStatus, error) {
 	s := workflows.QueueStatus{
-		Name: string(q.name), Paused: q.paused, Held: q.held, Waiting: q.waiting, Suspended: q.suspended, Granted: q.granted,
+		Name: string(q.name), Paused: q.paused, PausedBy: q.pausedBy, Held: q.held, Waiting: q.waiting, Suspended: q.suspended, Granted: q.granted,
 		Limits: workflows.Limits{
 			AtOnce: int(q.limits[limitAtOnce]), AtOncePerKey: int(q.limits[limitAtOncePerKey]),
 			Rate: int(q.limits[limitRate]), RatePerKey: int(q.limits[limitRatePerKey]), Per: time.Duration(q.per()),

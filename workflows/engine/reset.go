@@ -127,6 +127,7 @@ func (w *work) unreadSignals(r *run, signals []signal) ([]signal, error) {
 		if err != nil {
 			return nil, err
 		}
+		s.actor = e.actor
 		signals = append(signals, s)
 	}
 	return signals, it.Err()
@@ -150,7 +151,10 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	if err != nil {
 		return err
 	}
-	d.note = nil
+	d.note, d.pausedBy = nil, ""
+	if o.retry == nil || o.retry.flags&planCanceling == 0 {
+		d.canceledBy = ""
+	}
 	if err := w.restoreAttributes(next, &d, o.attributes); err != nil {
 		return err
 	}
@@ -180,7 +184,7 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 		return err
 	}
 	for i := range o.signals {
-		w.carryTo(next, signalData(&o.signals[i]))
+		w.carryTo(next, &o.signals[i])
 	}
 	for _, child := range o.children {
 		w.deliver(next, workflows.KindChildCompleted, clone(child))

@@ -21,7 +21,11 @@ func (w *work) continueWork(next *run, p *retryPlan) error {
 	}
 	next.set(flagCanceling, p.flags&planCanceling != 0)
 	for _, e := range p.entries {
-		w.deliver(next, string(e.kind), clone(e.data))
+		actor := ""
+		if string(e.kind) == workflows.KindStepResolved {
+			actor = w.tx.Actor()
+		}
+		w.deliverFrom(actor, next, string(e.kind), clone(e.data))
 	}
 	for i := range p.work {
 		k := &p.work[i]

@@ -28,6 +28,7 @@ const (
 	rootedVersion    = 2
 	scheduledVersion = 3
 	rankedVersion    = 4
+	actorsVersion    = 5
 )
 
 var errRow = fmt.Errorf("%w: row of a workflow", store.ErrCorrupt)

@@ -10,7 +10,8 @@ import (
 // details are the fields of a run that seldom change:
 //
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
-//	from version 3 on uvarint scheduled | in version 4 uvarint priority | attributes
+//	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
+//	in version 5 texts: pausedBy, canceledBy | attributes
 type details struct {
 	timeout    int64
 	memo       []byte         // JSON
@@ -20,11 +21,15 @@ type details struct {
 	scheduled  int64          // the time for which a schedule started it; 0: none did
 	priority   uint64         // in queues; 0: the default
 	attributes map[string]value
+	// pausedBy and canceledBy are principals; empty: nobody with a name.
+	pausedBy, canceledBy string
 }
 
 func (d *details) append(dst []byte) []byte {
 	layout := byte(rowVersion)
 	switch {
+	case d.pausedBy != "" || d.canceledBy != "":
+		layout = actorsVersion
 	case d.priority != 0:
 		layout = rankedVersion
 	case d.scheduled != 0:
@@ -42,8 +47,11 @@ func (d *details) append(dst []byte) []byte {
 	if layout >= scheduledVersion {
 		dst = binary.AppendUvarint(dst, uint64(d.scheduled))
 	}
-	if layout == rankedVersion {
+	if layout >= rankedVersion {
 		dst = binary.AppendUvarint(dst, d.priority)
+	}
+	if layout == actorsVersion {
+		dst = wire.AppendText(wire.AppendText(dst, d.pausedBy), d.canceledBy)
 	}
 	return appendValues(dst, d.attributes)
 }
@@ -61,10 +69,13 @@ func parseDetails(row []byte) (details, error) {
 		d.root = event.Position(b.Uvarint())
 	case scheduledVersion:
 		d.root, d.scheduled = event.Position(b.Uvarint()), int64(b.Uvarint())
-	case rankedVersion:
+	case rankedVersion, actorsVersion:
 		d.root, d.scheduled, d.priority = event.Position(b.Uvarint()), int64(b.Uvarint()), b.Uvarint()
 	default:
 		b.Fail()
+	}
+	if layout == actorsVersion {
+		d.pausedBy, d.canceledBy = string(b.Text()), string(b.Text())
 	}
 	d.attributes = readValues(&b)
 	return d, b.Done(errRow, "details of a run")
@@ -95,19 +106,21 @@ type entry struct {
 	carried    bool // a signal, from the run before, see carry.go: not counted as mail
 	time       int64
 	kind, data []byte
+	actor      string // who has sent it; stands before the row, see wire.AppendActor
 }
 
 func (e *entry) append(dst []byte) []byte {
-	dst = append(dst, rowVersion, flag(e.mail)|flag(e.carried)<<1)
+	dst = append(wire.AppendActor(dst, []byte(e.actor)), rowVersion, flag(e.mail)|flag(e.carried)<<1)
 	dst = binary.BigEndian.AppendUint64(dst, uint64(e.time))
 	return wire.AppendText(wire.AppendText(dst, e.kind), e.data)
 }
 
 func parseEntry(row []byte) (entry, error) {
+	actor, row := wire.CutActor(row)
 	b := wire.ReadRow(row)
 	b.Version(rowVersion)
 	flags := b.Byte()
-	e := entry{mail: flags&1 != 0, carried: flags&2 != 0, time: int64(b.BE8()), kind: b.Text(), data: b.Text()}
+	e := entry{mail: flags&1 != 0, carried: flags&2 != 0, time: int64(b.BE8()), kind: b.Text(), data: b.Text(), actor: string(actor)}
 	return e, b.Done(errRow, "entry of a run")
 }
 

@@ -96,7 +96,11 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 	}
 	w.index(r, values)
 	if o.signal != nil {
-		err = w.deliverMail(r, workflows.KindSignal, signalData(o.signal))
+		sender := w.tx.Actor()
+		if from.accepted { // in an earlier commit
+			sender = ""
+		}
+		err = w.deliverMail(sender, r, workflows.KindSignal, signalData(o.signal))
 	}
 	return r, true, err
 }

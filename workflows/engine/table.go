@@ -21,6 +21,7 @@ func (m *Machine) table() []core.Row {
 	return []core.Row{
 		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*work).define)).SinceFor(levelOfDefinition).Needs(defines),
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, (*work).setVersion)).Since(feature.WorkflowVersions).
+			Audits(func(o versionOp) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.typ)} }).
 			Needs(func(o versionOp) []core.Right { return on(core.Control, o.typ) }),
 		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).SinceFor(levelOfStart).
 			NeedsIn(func(v *core.View, o startOp) ([]core.Right, error) { return starts(v, &o, false) }),
@@ -44,10 +45,13 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
 			SinceFor(levelOfAdvance).NeedsIn(m.rightsToAdvance),
 		core.Op(ops.SetQueue, "set_queue", decodeQueue, checkQueue, execute(m, (*work).setQueue)).Since(feature.Queues).
+			Audits(func(o queueOp) core.Act { return actOnQueue("set", o.name) }).
 			Needs(func(o queueOp) []core.Right { return onQueue(core.Define, o.name) }),
 		core.Op(ops.PauseQueue, "pause_queue", decodePauseQueue, checkPauseQueue, execute(m, (*work).pauseQueue)).Since(feature.Queues).
+			Audits(func(o pauseQueueOp) core.Act { return actOnQueue(core.PausedOrResumed(o.paused), o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Control, o.name) }),
 		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, (*work).deleteQueue)).Since(feature.Queues).Spares().
+			Audits(func(o pauseQueueOp) core.Act { return actOnQueue("deleted", o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Define, o.name) }),
 
 		// Any node's own, see queue_erase.go.

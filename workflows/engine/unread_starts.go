@@ -158,7 +158,7 @@ func (w *work) startNext(r *run) error {
 		return err
 	}
 	for _, s := range starts[1:] {
-		w.carryTo(next, signalData(s.start.signal))
+		w.carryTo(next, s.start.signal)
 		if err := w.keepStart(next, s.start.signal.name, s.start.kept); err != nil {
 			return err
 		}

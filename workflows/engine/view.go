@@ -34,6 +34,8 @@ type Details struct {
 	Result, Failure  []byte // JSON
 	Open             []Open
 	Failing          FailingStep // the first; zero: none
+	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
+	PausedBy, CanceledBy string
 }
 
 // OpenKind is the kind of a run's wait, with the numbers of the schema.
@@ -156,6 +158,7 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 		return Details{}, err
 	}
 	out := Details{Attributes: valuesJSON(d.attributes), Memo: bytes.Clone(d.memo), Note: string(d.note), Parent: string(d.parent), Scheduled: d.scheduled}
+	out.PausedBy, out.CanceledBy = d.pausedBy, d.canceledBy
 	o, err := outcomeOf(v, number)
 	if err != nil {
 		return Details{}, err

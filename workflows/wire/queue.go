@@ -51,7 +51,7 @@ func KeyLimitsMessage(l workflows.KeyLimits) *edriv1.KeyLimits {
 // QueueMessage returns a queue as the API tells it.
 func QueueMessage(q workflows.QueueStatus) *edriv1.Queue {
 	m := &edriv1.Queue{
-		Name: q.Name, Limits: LimitsMessage(q.Limits), Paused: q.Paused,
+		Name: q.Name, Limits: LimitsMessage(q.Limits), Paused: q.Paused, PausedBy: q.PausedBy,
 		Held: q.Held, Waiting: q.Waiting, Suspended: q.Suspended, Granted: q.Granted,
 	}
 	if !q.Oldest.IsZero() {
@@ -66,7 +66,7 @@ func QueueMessage(q workflows.QueueStatus) *edriv1.Queue {
 // QueueOf is the inverse of QueueMessage.
 func QueueOf(m *edriv1.Queue) workflows.QueueStatus {
 	q := workflows.QueueStatus{
-		Name: m.Name, Limits: LimitsOf(m.Limits), Paused: m.Paused,
+		Name: m.Name, Limits: LimitsOf(m.Limits), Paused: m.Paused, PausedBy: m.PausedBy,
 		Held: m.Held, Waiting: m.Waiting, Suspended: m.Suspended, Granted: m.Granted, Oldest: timeOf(m.Oldest),
 	}
 	for _, k := range m.Keys {

@@ -1,0 +1,60 @@
+package core
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/jsonwrite"
+)
+
+// actTypePrefix and Act.Done are the type of an act's audit event.
+const actTypePrefix = "edri.control."
+
+// Act is a change of a thing that has no history of its own. It has no note or key, since nobody can
+// erase the audit stream.
+type Act struct {
+	Done string // such as "paused"
+	Kind string // such as "subscription"
+	Name string
+}
+
+// PausedOrResumed returns Act.Done for an operation that sets a pause.
+func PausedOrResumed(paused bool) string {
+	if paused {
+		return "paused"
+	}
+	return "resumed"
+}
+
+// Audits makes the operation leave an audit event if it succeeds and its caller has a name.
+func (o *Operation[T]) Audits(describe func(T) Act) *Operation[T] {
+	apply := o.apply
+	o.apply = func(tx *Tx, message T) ([]byte, error) {
+		result, err := apply(tx, message)
+		if err != nil || tx.Actor() == "" {
+			return result, err
+		}
+		act := describe(message)
+		var data jsonwrite.Object
+		return result, tx.Audit(actTypePrefix+act.Done, data.String(act.Kind, act.Name).Done())
+	}
+	return o
+}
+
+// Actor is Principal for the rows that keep it since feature.NamedActs. Below that level it is empty.
+func (t *Tx) Actor() string {
+	if t.Feature() < feature.NamedActs {
+		return ""
+	}
+	return t.Principal()
+}
+
+// AppendAs is Append for an event that somebody has asked for in an earlier commit. The event has
+// that actor, and not the sender of this commit. Below feature.NamedActs it has the sender.
+func (t *Tx) AppendAs(actor, stream string, encoded []byte) (event.Position, event.Revision, error) {
+	sender := t.core.principal
+	defer func() { t.core.principal = sender }()
+	if t.Feature() >= feature.NamedActs {
+		t.core.principal = actor
+	}
+	return t.Append(stream, event.ExpectAny, encoded)
+}
