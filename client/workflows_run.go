@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -27,8 +28,8 @@ type Run struct {
 	// Advance counts the commits that its code has made, Events the events in them.
 	Advance, Events uint64
 	History         []workflows.Range
-	Attributes      map[string]any
-	Memo            []byte // JSON
+	Attributes      map[string]any // a number is a float64, or a json.Number if that would change its digits
+	Memo            []byte         // JSON
 	Correlation     string
 	Result          []byte // JSON
 	Err             *workflows.Error
@@ -112,7 +113,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		r.Open = append(r.Open, OpenItem{Kind: openNames[o.Kind], Seq: o.Seq, Due: timeOf(o.Due), What: o.What})
 	}
 	if m.Attributes != "" {
-		if err := json.Unmarshal([]byte(m.Attributes), &r.Attributes); err != nil {
+		if err := json.Unmarshal([]byte(m.Attributes), (*lossless.Attributes)(&r.Attributes)); err != nil {
 			return r, event.Errorf(event.CodeUnavailable, "decode attributes: %v", err)
 		}
 	}

@@ -78,12 +78,12 @@ func (o origin) cause(chosenID string, index int) string {
 
 // workerStart and workerSignal are effects of an ack.
 type workerStart struct {
-	ID         name            `json:"id"`
-	Workflow   name            `json:"workflow"`
-	Input      json.RawMessage `json:"input"`
-	Attributes map[string]any  `json:"attributes"`
-	Priority   int             `json:"priority"`
-	Signal     *workerSignal   `json:"signal"`
+	ID         name                `json:"id"`
+	Workflow   name                `json:"workflow"`
+	Input      json.RawMessage     `json:"input"`
+	Attributes lossless.Attributes `json:"attributes"`
+	Priority   int                 `json:"priority"`
+	Signal     *workerSignal       `json:"signal"`
 }
 
 type workerSignal struct {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/lossless"
 )
 
 // do makes the call that Go code would have made. replay is as in the turn that the command answers,
@@ -55,7 +56,7 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 			ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict), OnClose: ClosePolicy(do.OnClose),
 			Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(), Memo: optional(do.Memo), Priority: do.Priority,
 		}
-		if err := decodeOption("attributes", do.Attributes, &options.Attributes); err != nil {
+		if err := decodeOption("attributes", do.Attributes, (*lossless.Attributes)(&options.Attributes)); err != nil {
 			return c.refuse(opChild, do.Name, err)
 		}
 		return startChild[any](ctx, do.Name, value, options).o
@@ -74,7 +75,7 @@ func (c *foreignCode) spawn(do *foreign.Command) *op {
 		ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict),
 		Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(), Memo: optional(do.Memo), Priority: do.Priority,
 	}
-	err := decodeOption("attributes", do.Attributes, &options.Attributes)
+	err := decodeOption("attributes", do.Attributes, (*lossless.Attributes)(&options.Attributes))
 	if s := do.With; s != nil && err == nil {
 		options.Signal = &Signal{Name: s.Name}
 		options.Signal.Input, err = encode("input of signal "+s.Name, valueOf(s.Input))
@@ -185,7 +186,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	case "version":
 		c.version(do, replay)
 	case "upsert":
-		var attributes map[string]any
+		var attributes lossless.Attributes
 		if err := decodeOption("attributes", do.Attributes, &attributes); err != nil {
 			panic(err)
 		}

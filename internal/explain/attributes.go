@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -41,8 +42,8 @@ func DeclaredAttributes(ctx context.Context, c *client.Client, workflow string, 
 
 // attributeValue reads a value of a type. A text may stand in quotation marks.
 func attributeValue(text string, typ workflows.AttributeType) (any, bool) {
-	var v any
-	if json.Unmarshal([]byte(text), &v) != nil {
+	v, err := lossless.Attribute([]byte(text))
+	if err != nil {
 		v = text
 	}
 	switch typ {
@@ -53,7 +54,8 @@ func attributeValue(text string, typ workflows.AttributeType) (any, bool) {
 		return text, true
 	case workflows.TypeNumber:
 		_, ok := v.(float64)
-		return v, ok || v == nil
+		_, large := v.(json.Number)
+		return v, ok || large || v == nil
 	case workflows.TypeBool:
 		_, ok := v.(bool)
 		return v, ok || v == nil

@@ -184,7 +184,7 @@ const (
 	// NamedActs makes a run's inbox keep who has sent each entry, and makes a paused thing keep who has
 	// paused it. It adds audit events for the control of subscriptions, schedules, queues and links.
 	NamedActs = 5
-	// ExactNumbers makes a run's attributes keep whole numbers of 64 bits exactly.
+	// ExactNumbers makes a run's attributes keep all digits of whole numbers.
 	ExactNumbers = 5
 
 	// EpochInRunCursors makes the cursor of a list of runs name its epoch.

@@ -2,4 +2,6 @@
 //
 // It walks the value and decodes nothing. It trusts a type's own MarshalJSON or MarshalText, and it
 // skips fields with the tag `json:"-"`. Call it after json.Marshal has succeeded: that refuses cycles.
+//
+// The type Attributes is for the other direction: it decodes large numbers without rounding them.
 package lossless

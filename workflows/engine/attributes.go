@@ -20,13 +20,13 @@ const (
 	fieldType   = ".type"
 )
 
-// value is an attribute's value: one of string, float64, bool and int64 (a time, in
+// value is an attribute's value: one of string, float64, largeNumber, bool and int64 (a time, in
 // nanoseconds since 1970).
 type value any
 
 // parseAttributes reads the attributes that a caller gave, a JSON object, and checks them
-// against the workflow's declaration. A nil value removes an attribute.
-func (d *definition) parseAttributes(text []byte) (map[string]value, error) {
+// against the workflow's declaration. A nil value removes an attribute. Without exact, numbers are rounded.
+func (d *definition) parseAttributes(text []byte, exact bool) (map[string]value, error) {
 	if len(text) == 0 {
 		return nil, nil
 	}
@@ -42,7 +42,7 @@ func (d *definition) parseAttributes(text []byte) (map[string]value, error) {
 			// Unicode.
 			return nil, invalid("attributes: workflow %s declares no attribute %+q", d.name, name)
 		}
-		v, err := typ.value(name, given[name])
+		v, err := typ.value(name, given[name], exact)
 		if err != nil {
 			return nil, err
 		}
@@ -52,7 +52,7 @@ func (d *definition) parseAttributes(text []byte) (map[string]value, error) {
 }
 
 // value converts a JSON value to the type.
-func (t attributeType) value(name string, given jsonValue) (value, error) {
+func (t attributeType) value(name string, given jsonValue, exact bool) (value, error) {
 	switch {
 	case given.kind == 'n':
 		return nil, nil
@@ -76,6 +76,9 @@ func (t attributeType) value(name string, given jsonValue) (value, error) {
 		f, err := strconv.ParseFloat(string(given.raw), 64)
 		if err != nil {
 			return nil, invalid("attribute %s: is beyond what a number can be", name)
+		}
+		if exact {
+			return numberValue(string(given.raw), f), nil
 		}
 		return positiveZero(f), nil
 	case (given.kind == 't' || given.kind == 'f') && t == typeBool:
@@ -138,6 +141,8 @@ func appendValue(dst []byte, v value) []byte {
 	switch v := v.(type) {
 	case string:
 		return append(appendTextPrefix(dst, v), 0, 1)
+	case largeNumber:
+		return appendValue(dst, v.nearest)
 	case float64:
 		bits := math.Float64bits(v)
 		if v < 0 || bits == 1<<63 {
@@ -199,7 +204,7 @@ func (w *work) changeAttributes(r *run, text []byte) error {
 	if err != nil {
 		return err
 	}
-	changes, err := d.parseAttributes(text)
+	changes, err := d.parseAttributes(text, w.exactNumbers())
 	if err != nil {
 		return err
 	}
@@ -235,6 +240,9 @@ func appendValues(dst []byte, values map[string]value) []byte {
 			dst = wire.AppendText(append(dst, byte(typeString)), v)
 		case float64:
 			dst = binary.BigEndian.AppendUint64(append(dst, byte(typeNumber)), math.Float64bits(v))
+		case largeNumber:
+			dst = binary.BigEndian.AppendUint64(append(dst, storedLarge), math.Float64bits(v.nearest))
+			dst = wire.AppendText(dst, v.digits)
 		case bool:
 			dst = append(dst, byte(typeBool), flag(v))
 		case int64:
@@ -257,6 +265,8 @@ func readValues(b *wire.Row) map[string]value {
 			values[name] = string(b.Text())
 		case typeNumber:
 			values[name] = math.Float64frombits(b.BE8())
+		case storedLarge:
+			values[name] = largeNumber{nearest: math.Float64frombits(b.BE8()), digits: string(b.Text())}
 		case typeBool:
 			values[name] = b.Byte() != 0
 		case typeTime:
@@ -280,6 +290,8 @@ func valuesJSON(values map[string]value) []byte {
 			o.JSON(name, event.AppendQuoted(nil, v))
 		case float64:
 			o.JSON(name, strconv.AppendFloat(nil, v, 'g', -1, 64))
+		case largeNumber:
+			o.JSON(name, v.appendJSON(nil))
 		case bool:
 			o.JSON(name, strconv.AppendBool(nil, v))
 		case int64:

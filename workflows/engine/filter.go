@@ -184,13 +184,16 @@ func (s *subject) field(name string) (value, error) {
 func (c *condition) holds(s *subject) (bool, error) {
 	switch c.op {
 	case opAnd, opOr:
+		var open error
 		for _, part := range c.parts {
 			ok, err := part.holds(s)
-			if err != nil || ok == (c.op == opOr) {
+			if err != nil && isUndecided(err) {
+				open = err
+			} else if err != nil || ok == (c.op == opOr) {
 				return ok, err
 			}
 		}
-		return c.op == opAnd, nil
+		return c.op == opAnd, open
 	case opNot:
 		ok, err := c.parts[0].holds(s)
 		return !ok, err
@@ -203,6 +206,9 @@ func (c *condition) holds(s *subject) (bool, error) {
 		return false, err
 	}
 	for _, want := range c.values {
+		if err := checkRounded(s.run, c.field, have, want); err != nil {
+			return false, err
+		}
 		if c.op.compares(have, want) {
 			return true, nil
 		}
@@ -226,12 +232,12 @@ func (o operator) compares(have, want value) bool {
 			return strings.Contains(have, want)
 		}
 		order = cmp.Compare(have, want)
-	case float64:
-		want, ok := want.(float64)
+	case float64, largeNumber:
+		var ok bool
+		order, ok = compareNumbers(have, want)
 		if !ok {
 			return false
 		}
-		order = cmp.Compare(have, want)
 	case int64:
 		want, ok := want.(int64)
 		if !ok {

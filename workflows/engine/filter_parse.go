@@ -316,7 +316,7 @@ func (t token) value(typ attributeType, now time.Time) (value, bool) {
 		if strings.Trim(t.text, digits+"+-.eE") != "" || err != nil {
 			return nil, false
 		}
-		return positiveZero(f), true
+		return numberValue(t.text, f), true
 	case typ == typeBool && t.kind == tokenWord && (t.text == "true" || t.text == "false"):
 		return t.text == "true", true
 	}

@@ -237,14 +237,15 @@ func spanOf(c *condition, declared map[string][]attributeType) *span {
 func (c *condition) keys() (lo, hi []byte) {
 	all := fieldPrefix(c.field)
 	here := indexPrefix(c.field, c.values[0])
-	switch c.op {
-	case opLess:
+	_, shared := c.values[0].(largeNumber) // smaller and larger numbers have the same prefix
+	switch {
+	case c.op == opLess && !shared:
 		return all, here
-	case opLessEqual:
+	case c.op == opLess, c.op == opLessEqual:
 		return all, after(here)
-	case opMore:
+	case c.op == opMore && !shared:
 		return after(here), after(all)
-	case opMoreEqual:
+	case c.op == opMore, c.op == opMoreEqual:
 		return here, after(all)
 	}
 	text, _ := c.values[0].(string) // opPrefix

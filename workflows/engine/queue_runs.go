@@ -95,6 +95,8 @@ func keyOf(v value) (key []byte) {
 	case float64:
 		key = strconv.AppendFloat(nil, v, 'f', -1, 64)
 		key = key[:min(len(key), event.MaxNameBytes)]
+	case largeNumber:
+		key = []byte(v.digits[:min(len(v.digits), event.MaxNameBytes)])
 	case bool:
 		key = strconv.AppendBool(nil, v)
 	case int64:

@@ -175,7 +175,7 @@ func (w *work) restoreAttributes(r *run, kept *details, text []byte) error {
 		name := member.text()
 		delete(kept.attributes, name)
 		typ, declared := d.attribute(name)
-		if v, err := typ.value(name, given); declared && err == nil && v != nil {
+		if v, err := typ.value(name, given, w.exactNumbers()); declared && err == nil && v != nil {
 			if kept.attributes == nil {
 				kept.attributes = map[string]value{}
 			}

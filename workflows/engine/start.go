@@ -62,7 +62,7 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 	}
 	values := from.attributes
 	if values == nil {
-		if values, err = d.parseAttributes(o.attributes); err != nil {
+		if values, err = d.parseAttributes(o.attributes, w.exactNumbers()); err != nil {
 			return nil, false, err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/lossless"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -57,7 +58,7 @@ func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
 	if m.Attributes == "" {
 		return s, nil
 	}
-	if err := json.Unmarshal([]byte(m.Attributes), &s.Attributes); err != nil {
+	if err := json.Unmarshal([]byte(m.Attributes), (*lossless.Attributes)(&s.Attributes)); err != nil {
 		return s, event.Errorf(event.CodeInternal, "decode attributes: %v", err)
 	}
 	return s, nil

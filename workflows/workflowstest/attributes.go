@@ -3,6 +3,7 @@ package workflowstest
 import (
 	"encoding/json"
 
+	"github.com/edri-io/edri/internal/lossless"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -31,8 +32,8 @@ func (c *Cluster) Attributes(id string) map[string]any {
 	values := make(map[string]any, len(encoded))
 	for name, b := range encoded {
 		value, ok := c.values[string(b)]
-		if !ok && json.Unmarshal(b, &value) != nil {
-			panic("workflowstest: attribute " + name + " is not JSON") // the same
+		if !ok {
+			value, _ = lossless.Attribute(b) // it was decoded above
 		}
 		values[name] = value
 	}
