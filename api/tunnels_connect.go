@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -12,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/router/tunnels"
 )
 
@@ -34,6 +36,7 @@ func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) err
 	defer s.useTrunks()()
 	c := callerOf(ctx)
 	session := s.cfg.Tunnels.Connect(s.cfg.Node, func(r core.Right) error { return c.needs(r) }, func() bool { return s.isRevoked(c) })
+	defer s.watchAbsentCallers(c, session)()
 	defer func() {
 		session.Recheck()
 		session.Close()
@@ -55,6 +58,29 @@ func (s *service) serveSession(ctx context.Context, stream *packetsStream, sessi
 	return serveDuplex(ctx, s, stream, duplex{
 		inFlight: newInFlight(1), handle: session.Handle, borrows: true, flush: session.Flush, pushed: session.Ready(),
 	})
+}
+
+// watchAbsentCallers ends the kept tunnels that a client has left, when its credential is revoked. Call closed
+// after the session's end. The watch goes on while there are such tunnels, or until the node stops.
+func (s *service) watchAbsentCallers(c caller, session *tunnels.Session) (closed func()) {
+	if c.token == "" && c.cert == nil {
+		return func() {}
+	}
+	var over, proposing atomic.Bool
+	c.rechecks.start(func() bool {
+		open := !over.Load()
+		losses, absent := session.AbsentCallers()
+		if len(losses) > 0 && proposing.CompareAndSwap(false, true) {
+			go func() { // ends with the node at the latest
+				defer proposing.Store(false)
+				for _, loss := range losses {
+					_ = s.cfg.Node.Propose(s.cfg.Lifetime, ops.LoseTunnelEnd, loss) // the next check tries again
+				}
+			}()
+		}
+		return (open || absent) && s.cfg.Lifetime.Err() == nil
+	})
+	return func() { over.Store(true) }
 }
 
 // isRevoked reports whether somebody has taken the caller's credential away. An expired token does not count.

@@ -62,9 +62,12 @@ func (l *leader) judge() error {
 		l.node.ClearAlarm(replaceAlarm)
 		return nil
 	}
-	l.node.Alarm(replaceAlarm, fmt.Sprintf(
-		"%s waited %v for a canceled run to end; the first schedule is %s, its run is %s: edri workflow terminate ends it at once",
-		event.FormatCount(late, "schedule has", "schedules have"), replaceLong, first.Name, first.spec.runs(first.Name)))
+	what := fmt.Sprintf("%s waited %v for a canceled run to end; the first schedule is %s, its run ",
+		event.FormatCount(late, "schedule has", "schedules have"), replaceLong, first.Name)
+	core.PrivateAlarm{
+		Text:   what + "is " + first.spec.runs(first.Name) + ": edri workflow terminate ends it at once",
+		Object: core.Schedules, Name: first.Name, Public: what + "goes on",
+	}.Raise(l.node, replaceAlarm)
 	return nil
 }
 

@@ -78,6 +78,7 @@ type Handler struct {
 	recheckInterval time.Duration
 	// unreadTime is how long the spool keeps files that no handler reads.
 	unreadTime time.Duration
+	credential credentialWatch
 
 	mu     sync.Mutex
 	hub    *live.Hub // nil: no client has needed it

@@ -59,6 +59,7 @@ func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
 
 	unguarded := g.dial(t, "/news")
 	unguarded.next(`{"last":`)
+	silent := g.dial(t, "/open") // it has neither events nor a guard
 
 	list, err := admin.Access(ctx)
 	must(err)
@@ -70,6 +71,7 @@ func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
 	tunnel.wantClose(websocket.StatusInternalError)
 	socket.wantClose(websocket.StatusTryAgainLater) // the guard cannot be asked
 	unguarded.wantClose(websocket.StatusTryAgainLater)
+	silent.wantClose(websocket.StatusTryAgainLater)
 	g.dial(t, "/news").wantClose(websocket.StatusTryAgainLater)
 
 	token, err := admin.CreateToken(ctx, "web", time.Time{})

@@ -73,6 +73,7 @@ func (x *exchange) serveSocket(rt *route) error {
 		return err
 	}
 	defer session.close()
+	defer x.credential.add(session, x.client)()
 	conn := ws.Accept(x.w, x.r, maxMessage)
 	if conn == nil {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/ops"
 )
 
@@ -79,6 +80,10 @@ func defines(name, config []byte) []core.Right {
 	rights = append(rights, core.Selects(s.Stream, s.StreamPrefix, names(&s.Filter, event.OwnTypePrefix)))
 	if s.DeadLetterStream != "" {
 		rights = append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: s.DeadLetterStream})
+	}
+	// The other side of a link defines such subscriptions. With any hold it could fill this side's disks.
+	if forward.IsSubscription(string(name)) && (s.MaxHoldAge > event.DefaultMaxHoldAge || s.MaxHoldBytes > event.DefaultMaxHoldBytes) {
+		rights = append(rights, on(core.Control, name)...)
 	}
 	if !s.Target.IsZero() { // the nodes are its members on the maker's behalf
 		rights = append(append(rights, on(core.Consume, name)...), targetRights(s.Target)...)

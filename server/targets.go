@@ -218,7 +218,10 @@ func (t *targets) fail(m *targetMember, err error) {
 func (t *targets) alarmLocked(m *targetMember) {
 	name := m.Config.Name
 	if what, alarm := m.troubleLocked(); alarm {
-		t.server.node.Alarm(targetAlarm+name, fmt.Sprintf("subscription %q: %s", name, what))
+		core.PrivateAlarm{
+			Text: fmt.Sprintf("subscription %q: %s", name, what), Object: core.Subscriptions, Name: name,
+			Public: fmt.Sprintf("subscription %q: its target takes no events", name),
+		}.Raise(t.server.node, targetAlarm+name)
 	} else {
 		t.server.node.ClearAlarm(targetAlarm + name)
 	}

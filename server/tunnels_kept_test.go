@@ -223,10 +223,8 @@ func TestARevokedTokenEndsTheTunnelOfAnAbsentCaller(t *testing.T) {
 	u.echoes(c, "a")
 	c.Detach()
 	u.ok(u.caller.Close())
-	for _, token := range []string{first, g.tokens["caller"]} {
-		hash := access.HashToken(token)
-		g.must(access.Admin, "Access/DeleteToken", fmt.Sprintf(`{"hash":%s}`, must[[]byte](t)(json.Marshal(hash[:]))))
-	}
+	hash := access.HashToken(first) // the principal keeps its second token
+	g.must(access.Admin, "Access/DeleteToken", fmt.Sprintf(`{"hash":%s}`, must[[]byte](t)(json.Marshal(hash[:]))))
 	if err := <-causes; event.CodeOf(err) != event.CodeBroken || !strings.Contains(err.Error(), "lost its rights") {
 		t.Errorf("the handler has %v", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
@@ -80,7 +81,8 @@ func (m *member) run(ctx context.Context) {
 			m.made = false
 			continue
 		case refusesRequest(code) && !errors.Is(err, errAway):
-			m.cfg.Node.Alarm(alarm, fmt.Sprintf("link %q cannot forward the requests of subscription %q: %v", m.link.Name, m.subscription.Name, err))
+			what := fmt.Sprintf("link %q cannot forward the requests of subscription %q", m.link.Name, m.subscription.Name)
+			core.PrivateAlarm{Text: fmt.Sprintf("%s: %v", what, err), Object: core.Links, Name: m.link.Name, Public: what}.Raise(m.cfg.Node, alarm)
 		}
 		m.cfg.Logger.Debug("the member of a link has left", "link", m.link.Name, "subscription", m.subscription.Name, "error", err)
 		if sleep(ctx, wait/2+rand.N(wait/2)) != nil {

@@ -24,6 +24,8 @@ type Session struct {
 
 	// The relay's mu guards the rest.
 	ends map[uint64]*end // by channel
+	// absent has the attachments of the kept tunnels whose callers have left, see relay_absent.go.
+	absent map[event.Position]uint64
 	queue
 	// stalled has the ends for which a packet was dropped, and readable the ends of kept tunnels for
 	// which there are frames.
@@ -160,6 +162,9 @@ func (r *relay) seatLocked(t *tunnel, e *end) {
 		old.detachLocked(false) // its client has given that stream up
 	}
 	e.tunnel, t.ends[e.side], t.revoked[e.side] = t, e, false
+	if e.side == caller {
+		r.dropAbsentLocked(t.ID)
+	}
 	if e.session.member == "" {
 		r.numbers++
 		e.number, r.local[r.numbers] = r.numbers, e
@@ -209,6 +214,9 @@ func (e *end) detachLocked(revoked bool) {
 // leaveLocked begins the time in which the end may return.
 func (e *end) leaveLocked(revoked bool) {
 	r := e.session.relay
+	if !revoked { // else the leader acts
+		e.noteAbsentLocked()
+	}
 	if e.detachLocked(revoked); e.tunnel != nil {
 		e.tunnel.revoked[e.side] = revoked
 		r.watchLocked(e.tunnel)

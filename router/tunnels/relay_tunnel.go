@@ -28,6 +28,9 @@ type tunnel struct {
 
 // updateLocked takes a row over, unless it is older than the row in memory.
 func (r *relay) updateLocked(row *Tunnel) {
+	if s := r.absent[row.ID]; s != nil && (row.State == stateEnded || row.Callers() > s.absent[row.ID]) {
+		r.dropAbsentLocked(row.ID)
+	}
 	t := r.tunnels[row.ID]
 	switch {
 	case t == nil && r.watched == nil && len(r.early[row.ID]) == 0:
@@ -64,6 +67,7 @@ func (r *relay) updateLocked(row *Tunnel) {
 }
 
 func (r *relay) forgetLocked(id event.Position) {
+	r.dropAbsentLocked(id)
 	if t := r.tunnels[id]; t != nil {
 		for _, e := range t.ends {
 			if e != nil {
@@ -136,7 +140,7 @@ func (r *relay) watchLocked(t *tunnel) {
 		r.watched[t] = struct{}{}
 		signal(r.wake)
 	}
-	if (t.State == stateEnded || r.watched == nil && t.moved == nil && t.revoked == [2]bool{}) && t.ends == [2]*end{} {
+	if (t.State == stateEnded || r.watched == nil && t.moved == nil && t.revoked == [2]bool{} && r.absent[t.ID] == nil) && t.ends == [2]*end{} {
 		delete(r.tunnels, t.ID)
 	}
 }

@@ -1,0 +1,72 @@
+package gateway
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+// credentialInterval is how often a gateway with open sockets asks whether the cluster still knows it.
+const credentialInterval = 500 * time.Millisecond
+
+var errCredential = event.Errorf(event.CodeUnavailable, "the cluster refuses the gateway's token or certificate")
+
+// credentialWatch ends sockets when the gateway's token or key is revoked. A socket that only takes
+// messages has no open call that a node could end.
+type credentialWatch struct {
+	mu       sync.Mutex
+	sessions map[*session]struct{} // nil: run is not running
+}
+
+// add watches for a session until remove is called.
+func (w *credentialWatch) add(s *session, c *client.Client) (remove func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.sessions == nil {
+		if s.tasks.begin() != nil {
+			return func() {} // the gateway stops
+		}
+		w.sessions = map[*session]struct{}{}
+		go w.run(s.tasks, c)
+	}
+	w.sessions[s] = struct{}{}
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		delete(w.sessions, s)
+	}
+}
+
+// run asks the cluster until no session is left, or the gateway stops.
+func (w *credentialWatch) run(t *tasks, c *client.Client) {
+	defer t.done()
+	for refused := false; w.judge(refused); {
+		select {
+		case <-t.ctx.Done():
+			return
+		case <-time.After(credentialInterval):
+		}
+		ctx, cancel := context.WithTimeout(t.ctx, 10*credentialInterval)
+		_, err := c.Identity(ctx)
+		cancel()
+		refused = event.CodeOf(err) == event.CodeUnauthenticated
+	}
+}
+
+// judge ends the sessions if the gateway was refused. It reports whether there are sessions.
+func (w *credentialWatch) judge(refused bool) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if refused {
+		for s := range w.sessions {
+			s.end(errCredential)
+		}
+	}
+	if len(w.sessions) == 0 {
+		w.sessions = nil
+	}
+	return w.sessions != nil
+}
