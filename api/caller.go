@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // Rights knows callers by their credentials, and their grants; see access.Access.
@@ -214,7 +215,7 @@ func (c caller) mayCall() *event.Error {
 		return event.Errorf(event.CodeUnauthenticated, "this cluster serves only callers with a token, or a certificate of an authority that this node trusts; "+
 			"'edri certs client' and 'edri tokens create' make them")
 	}
-	return event.Errorf(event.CodeDenied, "%s has no role; an administrator gives it one with 'edri roles bind %s ROLE'", c.principal, c.principal)
+	return event.Errorf(event.CodeDenied, "%s has no role; an administrator gives it one with '%s'", c.principal, shell.Edri("roles bind", c.principal, "ROLE"))
 }
 
 func identify(rights Rights, r *http.Request) (caller, *event.Error) {

@@ -86,7 +86,7 @@ func (s *service) listDead(ctx context.Context, f *wire.Frame[edriv1.ListDeadReq
 			return nil, err
 		}
 		if m.Event != nil && hides != nil && hides(m.Event.Stream) {
-			m.Event = nil
+			m.Event, m.Hidden = nil, true
 		}
 		response.Dead = append(response.Dead, m)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 func init() {
@@ -65,7 +66,7 @@ func (s *service) addWaitingLinks(response *edriv1.StatusResponse) error {
 	defer v.Close()
 	names, err := s.cfg.WaitingLinks(v)
 	for _, name := range names {
-		response.Alarms = append(response.Alarms, fmt.Sprintf("link %s is paused: this cluster was restored; it waits for 'edri links resume %[1]s'", name))
+		response.Alarms = append(response.Alarms, fmt.Sprintf("link %s is paused: this cluster was restored; it waits for '%s'", name, shell.Edri("links resume", name)))
 	}
 	return err
 }

@@ -22,11 +22,13 @@ const (
 // DeadLetter is an event that a subscription has stopped trying to deliver.
 type DeadLetter struct {
 	Position event.Position
-	// Event is nil if retention has removed it.
+	// Event is nil if retention has removed it, or if it is hidden.
 	Event *event.Recorded
 	// Stamp is when the event became a dead letter.
 	Stamp    time.Time
 	Attempts []Attempt
+	// Hidden says that the event exists, but the caller may not read its stream.
+	Hidden bool
 }
 
 // Attempt is why and when a delivery failed.
@@ -71,7 +73,7 @@ func (c *Client) DeadLettersAfter(ctx context.Context, subscription string, afte
 }
 
 func newDeadLetter(m *edriv1.DeadLetter) (DeadLetter, error) {
-	letter := DeadLetter{Position: event.Position(m.Position), Stamp: time.Unix(0, m.Stamp).UTC()}
+	letter := DeadLetter{Position: event.Position(m.Position), Stamp: time.Unix(0, m.Stamp).UTC(), Hidden: m.Hidden}
 	for _, a := range m.Attempts {
 		letter.Attempts = append(letter.Attempts, Attempt{Stamp: time.Unix(0, a.Stamp).UTC(), Reason: a.Reason})
 	}

@@ -22,7 +22,7 @@ type Right struct {
 	Of string
 	// Missing is the error for callers who may not read the object, if they have named it by
 	// something that can be guessed, as a run's id. They must not learn that it exists, unless they may
-	// read the cluster's status, whose alarms name it. Nil: they are told that they lack a right.
+	// read the cluster's status. Nil: they are told that they lack a right.
 	Missing *event.Error
 	// Event is the encoded event for whose append the right is asked; nil: none.
 	Event []byte

@@ -60,7 +60,8 @@ func mermaid(links []client.Link) string {
 	return strings.Join(lines, "\n  ")
 }
 
-var mermaidEscapes = strings.NewReplacer(`"`, "#34;", "#", "#35;", "&", "#38;", "<", "#60;", ">", "#62;", "`", "#96;")
+var mermaidEscapes = strings.NewReplacer(`"`, "#34;", "#", "#35;", "&", "#38;", "<", "#60;", ">", "#62;", "`", "#96;",
+	"%", "#37;", `\`, "#92;", "$", "#36;")
 
 // mermaidText quotes a label, which another cluster may have chosen.
 func mermaidText(text string) string { return `"` + mermaidEscapes.Replace(printable(text)) + `"` }

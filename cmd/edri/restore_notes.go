@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/server"
 )
 
@@ -49,10 +49,10 @@ func restoreNotes(info server.RestoreInfo) string {
 	}
 	if w := info.Waiting; w != nil {
 		for _, name := range w.Pushes {
-			fmt.Fprintf(&b, "  push %s: edri subscriptions resume %s\n", printable(name), printable(explain.ShellWord(name)))
+			fmt.Fprintf(&b, "  push %s: %s\n", printable(name), shell.Edri("subscriptions resume", name))
 		}
 		for _, name := range w.Links {
-			fmt.Fprintf(&b, "  link %s: edri links resume %s\n", name, name)
+			fmt.Fprintf(&b, "  link %s: %s\n", name, shell.Edri("links resume", name))
 		}
 	}
 	ids := restoreKeepsIDs

@@ -18,8 +18,9 @@ type deadLetterJSON struct {
 	Position event.Position `json:"position,string"`
 	Time     time.Time      `json:"time"`
 	Attempts []attemptJSON  `json:"attempts"`
-	// Event is absent where retention has ended it.
-	Event json.RawMessage `json:"event,omitempty"`
+	// Event is absent if it is deleted or hidden.
+	Event  json.RawMessage `json:"event,omitempty"`
+	Hidden bool            `json:"hidden,omitempty"`
 }
 
 type attemptJSON struct {
@@ -60,6 +61,9 @@ func appendDeadLine(b []byte, d client.DeadLetter) []byte {
 		reason = d.Attempts[n-1].Reason
 	}
 	b = fmt.Appendf(b, "%d  %s  %s  %s  ", d.Position, formatTime(d.Stamp), event.FormatCount(len(d.Attempts), "attempt"), preview([]byte(reason)))
+	if d.Hidden {
+		return append(b, "(you may not read the event)"...)
+	}
 	if d.Event == nil {
 		return append(b, "(the event is gone by retention)"...)
 	}
@@ -71,6 +75,7 @@ func newDeadLetterJSON(d client.DeadLetter) deadLetterJSON {
 	for _, a := range d.Attempts {
 		j.Attempts = append(j.Attempts, attemptJSON{Time: a.Stamp, Reason: a.Reason})
 	}
+	j.Hidden = d.Hidden
 	if d.Event != nil {
 		j.Event = d.Event.AppendJSON(nil)
 	}

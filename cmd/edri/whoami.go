@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 func (a *app) whoAmICommand() *cobra.Command {
@@ -59,7 +60,7 @@ func (a *app) writeIdentity(id client.Identity) error {
 	case id.Everything:
 		may = []string{"everything"}
 	case len(may) == 0:
-		may = []string{fmt.Sprintf("nothing; an administrator gives you a role with 'edri roles bind %s ROLE'", id.Principal)}
+		may = []string{fmt.Sprintf("nothing; an administrator gives you a role with '%s'", shell.Edri("roles bind", id.Principal, "ROLE"))}
 	}
 	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "principal\t%s\nroles\t%s\n", printable(id.Principal), printable(cmp.Or(strings.Join(id.Roles, ", "), "none")))

@@ -143,7 +143,7 @@ func (l *repeatList) around(run client.RunID, preview client.RepairPreview, repl
 
 // writeRetryAdvice writes the next step for a failed run.
 func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
-	command := "edri workflow retry " + shellWord(r.ID)
+	command := explain.OnRun("retry", r.RunID)
 	switch {
 	case advice.Refusal != "":
 		fmt.Fprintf(out, "\nno retry  %s\n", printable(advice.Refusal))
@@ -159,8 +159,8 @@ func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
 		repeat, result := command, command
 		for _, u := range advice.Undecided {
 			fmt.Fprintf(out, "        %s\n", printable(u.Why))
-			repeat += " --repeat " + shellWord(u.Name)
-			result += " --result " + shellWord(u.Name+"=JSON")
+			repeat = repeat.Flag("repeat", u.Name)
+			result = result.Flag("result", u.Name+"=JSON")
 		}
 		fmt.Fprintf(out, "      if it had no effect: %s\n      if it is done: %s\n", repeat, result)
 	case advice.Possible:

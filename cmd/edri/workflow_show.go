@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -169,8 +170,8 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 	if explain.LacksWorker(r) {
 		how := "the run goes on when one is started"
 		if movesTo != 0 {
-			how += fmt.Sprintf("; to let it begin with version %d: edri workflow versions %s --move %d --to %d",
-				movesTo, shellWord(r.Type), r.Version, movesTo)
+			how += fmt.Sprintf("; to let it begin with version %d: %s",
+				movesTo, shell.Edri("workflow versions", r.Type).Flag("move", fmt.Sprint(r.Version)).Flag("to", fmt.Sprint(movesTo)))
 		}
 		row("worker", fmt.Sprintf("none has version %d of %s: %s", r.Version, r.Type, how))
 	}

@@ -543,7 +543,7 @@ step  charge             +1m10s        ····················�
 func TestShellWord(t *testing.T) {
 	t.Parallel()
 	for id, want := range map[string]string{
-		"order-7": "order-7", "o/7:ä": "o/7:ä", "a b": "'a b'", "it's": `'it'\''s'`, "$HOME": "'$HOME'", "-f": "'-f'", "a\nb": `'a\nb'`,
+		"order-7": "order-7", "o/7:ä": "o/7:ä", "a b": "'a b'", "it's": `'it'\''s'`, "$HOME": "'$HOME'", "-f": "'-f'", "a\nb": `$'a\nb'`,
 	} {
 		if got := shellWord(id); got != want {
 			t.Errorf("of %q it is %s, want %s", id, got, want)

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -108,7 +109,8 @@ func (a *app) tellObstacles(ctx context.Context, c *client.Client, run client.Ru
 		}
 		now := obstacle(r)
 		if now != "" && now != told {
-			fmt.Fprintf(a.stderr, "still waiting: run %s %s; see 'edri workflow show %[1]s'\n", runName(r.RunID), now)
+			fmt.Fprintf(a.stderr, "still waiting: run %s %s; see '%s'\n", runName(r.RunID), now,
+				shell.Edri("workflow show", fmt.Sprintf("%s/%d", r.ID, r.Number)))
 		}
 		told = now
 	}

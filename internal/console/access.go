@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 func init() {
@@ -18,7 +19,7 @@ func init() {
 	controls := func(url.Values) []core.Right { return rights(core.Control, core.Cluster, core.PartAccess) }
 	binding := func(verb string) func(url.Values) string {
 		return func(a url.Values) string {
-			return shell("edri", "roles", verb, cmp.Or(a.Get("principal"), "PRINCIPAL"), cmp.Or(a.Get("role"), "ROLE"))
+			return shell.Edri("roles "+verb, cmp.Or(a.Get("principal"), "PRINCIPAL"), cmp.Or(a.Get("role"), "ROLE")).String()
 		}
 	}
 	addAction(action{
@@ -50,7 +51,7 @@ func init() {
 			}}, nil
 		},
 		Command: func(a url.Values) string {
-			return shellOf(withFlag([]string{"edri", "tokens", "create", cmp.Or(a.Get("name"), "NAME")}, "expires-in", a.Get("expires-in")))
+			return shell.Edri("tokens create", cmp.Or(a.Get("name"), "NAME")).Flag("expires-in", a.Get("expires-in")).String()
 		},
 	})
 	addAction(action{
@@ -58,7 +59,7 @@ func init() {
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Delete token " + a.Get("id"), Text: "Programs that use it are refused at once. You cannot undo this.", Harmful: true, Retype: a.Get("name")}, nil
 		},
-		Command: func(a url.Values) string { return shell("edri", "tokens", "rm", a.Get("id")) },
+		Command: func(a url.Values) string { return shell.Edri("tokens rm", a.Get("id")).String() },
 	})
 }
 

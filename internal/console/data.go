@@ -32,12 +32,16 @@ func preview(data []byte) string {
 	if !utf8.Valid(head) {
 		return byteSize(len(data)) + " of binary data"
 	}
-	return short(previewRunes, strings.Join(strings.Fields(string(head)), " "))
+	escape := plainText
+	if len(head) < len(data) || json.Valid(data) {
+		escape = visible
+	}
+	return short(previewRunes, strings.Join(strings.Fields(escape(string(head))), " "))
 }
 
 // dataTree shows JSON as a tree that folds, other text as it is, and binary data in hexadecimal.
 func dataTree(data []byte) template.HTML {
-	t := tree{values: maxTreeValues, runes: maxTextRunes}
+	t := tree{source: data, values: maxTreeValues, runes: maxTextRunes}
 	var html string
 	switch {
 	case len(data) == 0:
@@ -46,7 +50,7 @@ func dataTree(data []byte) template.HTML {
 		t.cut = len(data) > maxHexBytes
 		html = `<pre tabindex="0" class="hex">` + template.HTMLEscapeString(hex.Dump(data[:min(len(data), maxHexBytes)])) + `</pre>`
 	case !json.Valid(data):
-		html = "<pre>\n" + template.HTMLEscapeString(t.spend(string(data))) + `</pre>`
+		html = "<pre>\n" + template.HTMLEscapeString(plainText(t.spend(string(data)))) + `</pre>`
 	default:
 		t.decoder = json.NewDecoder(bytes.NewReader(data))
 		t.decoder.UseNumber() // large integers keep their digits
@@ -60,6 +64,7 @@ func dataTree(data []byte) template.HTML {
 
 // tree renders valid JSON, with the members of objects in their order.
 type tree struct {
+	source        []byte
 	decoder       *json.Decoder
 	values, runes int // that may still be shown
 	cut           bool
@@ -76,12 +81,13 @@ func (t *tree) spend(text string) string {
 // value renders the next value after its label, which is HTML.
 func (t *tree) value(label string, depth int) string {
 	t.values--
+	begin := t.decoder.InputOffset()
 	token, _ := t.decoder.Token() // the JSON is valid
 	switch token := token.(type) {
 	case json.Delim:
 		return t.fold(label, token, depth)
 	case string:
-		return `<div>` + label + `<span class="string">"` + linked(token, t.spend(token)) + `"</span></div>`
+		return `<div>` + label + `<span class="string">"` + linked(token, t.text(token, begin)) + `"</span></div>`
 	case nil:
 		return `<div>` + label + `<span class="literal">null</span></div>`
 	default:
@@ -89,12 +95,30 @@ func (t *tree) value(label string, depth int) string {
 	}
 }
 
+// text returns the shown part of the string that the decoder has just read, from an offset on.
+func (t *tree) text(decoded string, begin int64) string {
+	if !strings.ContainsRune(decoded, utf8.RuneError) {
+		return jsonText(t.spend(decoded))
+	}
+	// The decoder may have replaced half of a surrogate pair.
+	_, written, _ := bytes.Cut(t.source[begin:t.decoder.InputOffset()-1], []byte(`"`))
+	return visible(t.spend(string(written)))
+}
+
+// quoteOdd quotes a member's name if its end would be unclear.
+func quoteOdd(name string) string {
+	if name == "" || strings.ContainsAny(name, ` :\`) {
+		return `"` + name + `"`
+	}
+	return name
+}
+
 // fold renders an object or an array whose first token was read.
 func (t *tree) fold(label string, open json.Delim, depth int) string {
 	var members strings.Builder
 	count, shown := 0, 0
 	for ; t.decoder.More(); count++ {
-		name := ""
+		name, begin := "", t.decoder.InputOffset()
 		if open == '{' {
 			token, _ := t.decoder.Token() // the JSON is valid
 			name = token.(string)
@@ -105,7 +129,7 @@ func (t *tree) fold(label string, open json.Delim, depth int) string {
 			continue
 		}
 		if shown++; open == '{' {
-			name = `<span class="name">` + template.HTMLEscapeString(t.spend(name)) + `</span>: `
+			name = `<span class="name">` + template.HTMLEscapeString(quoteOdd(t.text(name, begin))) + `</span>: `
 		}
 		members.WriteString(t.value(name, depth+1))
 	}

@@ -20,7 +20,7 @@
 //   - GET changes nothing.
 //   - Every page is live: the script asks for it again every two seconds. So a page reads a bounded
 //     amount, however much the cluster holds. No connection stays busy between two requests.
-//   - All data is text. Templates escape it, and control characters become visible in the finished page.
+//   - All data is text. Templates escape it, and hidden characters become visible (escape.go). Package shell writes all commands.
 //   - The console hides an action that its user lacks, but only the node enforces rights.
 //   - A cookie alone gives nothing. See session.go.
 package console

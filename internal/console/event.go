@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // maxCommandData is the most data, in bytes, that a page puts into a command line.
@@ -109,20 +110,16 @@ func commandOf(e *event.Recorded) string {
 	if !utf8.Valid(e.Data) || slices.Contains(e.Data, 0) {
 		return ""
 	}
-	words := []any{"edri", "events", "append", "--stream", e.Stream, "--type", e.Type, "--source", e.Source}
-	for _, flag := range [][2]string{{"--subject", e.Subject}, {"--content-type", e.DataContentType}, {"--data", string(e.Data)}} {
-		if flag[1] != "" {
-			words = append(words, flag[0], flag[1])
-		}
-	}
+	c := shell.Edri("events append").Flag("stream", e.Stream).Flag("type", e.Type).Flag("source", e.Source).
+		Flag("subject", e.Subject).Flag("content-type", e.DataContentType).Flag("data", string(e.Data))
 	for _, name := range slices.Sorted(maps.Keys(e.Extensions)) {
-		words = append(words, "--extension", name+"="+e.Extensions[name].String())
+		c = c.Flag("extension", name+"="+e.Extensions[name].String())
 	}
-	return shell(words...)
+	return c.String()
 }
 
 // curlOf returns the command that appends e itself, with its id.
 func curlOf(e *event.Recorded) string {
 	return `curl -sS "$EDRI_URL` + address("/v1/events", url.Values{"stream": {e.Stream}}) + `" ` +
-		shell("-H", "Content-Type: application/cloudevents+json", "-d", string(e.Event.AppendJSON(nil)))
+		"-H 'Content-Type: application/cloudevents+json' -d " + shell.Word(string(e.Event.AppendJSON(nil)))
 }

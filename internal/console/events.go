@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // consoleSource is the default source of the events that a person appends.
@@ -157,18 +158,18 @@ type eventsPage struct {
 func loadEvents(v *visit) (any, error) {
 	s := v.selection()
 	p := eventsPage{Filtered: len(s) > 0, Curl: `curl -sS "$EDRI_URL` + address("/v1/events", s) + `"`}
-	words, download := []any{"edri", "events", "query"}, url.Values{}
+	c, download := shell.Edri("events query"), url.Values{}
 	for _, f := range eventFilters {
 		f.Value = v.query.Get(f.Name)
 		p.Filters = append(p.Filters, f)
 		setPairs(download, []any{f.Name, f.Value})
 		for _, name := range []string{f.Name, f.Name + "_prefix"} {
 			if s.Has(name) {
-				words = append(words, "--"+strings.ReplaceAll(name, "_", "-"), s.Get(name))
+				c = c.Flag(strings.ReplaceAll(name, "_", "-"), s.Get(name))
 			}
 		}
 	}
-	p.Command, p.Download = shell(words...), address(Base+"download/events", download)
+	p.Command, p.Download = c.String(), address(Base+"download/events", download)
 	q, err := queryOf(s)
 	if to := v.query.Get("to"); err == nil && to != "" {
 		q.To, err = parsePosition(to)
@@ -227,15 +228,15 @@ func askAppend(_ *visit, a url.Values) (dialog, error) {
 }
 
 func appendCommand(a url.Values) string {
-	words := []any{"edri", "events", "append"}
+	c := shell.Edri("events append")
 	for _, name := range []string{"type", "stream", "subject", "correlation", "source", "data"} {
 		if value := a.Get(name); len(value) > maxCommandData {
-			words = append(words, "--"+name+"-file", "FILE")
+			c = c.Flag(name+"-file", "FILE")
 		} else if value != "" {
-			words = append(words, "--"+name, value)
+			c = c.Flag(name, value)
 		}
 	}
-	return shell(words...)
+	return c.String()
 }
 
 func doAppend(v *visit, a url.Values) (outcome, error) {

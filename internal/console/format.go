@@ -6,23 +6,24 @@ import (
 	"html/template"
 	"net/url"
 	"reflect"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // functions are what templates may call. A page's file may add its own in init.
 var functions = template.FuncMap{
 	"link": link, "rowID": rowID, "static": staticAddress,
-	"number": number, "bytes": byteSize, "duration": duration, "plural": plural, "short": short,
+	"number": number, "bytes": byteSize, "duration": duration, "plural": plural, "short": shortText,
 	"ago": ago, "exact": exact,
-	"data": dataTree, "preview": preview, "command": command, "shell": shell,
+	"data": dataTree, "preview": preview, "command": command, "edri": shell.Edri,
 	"problem": newProblem,
+	"noMatch": func(thing string) problem {
+		return problem{Title: "No " + thing + " matches", Remedy: "The search compares the beginning of the name.", Picture: "empty"}
+	},
 	"empty": func(title, text, command string) problem {
 		return problem{Title: title, Remedy: text, Command: command, Picture: "empty"}
 	},
@@ -158,38 +159,6 @@ func ago(t time.Time) template.HTML {
 	return template.HTML(`<time datetime="` + explain.Time(t) + `" title="` + exact(t) + `">` + text + `</time>`)
 }
 
-// shell joins words to a command line.
-func shell(words ...any) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = shellWord(textOf(word))
-	}
-	return strings.Join(quoted, " ")
-}
-
-var flagPattern = regexp.MustCompile(`^--?[a-zA-Z][a-z-]*$`)
-
-// shellWord writes hidden characters as escapes, so that a copied command does what the page shows.
-func shellWord(word string) string {
-	switch {
-	case flagPattern.MatchString(word):
-		return word
-	case explain.Printable(word) == word:
-		return explain.ShellWord(word)
-	}
-	var b strings.Builder
-	for _, c := range []byte(word) {
-		if c == '\n' {
-			b.WriteString(`\n`)
-		} else if c < ' ' || c > '~' || c == '\'' || c == '\\' {
-			fmt.Fprintf(&b, `\x%02x`, c)
-		} else {
-			b.WriteByte(c)
-		}
-	}
-	return "$'" + b.String() + "'"
-}
-
 // command shows a command line with a button that copies it.
 func command(line string) template.HTML {
 	if line == "" {
@@ -197,28 +166,4 @@ func command(line string) template.HTML {
 	}
 	return template.HTML(`<div class="command"><code>` + template.HTMLEscapeString(line) +
 		`</code><button type="button" data-copy aria-label="Copy the command">Copy</button></div>`)
-}
-
-// isHidden reports whether a character is invisible, or changes the direction of the text after it.
-func isHidden(r rune) bool {
-	if r < utf8.RuneSelf {
-		return r < ' ' && r != '\n' && r != '\t' && r != '\r' || r == 0x7f
-	}
-	return r <= 0x9f || unicode.Is(unicode.Bidi_Control, r) || r == 0x200b || r == 0x2028 || r == 0x2029 || r == 0xfeff
-}
-
-// visible replaces hidden characters with their escapes in JSON, and invalid bytes with U+FFFD.
-func visible(text string) string {
-	if utf8.ValidString(text) && !strings.ContainsFunc(text, isHidden) {
-		return text
-	}
-	var b strings.Builder
-	for _, r := range text {
-		if isHidden(r) {
-			fmt.Fprintf(&b, `\u%04x`, r)
-		} else {
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 func TestFiguresAreShort(t *testing.T) {
@@ -31,7 +32,7 @@ func TestFiguresAreShort(t *testing.T) {
 func TestAShellReadsTheWordsOfACommandUnchanged(t *testing.T) {
 	t.Parallel()
 	for _, word := range []string{"", "--data", "a b", "it's", "$HOME `id` *", "two\nlines\r\t1", `back\n`, "\u202eabc'\\", "\xff1", "שלום"} {
-		line := shell("printf", "[%s]", word)
+		line := shell.Words("printf", "[%s]", word)
 		if out, err := exec.Command("bash", "-c", visible(line)).Output(); err != nil || string(out) != "["+word+"]" {
 			t.Errorf("%s prints %q, %v; want %q", line, out, err, word)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // status is a state as a pill shows it. Tone is good, warn, bad, busy or empty.
@@ -32,24 +33,15 @@ func sentence(text string) string {
 	return string(unicode.ToUpper(first)) + text[n:]
 }
 
-// shellOf is shell for a list of words.
-func shellOf(words []string) string {
-	list := make([]any, len(words))
-	for i, word := range words {
-		list[i] = word
-	}
-	return shell(list...)
-}
-
 // noteField is the optional note that a change records.
 var noteField = field{Name: "note", Label: "Note", Hint: "optional; tells others why"}
 
-// withFlag appends a flag to the words of a command, unless its value is empty.
-func withFlag(words []string, flag, value string) []string {
-	if value == "" {
-		return words
+// withFlags gives a command the arguments with these names as flags.
+func withFlags(c shell.Command, a url.Values, names ...string) shell.Command {
+	for _, name := range names {
+		c = c.Flag(name, a.Get(name))
 	}
-	return append(words, "--"+flag, value)
+	return c
 }
 
 // numberOf reads an argument that is a number. It returns 0 for an absent argument.

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 const (
@@ -37,7 +38,7 @@ func init() {
 			return dialog{Title: "Delete " + a.Get("key"), Text: "The key is deleted only if it still has the value that you see.", Harmful: true}, nil
 		},
 		Command: func(a url.Values) string {
-			return shell("edri", "kv", "del", a.Get("key"), "--bucket", a.Get("bucket"), "--revision", a.Get("revision"))
+			return withFlags(shell.Edri("kv del", a.Get("key")), a, "bucket", "revision").String()
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			seen, err := revisionSeen(a)
@@ -187,14 +188,13 @@ func revisionSeen(a url.Values) (event.Position, error) {
 }
 
 func putCommand(a url.Values) string {
-	words := []string{"edri", "kv", "put", cmp.Or(a.Get("key"), "KEY"), a.Get("value")}
-	if value := a.Get("value"); len(value) > 200 || strings.Contains(value, "\n") {
-		words = append(words[:4], "--file", "FILE")
+	c := shell.Edri("kv put", cmp.Or(a.Get("key"), "KEY"))
+	if value := a.Get("value"); len(value) > 200 || strings.ContainsAny(value, "\n\x00") {
+		c = c.Flag("file", "FILE")
+	} else {
+		c = c.Args(value)
 	}
-	for _, flag := range []string{"bucket", "revision", "content-type", "ttl"} {
-		words = withFlag(words, flag, a.Get(flag))
-	}
-	return shellOf(words)
+	return withFlags(c, a, "bucket", "revision", "content-type", "ttl").String()
 }
 
 func putKey(v *visit, a url.Values) (outcome, error) {

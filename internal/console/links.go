@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // The measures of the picture of links, in pixels.
@@ -33,7 +34,7 @@ func init() {
 			}, nil
 		},
 		Command: func(a url.Values) string {
-			return shellOf(withFlag([]string{"edri", "links", "pause", a.Get("name")}, "note", a.Get("note")))
+			return shell.Edri("links pause", a.Get("name")).Flag("note", a.Get("note")).String()
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			l, err := v.client.PauseLink(v.ctx, a.Get("name"), a.Get("note"))
@@ -45,7 +46,7 @@ func init() {
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Resume " + a.Get("name"), Text: "Do not resume the links of a restored cluster while the original still runs."}, nil
 		},
-		Command: func(a url.Values) string { return shell("edri", "links", "resume", a.Get("name")) },
+		Command: func(a url.Values) string { return shell.Edri("links resume", a.Get("name")).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			l, err := v.client.ResumeLink(v.ctx, a.Get("name"))
 			return outcome{Text: l.Name + " is resumed."}, err
@@ -59,7 +60,7 @@ func init() {
 				Text: "The destination never gets this event, and records that it was skipped. If you remove the cause instead, the link goes on by itself.",
 			}, nil
 		},
-		Command: func(a url.Values) string { return shell("edri", "links", "skip", a.Get("name"), a.Get("position")) },
+		Command: func(a url.Values) string { return shell.Edri("links skip", a.Get("name"), a.Get("position")).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			p, err := numberOf(a, "position")
 			if err == nil {

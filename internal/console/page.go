@@ -126,7 +126,7 @@ func (h *Handler) writeLoginPage(w http.ResponseWriter, r *http.Request, status 
 }
 
 func (h *Handler) writeLayout(w http.ResponseWriter, r *http.Request, status int, l layout) {
-	writeHTML(w, r, status, visible(h.render("_layout.html", l)))
+	writeHTML(w, r, status, markHidden(h.render("_layout.html", l)))
 }
 
 // render is execute for the frame's own templates, whose failure nothing could show.

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -48,7 +49,7 @@ func init() {
 			Ask: func(_ *visit, a url.Values) (dialog, error) {
 				return dialog{Title: c.label + " " + a.Get("name"), Text: c.warning, Harmful: c.verb == "rm"}, nil
 			},
-			Command: func(a url.Values) string { return shell("edri", "queues", c.verb, a.Get("name")) },
+			Command: func(a url.Values) string { return shell.Edri("queues "+c.verb, a.Get("name")).String() },
 			Do: func(v *visit, a url.Values) (outcome, error) {
 				o := outcome{Text: a.Get("name") + " is " + c.done + "."}
 				if c.verb == "rm" {
@@ -67,11 +68,11 @@ func addLimitsAction(name, label string, fields []field, set func(v *visit, a ur
 			return dialog{Title: label + " of " + a.Get("name"), Text: "An empty field stays as it is, and 0 removes a limit.", Fields: fields}, nil
 		},
 		Command: func(a url.Values) string {
-			words := []string{"edri", "queues", "set", a.Get("name")}
+			c := shell.Edri("queues set", a.Get("name"))
 			for _, f := range fields {
-				words = withFlag(words, f.Name, strings.TrimSpace(a.Get(f.Name)))
+				c = c.Flag(f.Name, strings.TrimSpace(a.Get(f.Name)))
 			}
-			return shellOf(words)
+			return c.String()
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			l, weight, err := limitsOf(a)

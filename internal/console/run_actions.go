@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -41,7 +42,7 @@ func init() {
 	addAction(action{
 		Name: "run.retry-now", Label: "Retry now", Main: true, Needs: needsOnRuns(core.Control),
 		Command: func(a url.Values) string {
-			return shellOf(withFlag(append(onRun("retry", a), "--now"), "seq", a.Get("seq")))
+			return onRun("retry", a).Switch("now", true).Flag("seq", a.Get("seq")).String()
 		},
 		Do: onStep(func(v *visit, _ url.Values, run client.RunID, seq uint64) (outcome, error) {
 			return outcome{Text: "The step's next attempt begins now."}, v.client.RetryStep(v.ctx, run, seq)
@@ -51,9 +52,9 @@ func init() {
 	addAction(action{Name: "run.reset", Label: "Reset to here", Needs: needsOnRuns(core.Control), Ask: askReset, Command: resetCommand, Do: onStep(resetRun)})
 }
 
-// onRun returns the first words of a command on the argument "run".
-func onRun(verb string, a url.Values) []string {
-	return []string{"edri", "workflow", verb, a.Get("run")}
+// onRun returns a command on the argument "run".
+func onRun(verb string, a url.Values) shell.Command {
+	return shell.Edri("workflow "+verb, a.Get("run"))
 }
 
 // onStep returns an action's Do, which reads the arguments "run" and "seq" for do.
@@ -79,7 +80,7 @@ func askMessage(title, text string) func(*visit, url.Values) (dialog, error) {
 
 func messageCommand(verb string) func(url.Values) string {
 	return func(a url.Values) string {
-		return shellOf(withFlag(append(onRun(verb, a), cmp.Or(a.Get("name"), "NAME")), "input", oneLine(a.Get("input"))))
+		return onRun(verb, a).Args(cmp.Or(a.Get("name"), "NAME")).Flag("input", oneLine(a.Get("input"))).String()
 	}
 }
 
@@ -122,11 +123,7 @@ func askCompletion(_ *visit, a url.Values) (dialog, error) {
 }
 
 func completionCommand(a url.Values) string {
-	words := onRun("complete", a)
-	for _, flag := range []string{"step", "seq", "error", "note"} {
-		words = withFlag(words, flag, a.Get(flag))
-	}
-	return shellOf(withFlag(words, "result", oneLine(a.Get("result"))))
+	return withFlags(onRun("complete", a), a, "step", "seq", "error", "note").Flag("result", oneLine(a.Get("result"))).String()
 }
 
 func completeStep(v *visit, a url.Values, run client.RunID, seq uint64) (_ outcome, err error) {
@@ -166,11 +163,8 @@ func askReset(v *visit, a url.Values) (dialog, error) {
 }
 
 func resetCommand(a url.Values) string {
-	words := withFlag(withFlag(onRun("reset", a), "revision", a.Get("revision")), "reason", a.Get("note"))
-	if a.Get("drop-signals") != "" {
-		words = append(words, "--drop-signals")
-	}
-	return shellOf(words)
+	return onRun("reset", a).Flag("revision", a.Get("revision")).Flag("reason", a.Get("note")).
+		Switch("drop-signals", a.Get("drop-signals") != "").String()
 }
 
 func resetRun(v *visit, a url.Values, run client.RunID, _ uint64) (outcome, error) {

@@ -44,19 +44,18 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	return err
 }
 
-// retryOf reads the fields of a retry's dialog, and returns them as flags too.
-func retryOf(a url.Values) (with client.RunRetry, flags []string) {
+// retryOf reads the fields of a retry's dialog. It also returns the results as NAME=JSON.
+func retryOf(a url.Values) (with client.RunRetry, results []string) {
 	with = client.RunRetry{Note: a.Get("note"), Results: map[string]string{}}
 	for _, key := range slices.Sorted(maps.Keys(a)) {
 		value := strings.TrimSpace(a.Get(key))
 		if name, ok := strings.CutPrefix(key, repeatField); ok && value != "" {
 			with.Repeat = append(with.Repeat, name)
-			flags = append(flags, "--repeat", name)
 		}
 		if name, ok := strings.CutPrefix(key, resultField); ok && value != "" {
 			with.Results[name] = value
-			flags = append(flags, "--result", name+"="+value)
+			results = append(results, name+"="+value)
 		}
 	}
-	return with, flags
+	return with, results
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -75,7 +76,7 @@ func init() {
 				Fields: []field{{Name: "verb", Label: "Change", Options: verbs, Value: verbs[0]}},
 			}, nil
 		},
-		Command: func(a url.Values) string { return shell("edri", "workflow", "ls", "--filter", a.Get("filter")) },
+		Command: func(a url.Values) string { return shell.Edri("workflow ls").Flag("filter", a.Get("filter")).String() },
 		Do: func(_ *visit, a url.Values) (outcome, error) {
 			if !slices.Contains(verbs, a.Get("verb")) {
 				return outcome{}, event.Errorf(event.CodeInvalid, "change %q: must be one of %s", a.Get("verb"), strings.Join(verbs, ", "))
@@ -142,14 +143,13 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 }
 
 func (ch runChange) command(a url.Values) string {
-	words := withFlag(withFlag(strings.Fields("edri workflow "+strings.Replace(ch.verb, "-", " --", 1)), "filter", a.Get("filter")), "cursor", a.Get("cursor"))
-	switch runs := a["run"]; len(runs) {
-	case 0, 1:
-		_, decisions := retryOf(a)
-		return shellOf(withFlag(slices.Concat(words, runs, decisions), ch.flag, a.Get("note")))
-	default:
-		return "printf '%s\\0' " + shellOf(runs) + " | xargs -0 -n 1 " + shellOf(withFlag(words, ch.flag, a.Get("note"))) + " --"
+	c := withFlags(shell.Edri("workflow "+strings.Replace(ch.verb, "-", " --", 1)), a, "filter", "cursor")
+	runs := a["run"]
+	if len(runs) > 1 {
+		return "printf '%s\\0' " + shell.Words(runs...) + " | xargs -0 -n 1 " + c.Flag(ch.flag, a.Get("note")).String() + " --"
 	}
+	with, results := retryOf(a)
+	return c.Args(runs...).Flag("repeat", with.Repeat...).Flag("result", results...).Flag(ch.flag, a.Get("note")).String()
 }
 
 func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
@@ -263,11 +263,8 @@ func attributeLines(a url.Values) []string {
 }
 
 func startCommand(a url.Values) string {
-	words := withFlag(withFlag([]string{"edri", "workflow", "start", a.Get("type")}, "id", a.Get("id")), "input", oneLine(a.Get("input")))
-	for _, line := range attributeLines(a) {
-		words = withFlag(words, "attribute", line)
-	}
-	return shellOf(words)
+	return shell.Edri("workflow start", a.Get("type")).Flag("id", a.Get("id")).Flag("input", oneLine(a.Get("input"))).
+		Flag("attribute", attributeLines(a)...).String()
 }
 
 // oneLine returns JSON without its line breaks, and other text as it is.

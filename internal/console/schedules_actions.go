@@ -11,17 +11,14 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 func init() {
 	controls := needs(core.Control, core.Schedules)
 	command := func(verb string, flags ...string) func(url.Values) string {
 		return func(a url.Values) string {
-			words := []string{"edri", "schedule", verb, a.Get("name")}
-			for _, flag := range flags {
-				words = withFlag(words, flag, a.Get(flag))
-			}
-			return shellOf(words)
+			return withFlags(shell.Edri("schedule "+verb, a.Get("name")), a, flags...).String()
 		}
 	}
 	addAction(action{

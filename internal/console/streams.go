@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // shownCategories is how many categories the page lists by name.
@@ -26,7 +27,7 @@ func init() {
 		Needs: func(url.Values) []core.Right { return rights(core.Control, core.Cluster, core.PartRetention) },
 		Ask:   askPurge, Do: doPurge,
 		Command: func(a url.Values) string {
-			return shell("edri", "streams", "purge", a.Get("stream"), "--before", a.Get("before"))
+			return shell.Edri("streams purge", a.Get("stream")).Flag("before", a.Get("before")).String()
 		},
 	})
 }

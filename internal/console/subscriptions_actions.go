@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 var controlsSubscription = needs(core.Control, core.Subscriptions)
@@ -20,7 +21,7 @@ func init() {
 			return dialog{Title: "Pause " + a.Get("name"), Text: "Its members get no events until you resume it. No event is lost.", Fields: []field{noteField}}, nil
 		},
 		Command: func(a url.Values) string {
-			return shellOf(withFlag(onSubscription("pause", a), "note", a.Get("note")))
+			return onSubscription("pause", a).Flag("note", a.Get("note")).String()
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			s, err := v.client.PauseSubscription(v.ctx, a.Get("name"), a.Get("note"))
@@ -29,7 +30,7 @@ func init() {
 	})
 	addAction(action{
 		Name: "subscription.resume", Label: "Resume", Main: true, Needs: controlsSubscription,
-		Command: func(a url.Values) string { return shellOf(onSubscription("resume", a)) },
+		Command: func(a url.Values) string { return onSubscription("resume", a).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			s, err := v.client.ResumeSubscription(v.ctx, a.Get("name"))
 			return outcome{Text: s.Name + " delivers again."}, err
@@ -44,12 +45,12 @@ func init() {
 				Fields: []field{{Name: "to", Label: "First event to deliver", Hint: "first, now, a position, a time in UTC, or how long ago, such as 1d", Required: true}},
 			}, nil
 		},
-		Command: func(a url.Values) string { return shellOf(withFlag(onSubscription("seek", a), "to", a.Get("to"))) },
+		Command: func(a url.Values) string { return onSubscription("seek", a).Flag("to", a.Get("to")).String() },
 		Do:      seekSubscription,
 	})
 	addAction(action{
 		Name: "pending.retry", Label: "Retry now", Needs: controlsSubscription,
-		Command: func(a url.Values) string { return shellOf(onSubscription("retry", a)) },
+		Command: func(a url.Values) string { return onSubscription("retry", a).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			p, err := numberOf(a, "position")
 			if err == nil {
@@ -67,7 +68,7 @@ func init() {
 			}, nil
 		},
 		Command: func(a url.Values) string {
-			return shellOf(withFlag(onSubscription("skip", a), "reason", a.Get("reason")))
+			return onSubscription("skip", a).Flag("reason", a.Get("reason")).String()
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			p, err := numberOf(a, "position")
@@ -85,7 +86,7 @@ var reasonField = field{Name: "reason", Label: "Reason", Hint: "An event in the 
 func addDeadLetterActions() {
 	redrive := action{
 		Name: "dead.redrive", Label: "Redrive", Needs: controlsSubscription,
-		Command: func(a url.Values) string { return shellOf(onSubscription("redrive", a)) },
+		Command: func(a url.Values) string { return onSubscription("redrive", a).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			return changeDeadLetters(a, "Redrove", func(positions []event.Position) (int, error) {
 				return v.client.Redrive(v.ctx, a.Get("name"), positions...)
@@ -111,7 +112,7 @@ func addDeadLetterActions() {
 			return d, nil
 		},
 		Command: func(a url.Values) string {
-			return shellOf(withFlag(onSubscription("dismiss", a), "reason", a.Get("reason")))
+			return onSubscription("dismiss", a).Flag("reason", a.Get("reason")).String()
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			reason, err := required(a, "reason")
@@ -125,13 +126,9 @@ func addDeadLetterActions() {
 	})
 }
 
-// onSubscription returns the words of a command on a subscription, with the positions among the arguments.
-func onSubscription(verb string, a url.Values) []string {
-	words := append([]string{"edri", "subscriptions", verb, a.Get("name")}, a["position"]...)
-	if a.Has("all") {
-		words = append(words, "--all")
-	}
-	return words
+// onSubscription returns a command on a subscription, with the positions among the arguments.
+func onSubscription(verb string, a url.Values) shell.Command {
+	return shell.Edri("subscriptions "+verb, a.Get("name")).Args(a["position"]...).Switch("all", a.Has("all"))
 }
 
 func seekSubscription(v *visit, a url.Values) (outcome, error) {

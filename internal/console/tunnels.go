@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 func init() {
@@ -26,7 +27,7 @@ func init() {
 			}, nil
 		},
 		Command: func(a url.Values) string {
-			return shellOf(withFlag([]string{"edri", "tunnel", "close", a.Get("id")}, "reason", a.Get("reason")))
+			return shell.Edri("tunnel close", a.Get("id")).Flag("reason", a.Get("reason")).String()
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			id, err := numberOf(a, "id")

@@ -85,6 +85,20 @@ func (v *visit) MaySome(verb core.Verb, object core.Object) bool {
 	return v.user != nil && v.user.MaySome(string(verb), string(object))
 }
 
+// Readable returns what an empty list of objects shows. A list leaves out what the user may not read. So only a user
+// who may read all of them is told that there are none.
+func (v *visit) Readable(object core.Object, none problem) problem {
+	if v.May(core.Read, object, "*") {
+		return none
+	}
+	none.Title, none.Command = "Nothing here that you may read", "edri whoami"
+	none.Remedy = "Your roles do not allow reading " + string(object) + "."
+	if v.MaySome(core.Read, object) {
+		none.Remedy = "Your roles allow reading only some " + string(object) + ". The others are hidden."
+	}
+	return none
+}
+
 // Query returns a parameter of the address.
 func (v *visit) Query(name string) string { return v.query.Get(name) }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 // Alarm is something that needs a person.
@@ -82,7 +83,7 @@ func alarmOf(text string) Alarm {
 		if k.command == "" {
 			a.Command = "edri workflow ls --filter " + ShellWord("failing = true and type = "+FilterText(a.Name))
 		} else {
-			a.Command += " " + ShellWord(a.Name)
+			a.Command = shell.Edri(strings.TrimPrefix(k.command, "edri "), a.Name).String()
 		}
 		return a
 	}
@@ -94,7 +95,7 @@ func DeadLetterAlarm(s client.SubscriptionInfo) (Alarm, bool) {
 	return Alarm{
 		Text: fmt.Sprintf("subscription %q has %s", s.Name, event.FormatCount(s.Dead, "dead letter")),
 		Kind: "subscription", Name: s.Name, Warning: true,
-		Advice: "Fix the cause and redrive them, or dismiss them.", Command: "edri subscriptions dead " + ShellWord(s.Name),
+		Advice: "Fix the cause and redrive them, or dismiss them.", Command: shell.Edri("subscriptions dead", s.Name).String(),
 	}, s.Dead > 0
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -40,9 +41,6 @@ type BlockedStep struct {
 
 const fixFirst = "fix the code, then: "
 
-// whichRevision says where the revisions of a run stand.
-const whichRevision = "to find N: edri workflow history "
-
 // Diagnosis says why a run is paused, and how it can go on.
 type Diagnosis struct {
 	Facts Facts // the first is "why"
@@ -62,14 +60,14 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 	var facts Facts
 	row := func(name, text string) { facts = append(facts, Fact{name, text}) }
 	why := func(text string) { row("why", p.Reason+": "+text) }
-	id := ShellWord(r.ID)
-	next := []string{"edri workflow resume " + id}
+	on := func(verb string) shell.Command { return OnRun(verb, r.RunID) }
+	next := []string{on("resume").String()}
 	mend := func(reset, point string) {
 		next[0] = fixFirst + next[0]
 		if point != "" {
-			next = append(next, fmt.Sprintf("or run it again from %s: edri workflow reset %s --revision %s", reset, id, point))
+			next = append(next, fmt.Sprintf("or run it again from %s: %s", reset, on("reset").Flag("revision", point)))
 			if point == "N" {
-				next = append(next, whichRevision+id)
+				next = append(next, "to find N: "+on("history").String())
 			}
 		}
 	}
@@ -79,16 +77,16 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		for _, s := range steps {
 			row("step", strings.TrimSpace(fmt.Sprintf("%d %s", s.Seq, s.Name))+failedBy(s.Error))
 		}
-		repeat := ""
+		retry, seq := on("retry"), fmt.Sprint(steps[0].Seq)
 		for _, s := range steps {
 			if s.Error != nil && leavesDoubt[s.Error.Type] { // it may run at most once
-				repeat += " --repeat " + ShellWord(s.Name)
+				retry = retry.Flag("repeat", s.Name)
 			}
 		}
 		next = []string{
-			"retry the step: edri workflow retry " + id + repeat,
-			fmt.Sprintf("or give its result yourself: edri workflow complete %s --step %s --seq %d --result JSON", id, ShellWord(steps[0].Name), steps[0].Seq),
-			fmt.Sprintf("or restart the run from before the step: edri workflow reset %s --seq %d", id, steps[0].Seq),
+			"retry the step: " + retry.String(),
+			"or give its result yourself: " + on("complete").Flag("step", steps[0].Name).Flag("seq", seq).Flag("result", "JSON").String(),
+			"or restart the run from before the step: " + on("reset").Flag("seq", seq).String(),
 		}
 	case d.Recorded != "" || d.Asked != "":
 		why("the code asks for something other than what is recorded")
@@ -108,8 +106,8 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		// As a rule that one, as the code takes them as they come.
 		if last := p.signals[d.Signal]; revisionBefore(r.History, last) != "" {
 			row("event", fmt.Sprint(last))
-			next = append(next, fmt.Sprintf("or run it again from before that, without the signals since: edri workflow reset %s --revision %s --drop-signals",
-				id, revisionBefore(r.History, last)))
+			next = append(next, fmt.Sprintf("or run it again from before that, without the signals since: %s",
+				on("reset").Flag("revision", revisionBefore(r.History, last)).Switch("drop-signals", true)))
 		}
 	case d.Reason != "":
 		why(d.Reason)

@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/shell"
 )
 
 const previewRunes = 100
@@ -29,14 +29,14 @@ func (f *Facts) add(name string, value any) {
 // Printable makes text from others harmless for a terminal: characters that are not
 // Printable become escapes.
 func Printable(s string) string {
-	if !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) && utf8.ValidString(s) {
+	if !strings.ContainsFunc(s, shell.Invisible) && utf8.ValidString(s) {
 		return s
 	}
 	var b strings.Builder
 	for len(s) > 0 {
 		r, n := utf8.DecodeRuneInString(s)
-		if r == utf8.RuneError && n == 1 || !unicode.IsPrint(r) {
-			quoted := strconv.Quote(s[:n])
+		if r == utf8.RuneError && n == 1 || shell.Invisible(r) {
+			quoted := strconv.QuoteToASCII(s[:n])
 			b.WriteString(quoted[1 : len(quoted)-1])
 		} else {
 			b.WriteRune(r)
@@ -61,16 +61,9 @@ func Preview(data []byte) string {
 	return Printable(s)
 }
 
-// ShellWord is an id as a shell takes it.
+// ShellWord quotes a flag's value. For an argument, use shell.Command.
 func ShellWord(id string) string {
-	plain := func(r rune) bool {
-		return unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("-_./:@%+=,", r)
-	}
-	id = Printable(id)
-	if id != "" && id[0] != '-' && strings.IndexFunc(id, func(r rune) bool { return !plain(r) }) < 0 {
-		return id
-	}
-	return "'" + strings.ReplaceAll(id, "'", `'\''`) + "'"
+	return shell.Word(id)
 }
 
 // Time is a time in UTC, to the millisecond.

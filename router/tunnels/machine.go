@@ -40,7 +40,8 @@ func (m *machine) stateMachine() core.StateMachine {
 		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Since(feature.Tunnels).Needs(attaches),
 		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).Since(feature.Tunnels).NeedsIn(writes),
 		core.Op(ops.CloseTunnel, "close_tunnel", decodeClose, func(closeOp) error { return nil }, m.close).Since(feature.Tunnels).
-			Spares().NeedsIn(closes),
+			Spares().NeedsIn(closes).
+			Audits(func(o closeOp) core.Act { return core.Act{Done: "closed", Kind: "tunnel", Name: o.id.String()} }),
 		core.Op(ops.LoseTunnelEnd, "lose_tunnel_end", decodeLose, nil, m.lose).Since(feature.Tunnels).Spares(),
 	}}
 }
