@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -102,7 +103,10 @@ func (s *Server) runAgain(ctx context.Context, subject string, run func() error)
 			s.logger.Warn("a newer version of the manager runs elsewhere; this one ends", "error", err)
 			return
 		}
-		s.node.Alarm(subject, fmt.Sprintf("%v; retrying every %v", err, managersWait))
+		s.node.PrivateAlarm(subject, core.PrivateAlarm{
+			Text: fmt.Sprintf("%v; retrying every %v", err, managersWait), Public: subject + ": it does not run; the node's log says why",
+			Object: core.Cluster, Name: core.PartMetrics, // for those who operate the node
+		})
 		s.logger.Debug("service ended", "service", subject, "error", err, "again_in", managersWait)
 		select {
 		case <-ctx.Done():

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -143,7 +144,7 @@ func (l *repeatList) around(run client.RunID, preview client.RepairPreview, repl
 
 // writeRetryAdvice writes the next step for a failed run.
 func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
-	command := explain.OnRun("retry", r.RunID)
+	command := shell.Edri("workflow retry", r.ID)
 	switch {
 	case advice.Refusal != "":
 		fmt.Fprintf(out, "\nno retry  %s\n", printable(advice.Refusal))

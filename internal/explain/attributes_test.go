@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"encoding/json"
 	"testing"
 
 	"github.com/edri-io/edri/workflows"
@@ -21,6 +22,7 @@ func TestAttributesHaveTheDeclaredType(t *testing.T) {
 		{`{"a":1}`, workflows.TypeString, `{"a":1}`, true},
 		{"c-17", workflows.TypeString, "c-17", true},
 		{"17", workflows.TypeNumber, 17.0, true},
+		{"1541815603606036481", workflows.TypeNumber, json.Number("1541815603606036481"), true},
 		{"many", workflows.TypeNumber, nil, false},
 		{"true", workflows.TypeBool, true, true},
 		{"1", workflows.TypeBool, nil, false},

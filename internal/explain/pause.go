@@ -60,7 +60,7 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 	var facts Facts
 	row := func(name, text string) { facts = append(facts, Fact{name, text}) }
 	why := func(text string) { row("why", p.Reason+": "+text) }
-	on := func(verb string) shell.Command { return OnRun(verb, r.RunID) }
+	on := func(verb string) shell.Command { return shell.Edri("workflow "+verb, r.ID) }
 	next := []string{on("resume").String()}
 	mend := func(reset, point string) {
 		next[0] = fixFirst + next[0]

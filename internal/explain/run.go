@@ -2,13 +2,10 @@ package explain
 
 import (
 	"context"
-	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -88,15 +85,4 @@ func ReadTimeline(ctx context.Context, c *client.Client, r client.Run) (*Timelin
 		t.Add(&e)
 	}
 	return t, nil
-}
-
-var endsInNumber = regexp.MustCompile(`/\d+$`)
-
-// OnRun returns a command on a run. An id that could pass for ID/NUMBER of another run gets its own number.
-func OnRun(verb string, run client.RunID) shell.Command {
-	name := run.ID
-	if run.Number != 0 && endsInNumber.MatchString(name) {
-		name = fmt.Sprintf("%s/%d", name, run.Number)
-	}
-	return shell.Edri("workflow "+verb, name)
 }
