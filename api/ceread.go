@@ -29,7 +29,7 @@ const (
 
 var readParameters = []string{
 	"stream", "stream_prefix", "type", "type_prefix", "subject", "source", "correlation", "actor", "from", "to", "since", "until",
-	"reverse", "limit", "cursor", "consistency", "min_position", "follow", "cursors", "last",
+	"reverse", "limit", "cursor", "consistency", "min_position", "follow", "cursors", "last", "event_id", "hide_own",
 }
 
 // parameters returns the query of a request that has no others than the named,
@@ -193,6 +193,7 @@ func (p *parser) request() *edriv1.ReadRequest {
 		Stream: p.query.Get("stream"), StreamPrefix: p.query.Get("stream_prefix"),
 		Types: p.types(), TypePrefix: p.query.Get("type_prefix"),
 		Subject: p.query.Get("subject"), Source: p.query.Get("source"), Correlation: p.query.Get("correlation"), Actor: p.query.Get("actor"),
+		EventId: p.query.Get("event_id"), HideOwn: p.boolean("hide_own"),
 		From: p.number("from"), To: p.number("to"), Since: p.time("since"), Until: p.time("until"),
 		Reverse: p.boolean("reverse"), Limit: p.number("limit"), Cursor: p.query.Get("cursor"),
 		Consistency: p.consistency(), MinPosition: p.number("min_position"),

@@ -3,12 +3,14 @@ package api
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -55,13 +57,17 @@ func (s *service) rates(_ context.Context, f *wire.Frame[edriv1.RatesRequest]) (
 }
 
 func (s *service) countRuns(ctx context.Context, f *wire.Frame[edriv1.CountRunsRequest]) (*edriv1.CountRunsResponse, error) {
-	if _, err := f.Message(); err != nil {
+	m, err := f.Message()
+	if err != nil {
 		return nil, invalid(err)
 	}
 	if s.cfg.Workflows == nil {
 		return &edriv1.CountRunsResponse{Complete: true}, nil
 	}
-	counts, complete := s.cfg.Workflows.Counts()
+	counts, complete, err := s.runCounts(ctx, m.Filter)
+	if err != nil {
+		return nil, err
+	}
 	response := &edriv1.CountRunsResponse{Complete: complete}
 	for _, n := range counts {
 		if callerOf(ctx).may(core.Read, core.Workflows, n.Type) {
@@ -69,4 +75,17 @@ func (s *service) countRuns(ctx context.Context, f *wire.Frame[edriv1.CountRunsR
 		}
 	}
 	return response, nil
+}
+
+func (s *service) runCounts(ctx context.Context, filter string) (counts []engine.RunCount, complete bool, err error) {
+	if filter == "" {
+		counts, complete = s.cfg.Workflows.Counts()
+		return counts, complete, nil
+	}
+	if err := s.await(ctx, freshness{}); err != nil {
+		return nil, false, err
+	}
+	v := s.cfg.Node.View()
+	defer v.Close()
+	return engine.CountMatching(v, time.Unix(0, s.cfg.Node.Now()), callerOf(ctx).hides(core.Read, core.Workflows), filter)
 }

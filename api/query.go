@@ -135,6 +135,7 @@ func newQuery(r *edriv1.ReadRequest) (log.Query, error) {
 		Subject: r.Subject, Source: r.Source, Correlation: r.Correlation, Actor: r.Actor,
 		From: event.Position(r.From), To: event.Position(r.To),
 		Since: r.Since, Until: r.Until, Reverse: r.Reverse,
+		EventID: r.EventId, HideOwn: r.HideOwn,
 	}
 	q.StreamPrefixes = r.StreamPrefixes
 	if len(q.StreamPrefixes) > maxPrefixes {

@@ -59,7 +59,27 @@ func (s *service) listVersions(ctx context.Context, f *wire.Frame[edriv1.ListVer
 		}
 		response.Workflows = append(response.Workflows, of)
 	}
-	return response, nil
+	if m.ListWorkers {
+		response.Workers, err = s.listWorkers(response.Workflows)
+	}
+	return response, err
+}
+
+// listWorkers returns the workers of some workflows.
+func (s *service) listWorkers(of []*edriv1.WorkflowVersions) (list []*edriv1.ConnectedWorker, _ error) {
+	listed := map[string]bool{}
+	for _, w := range of {
+		listed[w.Name] = true
+	}
+	workers, err := s.cfg.Workflows.Workers(func(workflow string) bool { return !listed[workflow] })
+	for _, w := range workers {
+		m := &edriv1.ConnectedWorker{Name: w.Name, Joined: w.Joined, Runs: uint64(w.Runs), Slots: uint32(w.Slots)}
+		for _, served := range w.Workflows {
+			m.Workflows = append(m.Workflows, &edriv1.WorkflowVersion{Type: served.Type, Version: served.Version})
+		}
+		list = append(list, m)
+	}
+	return list, err
 }
 
 func (s *service) setVersion(ctx context.Context, f *wire.Frame[edriv1.SetWorkflowVersion]) (*edriv1.WorkflowDefined, error) {

@@ -43,7 +43,11 @@ func (s *service) listRuns(ctx context.Context, f *wire.Frame[edriv1.ListRunsReq
 	if err != nil {
 		return nil, err
 	}
-	page, more, err := engine.ListVisible(v, time.Unix(0, s.cfg.Node.Now()), hides, m.Filter, limit, cursor)
+	list := engine.ListVisible
+	if m.OldestFirst {
+		list = engine.ListOldest
+	}
+	page, more, err := list(v, time.Unix(0, s.cfg.Node.Now()), hides, m.Filter, limit, cursor)
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,13 @@ type RunCount struct {
 // CountRuns counts the runs of the workflows that the client may read. It takes no longer for many runs
 // than for few. The counts may lag behind, as a stale read does.
 func (c *Client) CountRuns(ctx context.Context) (RunCounts, error) {
-	m, err := inspect(ctx, c, inspectCountRuns, &edriv1.CountRunsRequest{})
+	return c.CountMatchingRuns(ctx, "")
+}
+
+// CountMatchingRuns is CountRuns for the runs that match a filter; see RunPages. The node reads up to
+// 100,000 runs for it. If that is not enough, Complete is false.
+func (c *Client) CountMatchingRuns(ctx context.Context, filter string) (RunCounts, error) {
+	m, err := inspect(ctx, c, inspectCountRuns, &edriv1.CountRunsRequest{Filter: filter})
 	counts := RunCounts{Complete: m.GetComplete()}
 	for _, n := range m.GetCounts() {
 		counts.Counts = append(counts.Counts, RunCount{Type: n.Type, Status: runwire.StatusOf(n.Status), Paused: n.Paused, Runs: n.Runs})

@@ -33,6 +33,10 @@ type Query struct {
 	Source         string
 	Correlation    string
 	Actor          string // the principal who appended them
+	// EventID selects the events with this id. It uses no index, so narrow the read in other ways too.
+	EventID string
+	// HideOwn leaves out edri's own events, such as the histories of runs and the changes of keys.
+	HideOwn bool
 	// From and To are positions, both included.
 	From, To event.Position
 	// Since and Until are commit times, both included.
@@ -91,6 +95,7 @@ func (q *Query) request() *edriv1.ReadRequest {
 	request := &edriv1.ReadRequest{
 		Stream: q.Stream, StreamPrefix: q.StreamPrefix, StreamPrefixes: split(q.StreamPrefixes.joined), Type: typ, Types: types, TypePrefix: q.TypePrefix,
 		Subject: q.Subject, Source: q.Source, Correlation: q.Correlation, Actor: q.Actor,
+		EventId: q.EventID, HideOwn: q.HideOwn,
 		From: uint64(q.From), To: uint64(q.To),
 		Since: nanoseconds(q.Since), Until: nanoseconds(q.Until),
 		Reverse: q.Reverse, Limit: q.Limit, Cursor: q.Cursor,

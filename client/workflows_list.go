@@ -26,6 +26,8 @@ type ListOptions struct {
 	// Cursor is where an earlier list with the same filter ended; see RunPage.
 	Cursor      string
 	Consistency Consistency // default: Stale
+	// OldestFirst lists the first started runs first, whatever the filter.
+	OldestFirst bool
 }
 
 // RunPage is a part of a list of runs.
@@ -46,7 +48,7 @@ type RunPage struct {
 func (c *Client) RunPages(ctx context.Context, filter string, o ListOptions) iter.Seq2[RunPage, error] {
 	return func(yield func(RunPage, error) bool) {
 		request := &edriv1.ListRunsRequest{
-			Filter: filter, Limit: uint32(max(o.Page, 0)), Cursor: o.Cursor, Consistency: o.Consistency.wire(),
+			Filter: filter, Limit: uint32(max(o.Page, 0)), Cursor: o.Cursor, Consistency: o.Consistency.wire(), OldestFirst: o.OldestFirst,
 		}
 		for {
 			var m *edriv1.ListRunsResponse

@@ -42,6 +42,8 @@ type Run struct {
 	Open         []OpenItem
 	Busy         bool   // steps are under way, or its code is to be called
 	Worker       string // the worker that holds the run
+	// HashedIDs says that the effect ids of its steps are hashes. Otherwise they are counted.
+	HashedIDs bool
 	// Queued says that it waits for a permit of its workflow's queue. Permits are those that it and its steps have
 	// or wait for; lists leave them out.
 	Queued  bool
@@ -99,6 +101,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 	}
 	r.Signals, r.Queued = m.AwaitedSignals, m.Queued
 	r.PausedBy, r.CanceledBy = m.PausedBy, m.CanceledBy
+	r.HashedIDs = m.HashedIds
 	for _, p := range m.Permits {
 		r.Permits = append(r.Permits, runwire.PermitOf(p))
 	}

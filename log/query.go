@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/edri-io/edri/event"
@@ -24,6 +25,9 @@ type Query struct {
 	// StreamPrefixes select the streams that begin with one of them. No list is searched for it: it
 	// is for reads at the end of the journal.
 	StreamPrefixes []string
+	// EventID is the event's id. HideOwn leaves out edri's own events. No list is searched for either.
+	EventID string
+	HideOwn bool
 	// From and To are positions, both included.
 	From, To event.Position
 	// Since and Until bound the stamp in nanoseconds since 1970, both included.
@@ -60,9 +64,20 @@ func (q Query) Matches(r Record) bool {
 
 // matchesUnlisted reports whether q selects r by all that is in no list.
 func (q *Query) matchesUnlisted(r *Record) bool {
+	if q.HideOwn && bytes.HasPrefix(event.ScanNames(r.Event).Type, []byte(event.OwnTypePrefix)) {
+		return false
+	}
+	if q.EventID != "" && !hasID(r, q.EventID) {
+		return false
+	}
 	begins := func(prefix string) bool { return strings.HasPrefix(r.Stream, prefix) }
 	return (q.Actor == "" || q.Actor == r.Actor) &&
 		(len(q.StreamPrefixes) == 0 || slices.ContainsFunc(q.StreamPrefixes, begins))
+}
+
+func hasID(r *Record, id string) bool {
+	header, err := event.ScanHeader(r.Event)
+	return err == nil && string(header.ID) == id
 }
 
 func (q *Query) matchesNames(r *Record) bool {
@@ -89,8 +104,8 @@ func (q *Query) matchesType(typ []byte) bool {
 // Hash identifies the filter of q, without the bounds of positions and stamps: a cursor is
 // good for another read of the same filter, whatever the order of its types. Cursors outlive
 // releases, so that of one type stays as it is; several types follow the rest, and then the
-// prefix of streams, after an empty text, which is no type, the actor after two, and several
-// prefixes after three.
+// prefix of streams, after an empty text, which is no type, the actor after two, several
+// prefixes after three, and HideOwn with the id after four.
 func (q Query) Hash() [8]byte {
 	types := slices.Compact(slices.Sorted(slices.Values(q.Types)))
 	typ := ""
@@ -106,6 +121,9 @@ func (q Query) Hash() [8]byte {
 	}
 	if len(q.StreamPrefixes) > 0 {
 		texts = append(append(texts, "", "", ""), slices.Compact(slices.Sorted(slices.Values(q.StreamPrefixes)))...)
+	}
+	if q.HideOwn || q.EventID != "" {
+		texts = append(texts, "", "", "", "", strconv.FormatBool(q.HideOwn), q.EventID)
 	}
 	h := sha256.New()
 	for _, s := range texts {

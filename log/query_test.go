@@ -108,6 +108,7 @@ func TestHashHasThePrefixOfStreams(t *testing.T) {
 	for _, q := range []Query{
 		{}, {Stream: "a/"}, {StreamPrefix: "a/"}, {StreamPrefix: "a/", Types: []string{"x", "y"}},
 		{Types: []string{"a/", "x", "y"}}, {StreamPrefix: "b/"}, {TypePrefix: "a/"},
+		{EventID: "a/"}, {HideOwn: true}, {EventID: "a/", HideOwn: true},
 		{Actor: "a/"}, {StreamPrefixes: []string{"a/"}}, {StreamPrefixes: []string{"a/", "b/"}},
 	} {
 		if other, ok := seen[q.Hash()]; ok {

@@ -47,7 +47,8 @@ func (s *Server) withConsole(api http.Handler) http.Handler {
 		case strings.HasPrefix(path, console.Base):
 			pages.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), visitorKey{}, r.RemoteAddr)))
 		case (path == "/" || path+"/" == console.Base) && (r.Method == http.MethodGet || r.Method == http.MethodHead):
-			http.Redirect(w, r, console.Base, http.StatusFound)
+			w.Header().Set("Location", "."+console.Base) // relative, since a proxy may have removed a prefix
+			w.WriteHeader(http.StatusFound)
 		case r.RemoteAddr == pipeAddress && r.Header.Get(visitorHeader) != "":
 			r = r.WithContext(r.Context()) // a copy
 			r.RemoteAddr = r.Header.Get(visitorHeader)

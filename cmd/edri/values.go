@@ -46,6 +46,8 @@ func (f *filterFlags) register(flags *pflag.FlagSet) {
 	selectVar(flags, &q.Source, "source", "only this source")
 	selectVar(flags, &q.Correlation, "correlation", "only this correlation id")
 	selectVar(flags, &q.Actor, "actor", "only events appended by this principal, such as token/billing")
+	selectVar(flags, &q.EventID, "event-id", "only events with this id; no index helps with it")
+	flags.BoolVar(&q.HideOwn, "hide-own", false, "leave out edri's own events, such as the histories of runs")
 	flags.Uint64Var((*uint64)(&q.From), "from", 0, "first position")
 	flags.Uint64Var((*uint64)(&q.To), "to", 0, "last position")
 	flags.StringVar(&f.since, "since", "", "committed at or after this time, such as 2026-12-18 or 2026-12-18 10:00 in UTC, or how long ago, such as 1d")

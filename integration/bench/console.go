@@ -30,7 +30,7 @@ var consolePages = []string{
 	"", "find?q=order/0007", "find?q=nothing", "events", "events?type=bench.order.3", "events?stream=order/0007", "events?correlation=checkout/0007",
 	"events?stream=order/*", "events?stream=nothing/*", "events?type=bench.*", "events?source=/nowhere", "events?actor=token/nobody", "events?since=1h", "event?position=STORY", "event?position=5000",
 	"streams", "streams?prefix=order/", "subscriptions", "subscription?name=behind", "subscription?name=rejects", "subscription?name=picky",
-	"runs", "runs?status=failed", "runs?type=bench-order", "runs?filter=failing+%3D+true", "runs?filter=paused+%3D+true", "failures", "workflows",
+	"runs", "runs?status=failed", "runs?type=bench-order", "runs?filter=failing+%3D+true", "runs?filter=paused+%3D+true", "failures", "workflows", "workers",
 	"run?id=few-0", "history?id=few-0", "keys", "keys?bucket=stock", "key?bucket=stock&key=k0",
 	"schedules", "schedule?name=nightly", "queues", "types", "links", "tunnels", "access",
 }
@@ -143,14 +143,14 @@ func (s *filled) fetch(ctx context.Context, node int, path string) (body string,
 	return string(plain), len(sent), err
 }
 
-var staticFiles = regexp.MustCompile(`"(` + console.Base + `static/[^"]+)"`)
+var staticFiles = regexp.MustCompile(`"\./(static/[^"]+)"`)
 
 // firstVisit prints the size of the first page with all its files.
 func (s *filled) firstVisit(ctx context.Context) error {
 	page, total, err := s.fetch(ctx, 0, console.Base)
 	files := staticFiles.FindAllStringSubmatch(page, -1)
 	for _, file := range files {
-		_, size, failed := s.fetch(ctx, 0, html.UnescapeString(file[1]))
+		_, size, failed := s.fetch(ctx, 0, console.Base+html.UnescapeString(file[1]))
 		total, err = total+size, errors.Join(err, failed)
 	}
 	if err == nil {

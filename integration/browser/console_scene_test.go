@@ -26,7 +26,7 @@ func init() {
 	var scene *consoletest.Scene
 	consolePages = append(consolePages, consolePage{
 		Name:  "scene",
-		Empty: []string{"subscriptions", "runs", "failures", "queues", "keys", "schedules", "types", "links", "tunnels", "access"},
+		Empty: []string{"subscriptions", "runs", "failures", "workers", "queues", "keys", "schedules", "types", "links", "tunnels", "access"},
 		Fill: func(t *testing.T, c *consoleCluster) []string {
 			hub, err := cluster.Start(t.Context(), cluster.Config{Dir: t.TempDir(), Binaries: programs, Nodes: 1})
 			must(t, err)
@@ -46,7 +46,7 @@ func init() {
 		Act: func(t *testing.T, c *consoleCluster, tab *consoleTab) {
 			scene.Mended.Store(true)
 			for _, use := range []func(sceneUser){
-				sceneUser.useSubscriptions, sceneUser.useRun, sceneUser.useRuns, sceneUser.useQueues, sceneUser.useKeys,
+				sceneUser.useMenus, sceneUser.useSubscriptions, sceneUser.useRun, sceneUser.useRuns, sceneUser.useQueues, sceneUser.useKeys,
 				sceneUser.useSchedules, sceneUser.useLinksAndTunnels, sceneUser.useAccess,
 			} {
 				t.Run("", func(t *testing.T) {
@@ -155,12 +155,12 @@ const receipt = `"receipt 4711"`
 
 func (u sceneUser) useRun() {
 	u.tab.visit("run?id=" + url.QueryEscape(hostileName))
-	u.act(".alarm", "run.retry", "Retried")
+	u.act("header", "run.retry", "Retried")
 	u.ends(hostileName, workflows.Completed, receipt)
 	u.tab.awaitText("header .pill", "completed")
 
 	u.tab.visit("run?id=blocked-1")
-	u.act(".alarm", "run.complete", "--step charge", "result", `"by hand"`)
+	u.act("header", "run.complete", "--step charge", "result", `"by hand"`)
 	first := u.ends("blocked-1", workflows.Completed, `"by hand"`)
 	u.tab.awaitText("header .pill", "completed")
 	u.act("#chosen", "run.reset", "goes on as a new run")
@@ -171,14 +171,14 @@ func (u sceneUser) useRun() {
 	}
 
 	u.tab.visit("run?id=retrying-1")
-	u.act(".alarm", "run.retry-now", "--now --seq")
+	u.act("header", "run.retry-now", "--now --seq")
 	u.ends("retrying-1", workflows.Completed, receipt)
 
 	u.tab.visit("run?id=waiting-1")
 	u.act("", "run.update", "renamed", "name", "rename", "input", `"c-99"`)
 	u.act("", "run.query", "c-99", "name", "customer")
 	u.act("", "run.query", "answered with an error", "name", "unknown")
-	u.act("#waits", "run.signal", "has the signal approved", "input", `"desk 1"`)
+	u.act("header", "run.signal", "has the signal approved", "input", `"desk 1"`)
 	u.ends("waiting-1", workflows.Completed, `"approved by desk 1"`)
 }
 

@@ -153,10 +153,10 @@ func (tab *consoleTab) open(path string) {
 	tab.await(find("main h1"))
 }
 
-// click clicks an element. Its position is not used, since a live page may move it meanwhile.
+// click clicks an element, after it has opened the menu around it. Its position is not used, since a live page may move it meanwhile.
 func (tab *consoleTab) click(selector string) {
 	tab.t.Helper()
-	tab.await(`(e => e?.matches(":not(:disabled, [aria-busy])") && e.checkVisibility() && (e.click(), true))(` + find(selector) + `)`)
+	tab.await(`(e => e?.matches(":not(:disabled, [aria-busy])") && (e.closest(".menu:not([open]) > div")?.previousElementSibling.click(), e.checkVisibility()) && (e.click(), true))(` + find(selector) + `)`)
 }
 
 // fill sets fields of a form, by pairs of name and value.

@@ -30,7 +30,7 @@ func init() {
 		},
 	})
 	addAction(action{
-		Name: "role.unbind", Label: "Take away", Needs: controls, Command: binding("unbind"),
+		Name: "role.unbind", Label: "Take away", Destructive: true, Needs: controls, Command: binding("unbind"),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			d := dialog{Title: "Take the role " + a.Get("role") + " from " + a.Get("principal"), Text: "Calls that need the role fail at once.", Harmful: true}
 			if a.Get("role") == "admin" {
@@ -55,7 +55,7 @@ func init() {
 		},
 	})
 	addAction(action{
-		Name: "token.delete", Label: "Delete", Needs: controls, Do: deleteToken,
+		Name: "token.delete", Label: "Delete", Destructive: true, Needs: controls, Do: deleteToken,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Delete token " + a.Get("id"), Text: "Programs that use it are refused at once. You cannot undo this.", Harmful: true, Retype: a.Get("name")}, nil
 		},

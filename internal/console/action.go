@@ -22,6 +22,8 @@ type action struct {
 	Name  string
 	Label string
 	Main  bool // the button has the accent colour
+	// Destructive says that the action ends work or deletes something. Its button is red.
+	Destructive bool
 	// Needs returns the rights without which the button is not shown. An empty name stands for any name.
 	Needs func(a url.Values) []core.Right
 	// Ask returns the dialog that comes first. It is nil for a harmless action, which acts at the click.
@@ -95,6 +97,10 @@ func (v *visit) SelectionButton(name string, pairs ...any) template.HTML {
 }
 
 func (v *visit) button(label, name, attributes string, pairs []any) template.HTML {
+	return v.styledButton(label, name, attributes, actions[name].Main, pairs)
+}
+
+func (v *visit) styledButton(label, name, attributes string, main bool, pairs []any) template.HTML {
 	act, found := actions[name]
 	a := url.Values{}
 	for pair := range slices.Chunk(pairs, 2) { // a name may repeat
@@ -108,7 +114,9 @@ func (v *visit) button(label, name, attributes string, pairs []any) template.HTM
 	if act.Ask == nil {
 		attributes += " data-direct"
 	}
-	if act.Main {
+	if act.Destructive {
+		attributes += ` class="danger"`
+	} else if main {
 		attributes += ` class="main"`
 	}
 	escape := template.HTMLEscapeString
@@ -208,10 +216,10 @@ type answer struct {
 
 func (a answer) write(w http.ResponseWriter, r *http.Request) {
 	if a.to != "" {
-		w.Header().Set("Edri-Go", a.to)
+		w.Header().Set("Edri-Go", browserAddress(r, a.to))
 	}
 	if a.next != "" {
-		w.Header().Set("Edri-Next", a.next)
+		w.Header().Set("Edri-Next", browserAddress(r, a.next))
 	}
 	writeHTML(w, r, a.status, a.html)
 }

@@ -3,7 +3,7 @@
 // The console calls the public API through package client, with the rights of its user. It renders
 // every page on the server. One script moves between pages, keeps them current and opens dialogs.
 //
-//	handler.go    routes, headers, compression
+//	handler.go    routes, headers, compression; prefix.go moves addresses under a proxy's path
 //	session.go    who calls: the cookie, the ticket, logging in and out
 //	visit.go      one request, and its user's rights
 //	page.go       the table of pages; sections.go has the navigation

@@ -36,6 +36,7 @@ func init() {
 type eventFilter struct {
 	Name, Label, Example string
 	prefix               bool // a * at the end selects by prefix
+	isTime               bool
 	Value                string
 }
 
@@ -46,19 +47,29 @@ var eventFilters = []eventFilter{
 	{Name: "source", Label: "Source"},
 	{Name: "correlation", Label: "Correlation"},
 	{Name: "actor", Label: "Actor"},
-	{Name: "since", Label: "Since", Example: "15m"},
-	{Name: "until", Label: "Until (UTC)", Example: "2026-12-18"},
+	{Name: "event_id", Label: "Id"},
+	{Name: "since", isTime: true},
+	{Name: "until", isTime: true},
 }
 
-// selection is the search of the page, in the API's parameters.
+// hideOwn is the API's parameter that leaves out edri's own events.
+const hideOwn = "hide_own"
+
+// selection is the search of the page, in the API's parameters. Unless the reader chooses, it hides
+// edri's own events. But a search by a name finds all events with that name.
 func (v *visit) selection() url.Values {
 	s := url.Values{}
+	named := false
 	for _, f := range eventFilters {
 		name, value := f.Name, v.query.Get(f.Name)
 		if begin, cut := strings.CutSuffix(value, "*"); cut && f.prefix {
 			name, value = name+"_prefix", begin
 		}
 		setPairs(s, []any{name, value})
+		named = named || value != "" && !f.isTime
+	}
+	if own := v.query.Get("own"); own == "hide" || own == "" && !named {
+		s.Set(hideOwn, "true")
 	}
 	return s
 }
@@ -67,6 +78,7 @@ func queryOf(s url.Values) (q client.Query, err error) {
 	q = client.Query{
 		Type: s.Get("type"), TypePrefix: s.Get("type_prefix"), Stream: s.Get("stream"), StreamPrefix: s.Get("stream_prefix"),
 		Subject: s.Get("subject"), Source: s.Get("source"), Correlation: s.Get("correlation"), Actor: s.Get("actor"),
+		EventID: s.Get("event_id"), HideOwn: s.Has(hideOwn),
 	}
 	if q.Since, err = commitTime(s.Get("since")); err == nil {
 		q.Until, err = commitTime(s.Get("until"))
@@ -91,65 +103,12 @@ func parsePosition(text string) (event.Position, error) {
 	return event.Position(n), nil
 }
 
-// eventRow is what a list keeps of an event, so that fifty large events need little memory.
-type eventRow struct {
-	Position              event.Position
-	Stamp                 time.Time
-	Type, Stream, Preview string
-}
-
-// readRows returns the newest n events of a query, and the position of the next one; 0: none follows.
-func (v *visit) readRows(q client.Query, n int) (rows []eventRow, next event.Position, err error) {
-	q.Reverse, q.Limit = true, uint64(n)+1
-	for e, err := range v.client.Read(v.ctx, q) {
-		if err != nil {
-			return nil, 0, err
-		}
-		if len(rows) == n {
-			return rows, e.Position, nil
-		}
-		rows = append(rows, eventRow{e.Position, e.Stamp, e.Type, e.Stream, preview(e.Data)})
-	}
-	return rows, 0, nil
-}
-
-// No index has the actors, so a page searches only so many positions. The first page is read again
-// and again, and the others only once.
-const (
-	actorFirstPage = 20_000
-	actorNextPage  = 2_000_000
-)
-
-// searchActor is readRows for a query with an actor. from is where it stopped, if older events are left to search.
-func (v *visit) searchActor(q client.Query) (rows []eventRow, next, from event.Position, err error) {
-	others, span := q, event.Position(actorFirstPage)
-	others.Actor = ""
-	if v.Still = q.To != 0; v.Still {
-		span = actorNextPage
-	}
-	newest, _, err := v.readRows(others, 1)
-	if len(newest) == 0 {
-		return nil, 0, 0, err
-	}
-	if last := newest[0].Position; last > span {
-		others.To = last - span
-		if older, _, _ := v.readRows(others, 1); len(older) > 0 { // an error comes again below
-			q.From = others.To + 1
-		}
-	}
-	if rows, next, err = v.readRows(q, pageSize); next == 0 && q.From != 0 {
-		return rows, q.From - 1, q.From, err
-	}
-	return rows, next, 0, err
-}
-
 type eventsPage struct {
+	foundEvents
 	Filters  []eventFilter
 	Filtered bool
-	Rows     []eventRow
-	Next     event.Position
-	// SearchedFrom is the position at which a search stopped before the page was full; 0: it did not.
-	SearchedFrom event.Position
+	HidesOwn bool
+	Cursor   string // the parameter that takes Next
 	// Err is shown under the search, so that the user can correct it.
 	Err                     error
 	Command, Curl, Download string
@@ -157,11 +116,48 @@ type eventsPage struct {
 
 func loadEvents(v *visit) (any, error) {
 	s := v.selection()
-	p := eventsPage{Filtered: len(s) > 0, Curl: `curl -sS "$EDRI_URL` + address("/v1/events", s) + `"`}
-	c, download := shell.Edri("events query"), url.Values{}
+	p := eventsPage{Cursor: "to"}
+	if v.OldestFirst() {
+		p.Cursor = "from"
+	}
+	p.foundEvents, p.Err = v.readPage(s, v.query.Get(p.Cursor))
+	if event.CodeOf(p.Err) == event.CodeInvalid && s.Has(hideOwn) { // a node of an earlier release cannot hide them
+		s.Del(hideOwn)
+		p.foundEvents, p.Err = v.readPage(s, v.query.Get(p.Cursor))
+	}
+	switch event.CodeOf(p.Err) {
+	case event.CodeUnavailable, event.CodeNotLeader:
+		return nil, p.Err
+	}
+	p.describe(v.query, s)
+	return p, nil
+}
+
+// readPage reads the page of a selection that begins at a position; empty: the first page.
+func (v *visit) readPage(s url.Values, cursor string) (foundEvents, error) {
+	q, err := queryOf(s)
+	q.Reverse = !v.OldestFirst()
+	span := event.Position(firstSpan)
+	if err == nil && cursor != "" {
+		*nearEnd(&q), err = parsePosition(cursor)
+		v.Still = lacksIndex(q)
+		span = nextSpan
+	}
+	if err != nil {
+		return foundEvents{}, err
+	}
+	return v.searchEvents(q, pageSize, span)
+}
+
+// describe fills the form, and writes the selection as commands and as a download.
+func (p *eventsPage) describe(query, s url.Values) {
+	c, download := shell.Edri("events query"), url.Values{"own": {"show"}}
 	for _, f := range eventFilters {
-		f.Value = v.query.Get(f.Name)
-		p.Filters = append(p.Filters, f)
+		f.Value = query.Get(f.Name)
+		p.Filtered = p.Filtered || f.Value != ""
+		if !f.isTime {
+			p.Filters = append(p.Filters, f)
+		}
 		setPairs(download, []any{f.Name, f.Value})
 		for _, name := range []string{f.Name, f.Name + "_prefix"} {
 			if s.Has(name) {
@@ -169,22 +165,12 @@ func loadEvents(v *visit) (any, error) {
 			}
 		}
 	}
-	p.Command, p.Download = c.String(), address(Base+"download/events", download)
-	q, err := queryOf(s)
-	if to := v.query.Get("to"); err == nil && to != "" {
-		q.To, err = parsePosition(to)
+	p.HidesOwn = s.Has(hideOwn)
+	if p.HidesOwn {
+		download.Set("own", "hide")
 	}
-	if err == nil && q.Actor != "" {
-		p.Rows, p.Next, p.SearchedFrom, err = v.searchActor(q)
-	} else if err == nil {
-		p.Rows, p.Next, err = v.readRows(q, pageSize)
-	}
-	switch event.CodeOf(err) {
-	case event.CodeUnavailable, event.CodeNotLeader:
-		return nil, err
-	}
-	p.Err = err
-	return p, nil
+	p.Curl = `curl -sS "$EDRI_URL` + address("/v1/events", s) + `"`
+	p.Command, p.Download = c.Switch("hide-own", p.HidesOwn).String(), address(Base+"download/events", download)
 }
 
 // downloadEvents writes all events of the search, oldest first, as 'edri events import' reads them.

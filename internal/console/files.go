@@ -50,8 +50,6 @@ var static = sync.OnceValue(func() staticFiles {
 	return files
 })
 
-func staticAddress(name string) string { return Base + "static/" + static().version + "/" + name }
-
 // serveStatic answers for every version: behind a load balancer, another release may have made the page.
 func serveStatic(w http.ResponseWriter, r *http.Request) {
 	file, found := static().byName[r.PathValue("name")]

@@ -7,16 +7,16 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Bounds of a search.
-const (
-	maxSearchedBuckets = 20
-	maxSimilarStreams  = 8
-)
+const maxSearchedBuckets = 20
 
 func init() { addPage(page{Path: "find", Template: "find", Load: loadFind}) }
 
 // match is a thing that has the searched name.
-type match struct{ Kind, Name, Link string }
+type match struct {
+	Kind, Name, Link string
+	About            string
+	whole            bool // the search is its whole name
+}
 
 // loadFind opens the only thing with a name, or lists the candidates.
 func loadFind(v *visit) (any, error) {
@@ -29,16 +29,22 @@ func loadFind(v *visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(found) == 1 {
+	isNumber := errorOf(parsePosition(text)) == nil
+	if len(found) == 1 && !isNumber {
 		return nil, redirect(found[0].Link)
 	}
-	streams, _, _ := v.client.StreamPage(v.ctx, text, "", maxSimilarStreams) // these are only suggestions
-	for _, s := range streams {
-		if s.Name != text {
-			found = append(found, match{"stream", s.Name, link("events", "stream", s.Name)})
+	p := v.findParts(text, found)
+	var meant []match
+	for _, m := range p.Matches {
+		// A number is a position, and may also be the end of a name such as order-17.
+		if m.whole || isNumber && strings.TrimRight(m.Name, "0123456789")+text == m.Name {
+			meant = append(meant, m)
 		}
 	}
-	return found, nil
+	if len(meant) == 1 && meant[0].whole {
+		return nil, redirect(meant[0].Link)
+	}
+	return p, nil
 }
 
 // find looks a name up as each kind of thing. It fails only if the cluster cannot answer.
@@ -49,7 +55,7 @@ func (v *visit) find(text string) (found []match, failure error) {
 		}
 		switch err := lookUp(); event.CodeOf(err) {
 		case "":
-			found = append(found, match{kind, name, link})
+			found = append(found, match{Kind: kind, Name: name, Link: link, whole: true})
 		case event.CodeUnavailable, event.CodeNotLeader, event.CodeDeadlineExceeded:
 			failure = err
 		}
@@ -64,6 +70,9 @@ func (v *visit) find(text string) (found []match, failure error) {
 		try("event", number(position), link("event", "position", position), func() error { return errorOf(c.Get(ctx, position, client.ReadOptions{})) })
 	}
 	try("run", text, link("run", "id", text), func() error { return errorOf(c.Run(ctx, client.RunID{ID: text}, client.Stale)) })
+	if run, err := parseRunRef(text); err == nil {
+		try("run", text, runLink(run), func() error { return errorOf(c.Run(ctx, run, client.Stale)) })
+	}
 	try("stream", text, link("events", "stream", text), func() error { return errorOf(c.Stream(ctx, text, client.ReadOptions{})) })
 	try("subscription", text, link("subscription", "name", text), func() error { return errorOf(c.Subscription(ctx, text, client.Stale)) })
 	try("schedule", text, link("schedule", "name", text), func() error { return errorOf(c.Schedule(ctx, text, client.Stale)) })

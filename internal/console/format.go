@@ -16,7 +16,7 @@ import (
 
 // functions are what templates may call. A page's file may add its own in init.
 var functions = template.FuncMap{
-	"link": link, "rowID": rowID, "static": staticAddress,
+	"link": link, "rowID": rowID,
 	"number": number, "bytes": byteSize, "duration": duration, "plural": plural, "short": shortText,
 	"ago": ago, "exact": exact,
 	"data": dataTree, "preview": preview, "command": command, "edri": shell.Edri,

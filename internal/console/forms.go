@@ -17,6 +17,9 @@ import (
 // status is a state as a pill shows it. Tone is good, warn, bad, busy or empty.
 type status struct{ Text, Tone string }
 
+// Words returns the text of a state such as timed_out for people.
+func (s status) Words() string { return strings.ReplaceAll(s.Text, "_", " ") }
+
 // needs returns an action's Needs: one right on the object that the argument "name" names.
 func needs(verb core.Verb, object core.Object) func(url.Values) []core.Right {
 	return func(a url.Values) []core.Right { return rights(verb, object, a.Get("name")) }

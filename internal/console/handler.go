@@ -108,6 +108,7 @@ func acceptsGzip(r *http.Request) bool {
 
 // writeHTML ignores errors: a browser that is gone needs no answer.
 func writeHTML(w http.ResponseWriter, r *http.Request, status int, html string) {
+	html = withBrowserLinks(r, html)
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	if !acceptsGzip(r) {
 		w.WriteHeader(status)

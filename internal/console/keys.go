@@ -33,7 +33,7 @@ func init() {
 	}
 	addAction(action{Name: "key.put", Label: "Edit", Main: true, Needs: writes, Ask: askPut, Command: putCommand, Do: putKey})
 	addAction(action{
-		Name: "key.delete", Label: "Delete", Needs: writes,
+		Name: "key.delete", Label: "Delete", Destructive: true, Needs: writes,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Delete " + a.Get("key"), Text: "The key is deleted only if it still has the value that you see.", Harmful: true}, nil
 		},

@@ -53,7 +53,7 @@ func init() {
 		},
 	})
 	addAction(action{
-		Name: "link.skip", Label: "Skip the event", Needs: controls,
+		Name: "link.skip", Label: "Skip the event", Destructive: true, Needs: controls,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
 				Title: "Skip event " + a.Get("position"), Harmful: true,

@@ -126,7 +126,7 @@ func loadOverview(v *visit) (any, error) {
 		}
 	}
 	if v.MaySome(core.Read, core.Streams) {
-		o.Events, _, o.EventsErr = v.readRows(client.Query{}, shownEvents)
+		o.Events, _, o.EventsErr = v.readRows(client.Query{Reverse: true}, shownEvents)
 	}
 	return o, nil
 }

@@ -46,6 +46,7 @@ func (r redirect) Error() string { return "see " + string(r) }
 type layout struct {
 	Title    string
 	Main     template.HTML
+	Static   string // begins the addresses of the static files
 	Still    bool
 	Shell    bool   // the page has no content yet, and its script must ask for it
 	Trouble  string // why the page cannot be shown now, though it may be in a moment
@@ -77,7 +78,8 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		v.Data, err = p.Load(v)
 	}
 	if to := redirect(""); errors.As(err, &to) {
-		http.Redirect(w, r, string(to), http.StatusSeeOther)
+		w.Header().Set("Location", browserAddress(r, string(to)))
+		w.WriteHeader(http.StatusSeeOther)
 		return
 	}
 	if err == nil {
@@ -126,6 +128,7 @@ func (h *Handler) writeLoginPage(w http.ResponseWriter, r *http.Request, status 
 }
 
 func (h *Handler) writeLayout(w http.ResponseWriter, r *http.Request, status int, l layout) {
+	l.Static = relativeBase(r) + "static/" + static().version
 	writeHTML(w, r, status, markHidden(h.render("_layout.html", l)))
 }
 

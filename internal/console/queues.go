@@ -45,7 +45,7 @@ func init() {
 		{"rm", "Delete", "deleted", "Its limits and the settings of its keys are lost. Code that names the queue creates it again.", core.Define, (*client.Client).DeleteQueue},
 	} {
 		addAction(action{
-			Name: "queue." + c.verb, Label: c.label, Main: c.verb == "resume", Needs: needs(c.right, core.Queues),
+			Name: "queue." + c.verb, Label: c.label, Main: c.verb == "resume", Destructive: c.verb == "rm", Needs: needs(c.right, core.Queues),
 			Ask: func(_ *visit, a url.Values) (dialog, error) {
 				return dialog{Title: c.label + " " + a.Get("name"), Text: c.warning, Harmful: c.verb == "rm"}, nil
 			},
@@ -120,6 +120,11 @@ func newQueueRow(q workflows.QueueStatus) queueRow {
 		row.Status = status{"paused", "warn"}
 	}
 	return row
+}
+
+// WaitingRuns returns the address of the runs that wait in the queue.
+func (q queueRow) WaitingRuns() string {
+	return link("runs", "filter", "waits_in = "+explain.FilterText(q.Name), "order", oldestFirst)
 }
 
 type queueList struct {

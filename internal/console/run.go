@@ -110,6 +110,14 @@ func (p *runPage) Later() int {
 // AtWork reports whether a worker runs the code or a step now.
 func (p *runPage) AtWork() bool { return p.Busy && p.Worker != "" && !p.Paused }
 
+// WaitKind names a wait for people. The cluster knows the time before a step's next attempt as a timer.
+func (p *runPage) WaitKind(w explain.Wait) string {
+	if w.Kind == "timer" && slices.ContainsFunc(p.Line.Items, func(i explain.Item) bool { return i.Seq == w.Seq && i.BacksOff() }) {
+		return "next attempt"
+	}
+	return w.Kind
+}
+
 // SameID returns the filter for all runs with the run's id.
 func (p *runPage) SameID() string { return "id = " + explain.FilterText(p.ID) }
 
@@ -215,6 +223,10 @@ func (p *runPage) row(i int) timelineRow {
 	t := p.Line
 	item := &t.Items[i]
 	row := timelineRow{Item: item, Index: i + 1, Detail: t.StateOf(item), Took: cmp.Or(item.End, t.End).Sub(item.Begin), Pill: itemStatus(t, item)}
+	if r := item.Restart; r != nil {
+		row.Detail = r.String()
+		row.Pill = status{Text: short(30, row.Detail)}
+	}
 	row.Bars = p.Axis.bars(item, row.Pill.Tone)
 	return row
 }

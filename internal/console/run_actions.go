@@ -49,7 +49,7 @@ func init() {
 		}),
 	})
 	addAction(action{Name: "run.complete", Label: "Give it a result", Needs: needsOnRuns(core.Control), Ask: askCompletion, Command: completionCommand, Do: onStep(completeStep)})
-	addAction(action{Name: "run.reset", Label: "Reset to here", Needs: needsOnRuns(core.Control), Ask: askReset, Command: resetCommand, Do: onStep(resetRun)})
+	addAction(action{Name: "run.reset", Label: "Reset to here", Destructive: true, Needs: needsOnRuns(core.Control), Ask: askReset, Command: resetCommand, Do: onStep(resetRun)})
 }
 
 // onRun returns a command on the argument "run".

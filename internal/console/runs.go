@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,7 +42,7 @@ func newRunRow(r client.Run) runRow {
 	row := runRow{Run: r, State: status{Text: string(r.Status)}, Error: explain.RunError(r), Took: cmp.Or(r.Ended, time.Now()).Sub(r.Started)}
 	for _, s := range runStatuses {
 		if s.Text == string(r.Status) {
-			row.State = status{strings.ReplaceAll(s.Text, "_", " "), s.Tone}
+			row.State = status{s.Words(), s.Tone}
 		}
 	}
 	switch {
@@ -79,8 +78,8 @@ type runCounts struct {
 	Complete bool
 }
 
-func countRuns(v *visit) (runCounts, error) {
-	list, err := v.client.CountRuns(v.ctx)
+func countRuns(v *visit, filter string) (runCounts, error) {
+	list, err := v.client.CountMatchingRuns(v.ctx, filter)
 	counts := runCounts{map[[2]string]uint64{}, list.Complete}
 	for _, c := range list.Counts {
 		for _, workflow := range []string{"", c.Type} {
@@ -97,7 +96,7 @@ func countRuns(v *visit) (runCounts, error) {
 // Of returns the number of a workflow's runs in a state.
 func (c runCounts) Of(workflow, state string) uint64 { return c.byKey[[2]string{workflow, state}] }
 
-// runsHead is what the three pages about runs share.
+// runsHead is what the pages about runs share.
 type runsHead struct {
 	Tab       string
 	Workflows []workflows.Definition
@@ -113,50 +112,6 @@ func loadRunsHead(v *visit, tab string) (head runsHead, err error) {
 		}
 	}
 	return head, err
-}
-
-type runList struct {
-	runsHead
-	Counts   runCounts
-	Statuses []status
-	Help     string
-	Filter   string // with the status and the workflow
-	Rows     []runRow
-	Next     string
-	Err      error // of the filter
-	// Controls is true if the reader may control some of the rows.
-	Controls bool
-}
-
-func loadRuns(v *visit) (_ any, err error) {
-	list := runList{Statuses: runStatuses, Help: explain.FilterHelp, Filter: runsFilter(v.query, v.query.Get("status"))}
-	if list.runsHead, err = loadRunsHead(v, "runs"); err != nil {
-		return nil, err
-	}
-	list.Counts, _ = countRuns(v) // a node of an earlier release has no counts, and the list is of use without them
-	page, err := firstRuns(v, list.Filter, client.ListOptions{Page: pageSize, Cursor: v.query.Get("cursor")})
-	if code := event.CodeOf(err); code == event.CodeInvalid || code == event.CodeTooLarge {
-		list.Err = err // the form stays, so that the reader can correct the filter
-	} else if err != nil {
-		return nil, err
-	}
-	for _, r := range page.Runs {
-		list.Rows = append(list.Rows, newRunRow(r))
-		list.Controls = list.Controls || v.May(core.Control, core.Workflows, r.Type)
-	}
-	list.Next = page.Cursor
-	return list, nil
-}
-
-// runsFilter joins the filter and the workflow of an address with a status.
-func runsFilter(query url.Values, status string) string {
-	filter := strings.TrimSpace(query.Get("filter"))
-	if workflow := query.Get("type"); workflow != "" && filter != "" {
-		filter = fmt.Sprintf("type = %s and (%s)", explain.FilterText(workflow), filter)
-	} else if workflow != "" {
-		filter = "type = " + explain.FilterText(workflow)
-	}
-	return explain.FilterOf(filter, status, "")
 }
 
 // firstRuns returns one page of runs. The node reads a bounded number of rows for it.
@@ -267,7 +222,7 @@ func loadWorkflows(v *visit) (_ any, err error) {
 	if p.runsHead, err = loadRunsHead(v, "workflows"); err != nil {
 		return nil, err
 	}
-	p.Counts, _ = countRuns(v)          // as in loadRuns
+	p.Counts, _ = countRuns(v, "")      // a node of an earlier release has no counts
 	if v.Still = p.Counted; p.Counted { // the node reads up to 100,000 runs for it
 		p.Rows, err = v.client.WorkflowVersions(v.ctx, "")
 	} else {

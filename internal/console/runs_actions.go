@@ -63,7 +63,7 @@ var runChanges = []runChange{
 func init() {
 	var verbs []string
 	for _, ch := range runChanges {
-		addAction(action{Name: "runs." + ch.verb, Label: ch.label(), Needs: needsOnRuns(core.Control), Ask: ch.ask, Command: ch.command, Do: ch.change})
+		addAction(action{Name: "runs." + ch.verb, Label: ch.label(), Destructive: ch.harmful, Needs: needsOnRuns(core.Control), Ask: ch.ask, Command: ch.command, Do: ch.change})
 		verbs = append(verbs, ch.verb)
 	}
 	retry := runChanges[0] // where it is the remedy, it has the accent colour

@@ -54,8 +54,8 @@ func TestPagesShowTheScene(t *testing.T) {
 		"workflows":                   {"v3 1 worker new runs begin here", "v1 no worker"},
 		"workflows?count=1":           {"v3 1 worker 10 open"},
 		"run?id=blocked-1":            {"Step charge has no attempts left", "reserve desk completed 2 attempts", "child pack", "charge failed 3 attempts", `"c-17"`},
-		"run?id=retrying-1":           {"has failed 1 time, and waits for its next attempt", "It waits for timer charge due in"},
-		"run?id=waiting-1":            {"signal approved Send it"},
+		"run?id=retrying-1":           {"has failed 1 time, and waits for its next attempt", "It waits for next attempt charge due in"},
+		"run?id=waiting-1":            {"signal approved", "Send approved"},
 		"run?id=panicked":             {"code cannot go on", "no such country", "consoletest/runs.go"},
 		"run?id=failed-1":             {"card 4242 was declined", "Retry the failed steps"},
 		"run?id=done":                 {"receipt 4711"},
@@ -94,6 +94,9 @@ func TestPagesShowTheScene(t *testing.T) {
 			t.Errorf("%s does not show the hostile text", path)
 		}
 	}
+	checkRunMenus(h)
+	findPartsOfNames(h)
+	followQueueAndWorkers(h)
 	refuseBadInput(h)
 	findChild(h)
 	showLongRun(h, scene)
@@ -106,11 +109,15 @@ func showToNarrowRole(h *harness) {
 		{May: []string{"read", "control"}, Names: map[string][]string{"workflows": {"fulfil"}, "subscriptions": {"invoices"}}},
 	}}))
 	team := h.as("team")
-	for _, path := range []string{"subscriptions", "runs", "failures", "workflows"} {
+	for _, path := range []string{"subscriptions", "runs", "failures", "workflows", "workers", "find?q=c"} {
 		if page := team.get(path); page.Status != http.StatusOK || regexp.MustCompile(`search-index|catalogue|count-stock|runs\.start`).MatchString(page.Body) {
 			h.t.Errorf("%s has the status %d: %s", path, page.Status, page.Text())
 		}
 	}
+	if text := team.get("workers").Text(); !strings.Contains(text, "fulfil v3") || strings.Contains(text, "pack") {
+		h.t.Errorf("the team's workers are %s", text)
+	}
+	team.expect(team.get("runs?since=1d"), http.StatusOK, "13 all")
 	team.expect(team.get("run?id=blocked-1"), http.StatusOK, "The run is paused", "you need read on the stream run/blocked-1")
 	team.expect(team.do("runs.retry", "run", fmt.Sprint("blocked-1/", team.run("blocked-1").Number)), http.StatusOK)
 	team.expect(team.do("subscription.pause", "name", "mail"), http.StatusForbidden)

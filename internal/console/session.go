@@ -97,7 +97,7 @@ func isLoopback(host string) bool {
 func newCookie(r *http.Request, name, value string) *http.Cookie {
 	origin := originOf(r)
 	return &http.Cookie{
-		Name: name, Value: value, Path: Base, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Name: name, Value: value, Path: baseOf(r), HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: origin.Scheme == "https" || !isLoopback(origin.Hostname()),
 	}
 }
@@ -166,7 +166,7 @@ func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a
 
 func callbackOf(r *http.Request) string {
 	origin := originOf(r)
-	return origin.Scheme + "://" + origin.Host + Base + "callback"
+	return origin.Scheme + "://" + origin.Host + baseOf(r) + "callback"
 }
 
 // beginOpenID tells the script where the issuer asks the person. The script keeps state and verifier in

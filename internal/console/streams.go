@@ -23,7 +23,7 @@ const usageFactor = 400
 func init() {
 	addPage(page{Path: "streams", Template: "streams", Section: "streams", Load: loadStreams})
 	addAction(action{
-		Name: "streams.purge", Label: "Purge",
+		Name: "streams.purge", Label: "Purge", Destructive: true,
 		Needs: func(url.Values) []core.Right { return rights(core.Control, core.Cluster, core.PartRetention) },
 		Ask:   askPurge, Do: doPurge,
 		Command: func(a url.Values) string {

@@ -37,7 +37,7 @@ func init() {
 		},
 	})
 	addAction(action{
-		Name: "subscription.seek", Label: "Seek", Needs: controlsSubscription,
+		Name: "subscription.seek", Label: "Seek", Destructive: true, Needs: controlsSubscription,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
 				Title: "Move " + a.Get("name"), Harmful: true, Retype: a.Get("name"),
@@ -60,7 +60,7 @@ func init() {
 		},
 	})
 	addAction(action{
-		Name: "pending.skip", Label: "Skip", Needs: controlsSubscription,
+		Name: "pending.skip", Label: "Skip", Destructive: true, Needs: controlsSubscription,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
 				Title: "Skip event " + a.Get("position"), Harmful: true, Fields: []field{reasonField},
@@ -100,7 +100,7 @@ func addDeadLetterActions() {
 	}
 	addAction(redrive)
 	addAction(action{
-		Name: "dead.dismiss", Label: "Dismiss", Needs: controlsSubscription,
+		Name: "dead.dismiss", Label: "Dismiss", Destructive: true, Needs: controlsSubscription,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			d := dialog{
 				Title: "Dismiss " + plural(len(a["position"]), "dead letter"), Harmful: true, Fields: []field{reasonField},

@@ -15,7 +15,7 @@ func init() {
 	addPage(page{Path: "tunnels", Template: "tunnels", Section: "tunnels", Load: loadTunnels})
 	addPage(page{Path: "tunnel", Template: "tunnel", Section: "tunnels", Load: loadTunnel})
 	addAction(action{
-		Name: "tunnel.close", Label: "Close",
+		Name: "tunnel.close", Label: "Close", Destructive: true,
 		// Before its first handler, a tunnel belongs to any subscription.
 		Needs: func(a url.Values) []core.Right {
 			return rights(core.Control, core.Subscriptions, cmp.Or(a.Get("subscription"), "*"))

@@ -102,6 +102,12 @@ func (v *visit) Readable(object core.Object, none problem) problem {
 // Query returns a parameter of the address.
 func (v *visit) Query(name string) string { return v.query.Get(name) }
 
+// oldestFirst is the value of the parameter "order" that reverses a list.
+const oldestFirst = "oldest"
+
+// OldestFirst reports whether the reader has reversed the list.
+func (v *visit) OldestFirst() bool { return v.query.Get("order") == oldestFirst }
+
 // With returns the page's address with other parameters, as pairs of name and value. An empty value
 // removes its parameter.
 func (v *visit) With(pairs ...any) string {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ids"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -23,7 +24,9 @@ type Timeline struct {
 	Pause           *Pause          // the current pause, or nil
 	Input           json.RawMessage // the run's input
 	Started         event.Position  // of the history's first event
+	Restart         *Restart        // the last retry or reset, or nil
 
+	hashes   map[stepCall]ids.Hash
 	bySeq    map[uint64]int // the items that the code asked for
 	updates  map[string]int
 	paused   int                       // 1 + the index of the current pause
@@ -43,6 +46,7 @@ func NewTimeline(r client.Run, now time.Time) *Timeline {
 // Add takes the next event of the history.
 func (t *Timeline) Add(e *event.Recorded) {
 	known := len(t.Items)
+	t.readHashes(e)
 	t.add(e)
 	t.nameActor(e, known)
 	for i := known; i < len(t.Items); i++ {
@@ -126,6 +130,7 @@ func (t *Timeline) add(e *event.Recorded) {
 		t.unblock()
 	case workflows.KindReset:
 		t.reset(&d, at)
+		t.noteRestart(&d, e)
 	case workflows.KindInputChanged:
 		t.moment("input changed", d.Name, fmt.Sprintf("a replay passed another input to %s %d", d.Kind, d.First), at)
 	case workflows.KindMoved:
@@ -231,11 +236,7 @@ func (t *Timeline) reset(d *told, at time.Time) {
 		item.Blocks = false
 		delete(t.bySeq, item.Seq)
 	}
-	what := "reset"
-	if d.Retry {
-		what = "retry"
-	}
-	t.moment(what, d.Reason, fmt.Sprintf("from run %s at event %d", d.From, d.Revision), at)
+	t.moment("reset", d.Reason, fmt.Sprintf("from run %s at event %d", d.From, d.Revision), at)
 }
 
 // StepUnderway reports whether a step has begun and not ended.

@@ -22,6 +22,7 @@ type Item struct {
 	State      string    // for people, use Timeline.StateOf
 	Blocks     bool      // a step that waits for a person
 	Child      string    // the id of a child run
+	Restart    *Restart  // of a retry or a reset
 	by         string    // names who has asked for it, such as "sent by token/ann"
 
 	Input, Result json.RawMessage

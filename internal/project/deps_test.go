@@ -42,7 +42,7 @@ var layers = map[string][]string{
 	"internal/wake":       {"event", "log", "core"},
 	"internal/sse":        {"event"},
 	"internal/console":    {"event", "internal/shell", "core", "managers", "workflows", "client", "internal/explain"},
-	"internal/explain":    {"event", "internal/shell", "internal/lossless", "core", "access", "internal/linkfields", "managers", "workflows", "client"},
+	"internal/explain":    {"event", "internal/shell", "internal/lossless", "core", "access", "internal/ids", "internal/linkfields", "managers", "workflows", "client"},
 	"internal/frames":     {"event", "schema", "internal/wire"},
 	"schema":              {"event"},
 	"schema/check":        {"event", "internal/...", "schema"},

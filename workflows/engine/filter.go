@@ -27,10 +27,12 @@ const (
 	// fieldOfLastError is the text of that error, or of the error with which the run ended.
 	fieldOfFailing   = ".failing"
 	fieldOfLastError = ".last_error"
+	// fieldOfWaitsIn has each queue in which the run or one of its steps waits for a permit.
+	fieldOfWaitsIn = ".waits_in"
 )
 
 // yielding are the fields whose words an attribute may take.
-var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError}
+var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfWaitsIn}
 
 // pausedStatus is the status that commands print for a paused run. A filter finds such a run by
 // this status, and by "running".
@@ -201,6 +203,9 @@ func (c *condition) holds(s *subject) (bool, error) {
 	if c.field == fieldOfStatus && c.op == opEqual && s.run.is(flagPaused) && slices.Contains(c.values, value(pausedStatus)) {
 		return true, nil
 	}
+	if c.field == fieldOfWaitsIn {
+		return c.holdsForAQueue(s)
+	}
 	have, err := s.field(c.field)
 	if err != nil {
 		return false, err
@@ -214,6 +219,19 @@ func (c *condition) holds(s *subject) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// holdsForAQueue reports whether the run waits in a queue whose name matches.
+func (c *condition) holdsForAQueue(s *subject) (bool, error) {
+	claims, err := viewClaims(s.v, s.run)
+	for _, claim := range claims {
+		for _, want := range c.values {
+			if claim.state != claimHolds && c.op.compares(string(claim.queue), want) {
+				return true, nil
+			}
+		}
+	}
+	return false, err
 }
 
 // compares reports whether a value is to another as the operator says.
@@ -269,7 +287,7 @@ func (o operator) compares(have, want value) bool {
 // there is not.
 func fieldTypes(name string, declared map[string][]attributeType) []attributeType {
 	switch name {
-	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError:
+	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError, fieldOfWaitsIn:
 		return []attributeType{typeString}
 	case fieldOfStarted, fieldOfEnded:
 		return []attributeType{typeTime}

@@ -18,6 +18,7 @@ type Session struct {
 	ready      chan struct{}
 	near       bool // see JoinNear
 	instance   string
+	joined     int64 // when, by the cluster's time
 
 	// Under the dispatcher's mu.
 	credits int
@@ -62,6 +63,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		dispatcher: d, name: w.Name, workflows: slices.Clone(w.Workflows), ready: make(chan struct{}, 1),
 		near: near, instance: w.Instance, rules: w.Rules, credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
 	}
+	s.joined = s.heard
 	d.sessions[s] = true
 	for _, of := range s.pools() {
 		q := d.queue(of)

@@ -38,6 +38,13 @@ func ListVisible(v *core.View, now time.Time, hides func(workflow string) bool, 
 	return l.page, more, err
 }
 
+// ListOldest is ListVisible with the first started runs first, whatever the filter.
+func ListOldest(v *core.View, now time.Time, hides func(workflow string) bool, filter string, limit int, cursor string) (page []Listed, more string, err error) {
+	l := &lister{v: v, now: now, hides: hides, limit: limit, most: maxLooked, oldestFirst: true}
+	more, err = l.list(filter, cursor)
+	return l.page, more, err
+}
+
 // lister fills a page.
 type lister struct {
 	v     *core.View
@@ -46,6 +53,9 @@ type lister struct {
 	where *condition                 // nil: all
 	limit int
 	most  int // rows to look at
+
+	oldestFirst bool
+	count       func(*run) // gets the matching runs instead of the page; may be nil
 
 	page          []Listed
 	looked, bytes int
@@ -58,6 +68,10 @@ func (l *lister) list(filter, cursor string) (more string, err error) {
 	}
 	if l.where, err = parseFilter(filter, declared, l.now); err != nil {
 		return "", err
+	}
+	if l.oldestFirst {
+		declared = nil         // so the plan follows no attribute's order
+		filter += "\x00oldest" // a cursor is good for one order only
 	}
 	plan, err := planOf(l.v, l.where, declared)
 	if err != nil {
@@ -98,6 +112,10 @@ func (l *lister) look(number uint64) error {
 			return err
 		}
 	}
+	if l.count != nil {
+		l.count(r)
+		return nil
+	}
 	d, err := DetailsOf(l.v, number, false)
 	if err != nil {
 		return err
@@ -107,25 +125,29 @@ func (l *lister) look(number uint64) error {
 	return nil
 }
 
-// merge goes through the runs of all sources, the highest number first, below the number after
+// merge goes through the runs of all sources, in the order of the list, beyond the number after
 // (nil: from the begin). It returns where it has come to, nil at the end.
 func (l *lister) merge(p *plan, after []byte) ([]byte, error) {
-	below := p.below
+	from, below := p.from, p.below
 	if after != nil {
 		if len(after) != 8 {
 			return nil, errListCursor()
 		}
-		below = min(below, binary.BigEndian.Uint64(after))
+		if last := binary.BigEndian.Uint64(after); l.oldestFirst {
+			from = max(from, last+1)
+		} else {
+			below = min(below, last)
+		}
 	}
-	if below <= p.from {
+	if below <= from {
 		return nil, nil
 	}
 	for _, s := range p.sources {
-		s.open(l.v, p.from, below)
+		s.open(l.v, from, below, l.oldestFirst)
 		defer s.close()
 	}
 	for {
-		number, err := p.highest()
+		number, err := p.next(l.oldestFirst)
 		if err != nil || number == 0 {
 			return nil, err
 		}

@@ -24,48 +24,59 @@ type plan struct {
 // span is a part of an index in the order of an attribute's values: keys in [lo, hi).
 type span struct{ lo, hi []byte }
 
-// source is the runs whose numbers stand behind a prefix, in descending order, and before
-// them one that stands elsewhere.
+// source is the runs whose numbers stand behind a prefix, and one newer run
+// that stands elsewhere.
 type source struct {
 	prefix []byte
 	lone   uint64 // 0: none
 
 	rows   *store.Iterator
 	number uint64 // 0: at the end
+	ended  bool   // the rows are at their end
 	err    error
 }
 
-func (s *source) open(v *core.View, from, below uint64) {
+func (s *source) open(v *core.View, from, below uint64, oldestFirst bool) {
 	s.rows = v.Scan(machineName, binary.BigEndian.AppendUint64(bytes.Clone(s.prefix), from),
-		binary.BigEndian.AppendUint64(bytes.Clone(s.prefix), below), true)
-	if s.number = s.lone; s.lone < from || s.lone >= below {
-		s.number = 0
+		binary.BigEndian.AppendUint64(bytes.Clone(s.prefix), below), !oldestFirst)
+	if s.lone < from || s.lone >= below {
+		s.lone = 0
 	}
-	if s.number == 0 {
+	if oldestFirst || s.lone == 0 {
 		s.next()
+	} else {
+		s.takeLone()
 	}
 }
 
+func (s *source) takeLone() {
+	s.number = s.lone
+	s.lone = 0
+}
+
 func (s *source) next() {
-	s.number = 0
-	for s.rows.Next() {
+	for !s.ended && s.rows.Next() {
 		if key := s.rows.Key(); len(key) == len(s.prefix)+8 {
 			s.number = second(key)
 			return
 		}
 	}
+	s.ended = true
 	s.err = s.rows.Err()
+	s.takeLone()
 }
 
 func (s *source) close() { s.rows.Close() }
 
-// highest returns the highest number that a source stands at, 0 where all are at their end.
-func (p *plan) highest() (number uint64, err error) {
+// next returns the highest or the lowest number that a source stands at, 0 if all are at their end.
+func (p *plan) next(lowest bool) (number uint64, err error) {
 	for _, s := range p.sources {
 		if s.err != nil {
 			return 0, s.err
 		}
-		number = max(number, s.number)
+		if s.number != 0 && (number == 0 || (s.number < number) == lowest) {
+			number = s.number
+		}
 	}
 	return number, nil
 }
@@ -141,7 +152,7 @@ func drive(v *core.View, c *condition) (best []*source, rank int, err error) {
 func driveEqual(v *core.View, c *condition) (sources []*source, rank int, err error) {
 	field := c.field
 	switch field {
-	case fieldOfPaused, fieldOfFailing:
+	case fieldOfPaused, fieldOfFailing, fieldOfWaitsIn:
 		if slices.Contains(c.values, value(false)) {
 			return nil, rankNone, nil
 		}

@@ -259,6 +259,47 @@ func TestListFindsWhatAFilterSays(t *testing.T) {
 	})
 }
 
+func TestOldestFirstAndCountsFollowAFilter(t *testing.T) {
+	t.Parallel()
+	p, all := listedPlant(t)
+	v := p.core.View()
+	defer v.Close()
+	rapid.Check(t, func(rt *rapid.T) {
+		c := drawClaim(rt, 0)
+		var got, want []uint64
+		for i := range all {
+			if c.holds(&all[i]) {
+				want = append(want, all[i].number)
+			}
+		}
+		limit := rapid.IntRange(1, 50).Draw(rt, "limit")
+		for cursor := ""; len(got) <= len(all); {
+			page, more, err := ListOldest(v, time.Time{}, nil, c.text, limit, cursor)
+			if err != nil {
+				rt.Fatal(err)
+			}
+			for i := range page {
+				got = append(got, page[i].Number)
+			}
+			if more == "" {
+				break
+			}
+			if _, _, err := List(v, time.Time{}, c.text, limit, more); err == nil {
+				rt.Fatal("the cursor works in the other order")
+			}
+			cursor = more
+		}
+		counts, complete, err := CountMatching(v, time.Time{}, nil, c.text)
+		sum := 0
+		for _, n := range counts {
+			sum += int(n.Runs)
+		}
+		if !slices.Equal(got, want) || sum != len(want) || !complete {
+			rt.Fatalf("%s: counted %d (%v)\n\tgot  %d\n\twant %d", c.text, sum, err, got, want)
+		}
+	})
+}
+
 func TestListGoesAlongARangeFromItsEnd(t *testing.T) {
 	t.Parallel()
 	p, all := listedPlant(t)

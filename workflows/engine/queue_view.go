@@ -123,25 +123,37 @@ func (q *permitQueue) someKeys(v *core.View) (names []string, _ error) {
 // PermitsOf returns the permits that a run and its steps have or wait for.
 func PermitsOf(v *core.View, number uint64, now int64) (list []workflows.Permit, _ error) {
 	r, err := viewRun(v, number)
-	if err != nil || r.status != statusRunning || !r.marked(markQueued|markNewKinds) {
+	if err != nil {
 		return nil, err
 	}
-	for _, from := range [...][]byte{numberKey(kindRunClaim, r.first), numberKey(kindStepClaim, number)} {
+	claims, err := viewClaims(v, r)
+	for _, c := range claims {
+		why, err := c.why(v, now)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, workflows.Permit{
+			Queue: string(c.queue), Key: string(c.key), Priority: int(c.priority), Seq: c.seq,
+			Since: time.Unix(0, int64(c.since)).UTC(), Held: c.state == claimHolds, Why: why,
+		})
+	}
+	return list, err
+}
+
+// viewClaims returns the claims of a run and of its steps.
+func viewClaims(v *core.View, r *run) (list []*claim, _ error) {
+	if r.status != statusRunning || !r.marked(markQueued|markNewKinds) {
+		return nil, nil
+	}
+	for _, from := range [...][]byte{numberKey(kindRunClaim, r.first), numberKey(kindStepClaim, r.number)} {
 		it := v.Scan(machineName, from, prefixEnd(from), false)
 		defer it.Close()
 		for it.Next() {
-			c, err := parseClaim(number, second(it.Key()), it.Value())
+			c, err := parseClaim(r.number, second(it.Key()), slices.Clone(it.Value()))
 			if err != nil {
 				return nil, err
 			}
-			why, err := c.why(v, now)
-			if err != nil {
-				return nil, err
-			}
-			list = append(list, workflows.Permit{
-				Queue: string(c.queue), Key: string(c.key), Priority: int(c.priority), Seq: c.seq,
-				Since: time.Unix(0, int64(c.since)).UTC(), Held: c.state == claimHolds, Why: why,
-			})
+			list = append(list, c)
 		}
 		if err := it.Err(); err != nil {
 			return nil, err

@@ -18,6 +18,7 @@ type Run struct {
 	Status         workflows.Status
 	Paused, Busy   bool
 	Queued         bool  // it waits for its permit
+	HashedIDs      bool  // its effect ids are hashes, not counted
 	Started, Ended int64 // nanoseconds since 1970; 0: not yet
 	Events         uint64
 	Unread         uint64
@@ -142,7 +143,8 @@ func shown(r *run) Run {
 	}
 	return Run{
 		Run: stateOf(r), Status: statuses[r.status], Paused: r.is(flagPaused), Busy: r.is(flagBusy), Queued: r.queued(),
-		Started: r.started, Ended: r.ended, Events: r.events, Unread: r.last - r.read, Open: r.open,
+		HashedIDs: r.marked(markHashed),
+		Started:   r.started, Ended: r.ended, Events: r.events, Unread: r.last - r.read, Open: r.open,
 		First: r.first, Next: r.next, Signals: signals,
 	}
 }

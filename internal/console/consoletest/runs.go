@@ -129,7 +129,7 @@ func (s *Scene) fillRuns() {
 			return r.Status != workflows.Running
 		})
 	}
-	s.show("runs", "runs?status=running", "failures", "workflows", "run?id=blocked-1", "run?id=retrying-1", "run?id=failed-1", "run?id=waiting-1", "run?id=panicked", "history?id=done")
+	s.show("runs", "runs?status=running", "failures", "workflows", "workers", "run?id=blocked-1", "run?id=retrying-1", "run?id=failed-1", "run?id=waiting-1", "run?id=panicked", "history?id=done")
 	s.showHostile("run?id=")
 }
 

@@ -1,7 +1,7 @@
 // The console's script. The server renders everything; this file moves between pages, keeps them
 // current, and runs dialogs. session.go explains the ticket that it sends with each request.
 
-const base = "/console/";
+const base = new URL("../..", import.meta.url).pathname, prefixed = base !== "/console/"; // see prefix.go
 const liveEvery = 2000, stillEvery = 20000, lostEvery = 1000, answerWithin = 12000; // milliseconds
 
 /** @type {(selector: string, within?: ParentNode) => HTMLElement | null} */
@@ -15,10 +15,11 @@ const app = one("#app"), dialog = one("#dialog"), notice = one("#notice"), fresh
 /** A browser may refuse its storage. The console then works without a session.
  * @type {(area: "localStorage" | "sessionStorage", name: string, value?: string | null) => string | null} */
 function stored(area, name, value) {
+  const key = "edri-" + name + (prefixed ? base : ""); // one host may serve several clusters
   try {
-    if (value === null) window[area].removeItem("edri-" + name);
-    else if (value !== undefined) window[area].setItem("edri-" + name, value);
-    return window[area].getItem("edri-" + name);
+    if (value === null) window[area].removeItem(key);
+    else if (value !== undefined) window[area].setItem(key, value);
+    return window[area].getItem(key);
   } catch {
     return null;
   }
@@ -27,7 +28,7 @@ function stored(area, name, value) {
 /** Fetches from the console, by POST if there is a body. It throws if the console itself did not answer.
  * @type {(address: string, body?: URLSearchParams, signal?: AbortSignal) => Promise<Response>} */
 async function request(address, body, signal) {
-  const headers = { "Edri-Console-Ticket": stored("localStorage", "ticket") ?? "none" };
+  const headers = { "Edri-Console-Ticket": stored("localStorage", "ticket") ?? "none", "Edri-Console-Base": base };
   const response = await fetch(address, { method: body ? "POST" : "GET", headers, body, signal });
   if (!response.headers.has("Edri-Console")) throw new Error("a proxy answered " + response.status);
   return response;
@@ -200,11 +201,10 @@ function show(page, another) {
   if (another) arrive();
 }
 
-/** Scrolls the navigation and a run's timeline to their marked entries.
+/** Scrolls a run's timeline to its marked entry.
  * @type {() => void} */
 function revealCurrent() {
-  const section = one("#menu [aria-current]"), step = one(".timeline [aria-current]");
-  if (section) one("#menu ul").scrollLeft = section.offsetLeft - 60;
+  const step = one(".timeline [aria-current]");
   if (step) one(".timeline").scrollTop = step.offsetTop - 200;
 }
 
@@ -213,6 +213,7 @@ function revealCurrent() {
 function arrive() {
   if (!dialog.open) (one("[data-token] input") ?? one("main")).focus({ preventScroll: true });
   if (one("#find")) one("#find").value = "";
+  one("#sections")?.setAttribute("aria-expanded", "false");
   revealCurrent();
   scrollTo(0, history.state?.scroll ?? 0);
   document.getElementById(location.hash.slice(1))?.scrollIntoView();
@@ -412,6 +413,16 @@ async function logout() {
 
 // Events of the browser
 
+/** Closes the open menus of actions, except one. The focus goes back to a menu's button.
+ * @type {(except?: Element | null) => void} */
+function closeMenus(except) {
+  for (const menu of all(".menu[open]")) {
+    if (menu === except) continue;
+    if (menu.contains(document.activeElement)) one("summary", menu).focus();
+    menu.removeAttribute("open");
+  }
+}
+
 /** @type {Record<string, (element: HTMLElement) => unknown>} */
 const onClick = {
   "[data-action]": (button) => whileBusy(button, () => press(button)),
@@ -420,6 +431,7 @@ const onClick = {
   "[data-dismiss]": () => notice.replaceChildren(),
   "[data-openid]": (button) => whileBusy(button, beginOpenID),
   "[data-logout]": logout,
+  "#sections": (button) => button.setAttribute("aria-expanded", String(button.getAttribute("aria-expanded") !== "true")),
   "#fresh": () => {
     scrollTo(0, 0);
     return updateLists();
@@ -433,6 +445,7 @@ const onClick = {
 document.addEventListener("click", (event) => {
   // The second click of a double click does nothing. It may hit the button of a dialog that the first has opened.
   if (event.detail > 1 && event.target.closest("button")) return event.preventDefault();
+  closeMenus(event.target.closest("summary")?.parentElement);
   for (const [selector, handle] of Object.entries(onClick)) {
     const element = event.target.closest(selector);
     if (element) return void handle(element);
@@ -470,7 +483,10 @@ document.addEventListener("input", ({ target }) => {
 });
 
 document.addEventListener("keydown", (event) => {
-  if (event.key === "Escape") notice.replaceChildren();
+  if (event.key === "Escape") {
+    notice.replaceChildren();
+    closeMenus();
+  }
   if (event.repeat && event.key === "Enter" && event.target.closest("button")) event.preventDefault(); // a held key acts once
   if (event.key !== "/" || event.ctrlKey || event.metaKey || dialog.open || event.target.matches("input:not([type=checkbox]), textarea, select")) return;
   event.preventDefault();
@@ -488,7 +504,7 @@ addEventListener("popstate", () => {
 function start() {
   if (location.hash.startsWith("#code=")) void login({ code: location.hash.slice("#code=".length) }, location.pathname + location.search);
   else if (location.pathname === base + "callback") void finishOpenID();
-  else if (app.hasAttribute("data-shell")) void load(location.href, "replace");
+  else if (prefixed || app.hasAttribute("data-shell")) void load(location.href, "replace");
   else {
     localize(app);
     revealCurrent();

@@ -1,0 +1,32 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/workflows"
+)
+
+// ConnectedWorker is a worker of workflows, as the leader sees it.
+type ConnectedWorker struct {
+	Name      string    // several workers may have the same
+	Joined    time.Time // when it connected to the present leader
+	Workflows []workflows.Workflow
+	Runs      uint64 // that it has in its memory
+	Slots     int    // how many steps it runs at a time; 0: it has not said so yet
+}
+
+// Workers returns the workers of the workflows that the client may read, by name and then by Joined.
+func (c *Client) Workers(ctx context.Context) ([]ConnectedWorker, error) {
+	m, err := inspect(ctx, c, workflowsListVersions, &edriv1.ListVersionsRequest{WorkersOnly: true, ListWorkers: true})
+	var list []ConnectedWorker
+	for _, w := range m.GetWorkers() {
+		worker := ConnectedWorker{Name: w.Name, Joined: timeOf(w.Joined), Runs: w.Runs, Slots: int(w.Slots)}
+		for _, served := range w.Workflows {
+			worker.Workflows = append(worker.Workflows, workflows.Workflow{Type: served.Type, Version: served.Version})
+		}
+		list = append(list, worker)
+	}
+	return list, err
+}

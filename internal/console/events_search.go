@@ -1,0 +1,100 @@
+package console
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+// A page that no index helps searches only so many positions. The first page is read again and again,
+// and the others seldom.
+const (
+	firstSpan = 20_000
+	nextSpan  = 2_000_000
+)
+
+// eventRow is what a list keeps of an event, so that fifty large events need little memory.
+type eventRow struct {
+	Position              event.Position
+	Stamp                 time.Time
+	Type, Stream, Preview string
+}
+
+// foundEvents is one page of a search.
+type foundEvents struct {
+	Rows []eventRow
+	Next event.Position // begins the next page; 0: none follows
+	// StoppedAt is the position at which the search stopped before the page was full; 0: it did not.
+	StoppedAt event.Position
+}
+
+// readRows returns the first n events of a query, and the position of the next one; 0: none follows.
+func (v *visit) readRows(q client.Query, n int) (rows []eventRow, next event.Position, err error) {
+	q.Limit = uint64(n) + 1
+	for e, err := range v.client.Read(v.ctx, q) {
+		if err != nil {
+			return nil, 0, err
+		}
+		if len(rows) == n {
+			return rows, e.Position, nil
+		}
+		rows = append(rows, eventRow{e.Position, e.Stamp, e.Type, e.Stream, preview(e.Data)})
+	}
+	return rows, 0, nil
+}
+
+// indexedPart returns a query without the conditions that no index has.
+func indexedPart(q client.Query) client.Query {
+	q.Actor, q.EventID, q.HideOwn = "", "", false
+	return q
+}
+
+func lacksIndex(q client.Query) bool { return q != indexedPart(q) }
+
+// nearEnd returns the bound at which a query begins to read.
+func nearEnd(q *client.Query) *event.Position {
+	if q.Reverse {
+		return &q.To
+	}
+	return &q.From
+}
+
+// searchEvents is readRows, but looks at no more than span positions if no index helps.
+func (v *visit) searchEvents(q client.Query, n int, span event.Position) (found foundEvents, err error) {
+	var beyond, last event.Position
+	if lacksIndex(q) {
+		if beyond, err = v.beyondSpan(indexedPart(q), span); err != nil {
+			return found, err
+		}
+	}
+	if beyond != 0 && q.Reverse {
+		last = beyond + 1
+		q.From = last
+	} else if beyond != 0 {
+		last = beyond - 1
+		q.To = last
+	}
+	found.Rows, found.Next, err = v.readRows(q, n)
+	if found.Next == 0 && err == nil {
+		found.Next, found.StoppedAt = beyond, last
+	}
+	return found, err
+}
+
+// beyondSpan returns the position that is span away from a query's first event, or 0 if no event is that far away.
+func (v *visit) beyondSpan(q client.Query, span event.Position) (event.Position, error) {
+	first, found, err := v.oneEvent(q)
+	if !found || q.Reverse && first.Position <= span {
+		return 0, err
+	}
+	beyond := first.Position + span
+	if q.Reverse {
+		beyond = first.Position - span
+	}
+	*nearEnd(&q) = beyond
+	if _, found, _ := v.oneEvent(q); !found { // the search itself reports an error
+		return 0, nil
+	}
+	return beyond, nil
+}
