@@ -182,6 +182,9 @@ func TestTheUnitUnderSystemd(t *testing.T) {
 		{"a killed node comes back", `
 			kill -9 "$(state MainPID)"
 			await '[ "$(state NRestarts) $(state ActiveState) $(state StatusText)" = "1 active ready" ]'`},
+		{"a crashed node comes back", `
+			kill -ABRT "$(state MainPID)"
+			await '[ "$(state NRestarts) $(state ActiveState) $(state StatusText)" = "2 active ready" ]'`},
 		{"the page's settings allow a low port", `
 			mkdir /etc/systemd/system/edri.service.d
 			printf '%s\n' '[Service]' Environment=EDRI_LISTEN=127.0.0.1:443 ` + lowPortSettings() + ` >/etc/systemd/system/edri.service.d/port.conf

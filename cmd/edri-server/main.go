@@ -26,6 +26,7 @@ import (
 const exitUsage = 2
 
 func main() {
+	abortOnCrash()
 	if len(os.Args) > 1 && slices.Contains([]string{"run", "dev", "switch"}, os.Args[1]) {
 		slackenTimers()
 		if os.Getenv("GOGC") == "" {
