@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -163,19 +164,21 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 	takeBackup(t, c, c.Nodes()[0], path)
 	intact, err := os.ReadFile(path)
 	must(t, err)
+	// The file's digest, and a year in the manifest that stays valid: no part's digest covers these.
+	years := regexp.MustCompile(`\d-\d\d-\d\dT`).FindAllIndex(intact, -1)
+	places := []int{len(intact) - 20, years[len(years)-1][0]}
 	for i := range 10 {
-		at := i*len(intact)/10 + 17
+		places = append(places, i*len(intact)/10+17)
+	}
+	for i, at := range places {
 		content := slices.Clone(intact)
-		content[at] ^= 0x10
+		content[at] ^= 1
 		must(t, os.WriteFile(path, content, 0o600))
 		if out := edri(t, "", nil, "backup", "verify", path, "--quiet"); out.code != exitCorruption {
 			t.Errorf("flip at %d of %d: verify ends with %d: %s", at, len(intact), out.code, out.stderr)
 		}
 		data := filepath.Join(dir, fmt.Sprint(i))
 		out := edri(t, "", nil, "restore", path, "--data-dir", data, "--node-id", "n1", "--raft-advertise", "127.0.0.1:1", "--quiet")
-		if out.code == 0 {
-			continue // in the manifest's own trailer: verify finds it, and no part is touched
-		}
 		if _, err := os.Stat(filepath.Join(data, "CURRENT")); out.code != exitCorruption || err == nil {
 			t.Errorf("flip at %d: restore ends with %d, CURRENT: %v", at, out.code, err)
 		}

@@ -135,8 +135,10 @@ func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote 
 		return fmt.Errorf("create journal directory: %w", err)
 	}
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
+	v := verifier{f: c.File, ctx: ctx, whole: sha256.New()} // only the file's digest covers the manifest
+	v.whole.Write([]byte(magic))
 	path := filepath.Join(dir, StatePart)
-	if err := x.file(path, c.File, StatePart, &c.State, c.state()); err != nil {
+	if err := x.file(path, c.File, StatePart, &c.State, io.TeeReader(c.state(), v.whole)); err != nil {
 		return err
 	}
 	if err := x.check(path, c.checkState); err != nil {
@@ -150,12 +152,22 @@ func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote 
 		s := &c.Manifest.Segments[i]
 		// The name is made from a number: nothing in the file leads elsewhere.
 		path := filepath.Join(journal, filepath.Base(SegmentName(s)))
-		if err := x.file(path, f, SegmentName(s), f.Manifest.Segments[n].Part, f.segment(n)); err != nil {
+		var part io.Reader = f.segment(n)
+		if f == c.File {
+			part = io.TeeReader(part, v.whole)
+		}
+		if err := x.file(path, f, SegmentName(s), f.Manifest.Segments[n].Part, part); err != nil {
 			return err
 		}
 		if err := x.check(path, s.Check); err != nil {
 			return err
 		}
+	}
+	if err := v.rest(); err != nil {
+		return fmt.Errorf("read %s: %w", c.path, err)
+	}
+	if len(v.damage) > 0 {
+		return fmt.Errorf("%s: %w", c.path, v.damage[0].Err)
 	}
 	if err := store.SyncDir(seam, journal); err != nil {
 		return err

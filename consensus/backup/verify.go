@@ -77,12 +77,22 @@ func (v *verifier) digests() error {
 	if err := v.part(StatePart, &f.State, f.state()); err != nil {
 		return err
 	}
-	end := int64(len(magic)) + f.State.Size
 	for i := range f.Segments {
 		if p := f.Segments[i].Part; p != nil {
 			if err := v.part(SegmentName(&f.Segments[i]), p, f.segment(i)); err != nil {
 				return err
 			}
+		}
+	}
+	return v.rest()
+}
+
+// rest checks the SHA-256 of the file, whose beginning and parts v.whole has got.
+func (v *verifier) rest() error {
+	f := v.f
+	end := int64(len(magic)) + f.State.Size
+	for i := range f.Segments {
+		if p := f.Segments[i].Part; p != nil {
 			end = f.at[i] + p.Size
 		}
 	}
