@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -22,8 +23,8 @@ const (
 func TestAWrongClockIsAnAlarmAndStampsNothing(t *testing.T) {
 	t.Parallel()
 	c := prepare(t, 3)
-	ctx := within(t, time.Minute)
-	wrong := c.Nodes()[2]
+	ctx := within(t, 2*time.Minute)
+	wrong := c.Nodes()[0] // a stopping leader prefers the first of equal successors
 	wrong.SetProgram("trial")
 	wrong.SetArgs(func(args []string) []string { return append(args, "--trial-clock-ahead", wrongBy.String()) })
 	must(t, c.StartAll(ctx))
@@ -54,21 +55,17 @@ func TestAWrongClockIsAnAlarmAndStampsNothing(t *testing.T) {
 	// Whoever leads, events have the time of the majority.
 	l := ledger.New()
 	expectRightStamp(t, ctx, c, l, "before")
-	for range 10 {
-		leads := leader(t, c)
-		if leads == wrong {
-			break
+	for try := 0; !stampsAsLeader(t, ctx, c, l, wrong, fmt.Sprint("try ", try)); try++ {
+		if ctx.Err() != nil {
+			t.Fatalf("%s has never led", wrong.Name)
 		}
+		leads := leader(t, c)
 		if code, err := leads.Terminate(ctx); code != 0 || err != nil {
 			t.Fatalf("stop %s: exit code %d, %v", leads.Name, code, err)
 		}
 		must(t, leads.Start())
 		must(t, c.WaitReady(ctx))
 	}
-	if leads := leader(t, c); leads != wrong {
-		t.Logf("%s leads, and never %s", leads.Name, wrong.Name)
-	}
-	expectRightStamp(t, ctx, c, l, "with the wrong clock in the lead")
 
 	// The alarm ends with its reason.
 	if code, err := wrong.Terminate(ctx); code != 0 || err != nil {
@@ -85,6 +82,18 @@ func TestAWrongClockIsAnAlarmAndStampsNothing(t *testing.T) {
 		})
 	}
 	check(t, c, l)
+}
+
+// stampsAsLeader checks the stamp of an event if a node leads. It reports whether that node has stamped it.
+func stampsAsLeader(t *testing.T, ctx context.Context, c *cluster.Cluster, l *ledger.Ledger, n *cluster.Node, id string) bool {
+	t.Helper()
+	before, err := n.Status(ctx)
+	if err != nil || leader(t, c) != n {
+		return false
+	}
+	expectRightStamp(t, ctx, c, l, id)
+	after, err := n.Status(ctx)
+	return err == nil && after.Term == before.Term
 }
 
 // expectRightStamp appends an event and compares its stamp with this machine's clock.
