@@ -27,7 +27,7 @@ revoked call the cluster. The other commands work on local folders:
 ca.crt lists the certificate authorities that the node or client trusts.`,
 	}
 	a.group(cmd)
-	cmd.AddCommand(a.certsCreateCommand(), a.certsNodeCommand(), a.certsClientCommand(), a.certsShowCommand(),
+	cmd.AddCommand(a.certsCreateCommand(), a.certsNodeCommand(), a.certsClientCommand(), a.certsShowCommand(), a.certsCopyCommand(),
 		a.certsRenewCommand(), a.certsRevokeCommand(), a.certsRestoreCommand(), a.certsRevokedCommand(), a.certsAuthorityCommand(), a.certsTrustCommand())
 	return cmd
 }

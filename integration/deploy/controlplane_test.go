@@ -27,7 +27,10 @@ const (
 )
 
 // controlPlane is etcd, the API server and the controllers of Kubernetes.
-type controlPlane struct{ http *http.Client }
+type controlPlane struct {
+	http  *http.Client
+	start func(line string) // another program, in the folder of the file config
+}
 
 // startControlPlane also sets KUBECONFIG, and installs the schemas of cert-manager and of the ServiceMonitor.
 func startControlPlane(t *testing.T) *controlPlane {
@@ -57,12 +60,12 @@ func startControlPlane(t *testing.T) *controlPlane {
 	must(t, err)
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(certificate)
-	c := &controlPlane{&http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}, ForceAttemptHTTP2: true}}}
+	c := &controlPlane{&http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}, ForceAttemptHTTP2: true}}, start}
 	eventually(t, func() error { return c.call("GET", "/readyz", nil, nil) })
 	must(t, script("kubectl create -f %s/crds; kubectl wait crd --all --for condition=Established --timeout 5m", os.Getenv(toolsEnv)))
 	must(t, c.call("POST", "/api/v1/nodes", object{"metadata": object{"name": machine}}, nil))
 	start(`kube-controller-manager --kubeconfig config --leader-elect=false --secure-port 0
-		--controllers statefulset,job,disruption,endpointslice,garbagecollector,serviceaccount,pvc-protection`)
+		--controllers statefulset,job,disruption,endpointslice,garbagecollector,serviceaccount,pvc-protection,persistentvolume-binder`)
 	return c
 }
 

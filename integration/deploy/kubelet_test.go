@@ -26,11 +26,14 @@ type pod struct {
 		SecurityContext struct{ RunAsUser, RunAsGroup, FSGroup uint32 }
 		Volumes         []volume
 		Containers      []containerSpec
+		InitContainers  []containerSpec
+		NodeName        string
 	}
 }
 
 type containerSpec struct {
 	Name, Image   string
+	RestartPolicy string
 	Command, Args []string
 	Env           []struct {
 		Name, Value string
@@ -57,7 +60,7 @@ type probe struct {
 
 func seconds(n int) time.Duration { return time.Duration(n) * time.Second }
 
-// kubelet plays the scheduler and the kubelet of one machine, for pods of one container.
+// kubelet plays the scheduler and the kubelet of one machine, for pods of one main container.
 type kubelet struct {
 	*controlPlane
 	*network
@@ -73,6 +76,7 @@ type runningPod struct {
 	pod
 	spec      containerSpec
 	container *container
+	sidecars  []*process
 	deleted   chan time.Duration // gets the grace period
 	process   atomic.Pointer[process]
 	ready     atomic.Bool
@@ -147,6 +151,9 @@ func (k *kubelet) runPod(p *runningPod) {
 			err = errors.Join(err, process.stop(grace-pause))
 		}
 	}
+	for _, sidecar := range p.sidecars {
+		err = errors.Join(err, sidecar.stop(patience))
+	}
 	p.ready.Store(false)
 	if p.container != nil {
 		err = errors.Join(err, p.container.unplug())
@@ -164,7 +171,7 @@ func (k *kubelet) keepRunning(ctx context.Context, p *runningPod) {
 		if _, pushed := k.pushed.Load(p.spec.Image); !pushed {
 			continue
 		}
-		mounts, err := k.mountVolumes(p)
+		mounts, err := k.mountVolumes(p, p.spec)
 		if err != nil {
 			k.t.Logf("pod %s waits: %v", p.Metadata.Name, err)
 			continue
@@ -192,38 +199,81 @@ func (k *kubelet) keepRunning(ctx context.Context, p *runningPod) {
 
 func (k *kubelet) start(p *runningPod, mounts []mount) (*process, error) {
 	if p.container == nil {
-		c, err := k.newContainer(k.image, "search "+namespace+".svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5", mounts)
+		for _, spec := range p.Spec.InitContainers {
+			if err := k.initialise(p, spec); err != nil {
+				return nil, fmt.Errorf("container %s: %w", spec.Name, err)
+			}
+		}
+		c, err := k.containerOf(p, p.spec, mounts)
 		if err != nil {
 			return nil, err
-		}
-		security := p.Spec.SecurityContext
-		if security.RunAsUser != 0 {
-			c.user.Uid, c.user.Gid = security.RunAsUser, security.RunAsGroup
-		}
-		c.user.Groups = []uint32{security.FSGroup}
-		// The chart turns these variables off, but other pods get them.
-		c.env = append(c.env, "EDRI_PORT=tcp://10.96.0.9:7420", "EDRI_PORT_7420_TCP=tcp://10.96.0.9:7420", "EDRI_PORT_7420_TCP_PORT=7420",
-			"EDRI_PORT_7420_TCP_PROTO=tcp", "EDRI_PORT_7420_TCP_ADDR=10.96.0.9", "EDRI_SERVICE_HOST=10.96.0.9", "EDRI_SERVICE_PORT=7420", "EDRI_SERVICE_PORT_API=7420")
-		for _, v := range p.spec.Env {
-			if v.ValueFrom.FieldRef.FieldPath == "metadata.name" {
-				v.Value = p.Metadata.Name
-			}
-			c.env = append(c.env, v.Name+"="+v.Value)
 		}
 		p.container = c
 		k.pods.Store(p.Metadata.Name, p)
 	}
-	words := k.image.command(p.spec.Command, p.spec.Args)
-	for _, variable := range p.container.env {
+	process, err := p.container.start(p.spec.words(p.container))
+	p.process.Store(process)
+	p.starts.Add(1)
+	return process, err
+}
+
+// initialise runs an init container to its end, or starts it as a sidecar. It gets no network.
+func (k *kubelet) initialise(p *runningPod, spec containerSpec) error {
+	mounts, err := k.mountVolumes(p, spec)
+	if err != nil {
+		return err
+	}
+	c, err := k.containerOf(p, spec, mounts)
+	if err != nil {
+		return err
+	}
+	process, err := c.start(spec.words(c))
+	if err != nil {
+		return err
+	}
+	if spec.RestartPolicy == "Always" {
+		p.sidecars = append(p.sidecars, process)
+		return c.unplug()
+	}
+	<-process.done
+	if process.err != nil {
+		return fmt.Errorf("%w\n%s", process.err, tail(c.log))
+	}
+	return c.unplug()
+}
+
+func (k *kubelet) containerOf(p *runningPod, spec containerSpec, mounts []mount) (*container, error) {
+	c, err := k.newContainer(k.image, "search "+namespace+".svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5", mounts)
+	if err != nil {
+		return nil, err
+	}
+	security := p.Spec.SecurityContext
+	if security.RunAsUser != 0 {
+		c.user.Uid, c.user.Gid = security.RunAsUser, security.RunAsGroup
+	}
+	c.user.Groups = []uint32{security.FSGroup}
+	// The chart turns these variables off, but other pods get them.
+	c.env = append(c.env, "EDRI_PORT=tcp://10.96.0.9:7420", "EDRI_PORT_7420_TCP=tcp://10.96.0.9:7420", "EDRI_PORT_7420_TCP_PORT=7420",
+		"EDRI_PORT_7420_TCP_PROTO=tcp", "EDRI_PORT_7420_TCP_ADDR=10.96.0.9", "EDRI_SERVICE_HOST=10.96.0.9", "EDRI_SERVICE_PORT=7420", "EDRI_SERVICE_PORT_API=7420")
+	for _, v := range spec.Env {
+		if v.ValueFrom.FieldRef.FieldPath == "metadata.name" {
+			v.Value = p.Metadata.Name
+		}
+		c.env = append(c.env, v.Name+"="+v.Value)
+	}
+	return c, nil
+}
+
+// words returns the command line, with the container's variables filled in.
+func (spec containerSpec) words(c *container) []string {
+	words := c.image.command(spec.Command, spec.Args)
+	for _, variable := range c.env {
 		name, value, _ := strings.Cut(variable, "=")
 		for i := range words {
 			words[i] = strings.ReplaceAll(words[i], "$("+name+")", value)
 		}
 	}
-	process, err := p.container.start(words)
-	p.process.Store(process)
-	p.starts.Add(1)
-	return process, err
+	return words
 }
 
 // watch probes a process and updates its secrets, until the process or ctx ends.
@@ -239,7 +289,7 @@ func (k *kubelet) watch(ctx context.Context, p *runningPod, process *process) {
 		case <-time.After(time.Second):
 		}
 		if second%5 == 0 {
-			_, _ = k.mountVolumes(p) // after an error, the old files stay
+			_, _ = k.mountVolumes(p, p.spec) // after an error, the old files stay
 		}
 		if alive != nil && second%alive.PeriodSeconds == 0 {
 			if dead++; p.answers(alive) {

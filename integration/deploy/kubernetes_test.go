@@ -176,7 +176,7 @@ func (s site) restartsInTurn(t *testing.T, change func()) {
 	}
 }
 
-// renews checks that every node shows another certificate after a change, without a restart.
+// renews checks that every node shows another certificate after a change, without a restart, and sees no other node's key.
 func (s site) renews(t *testing.T, change func()) {
 	t.Helper()
 	serial := func(p *runningPod) string {
@@ -194,6 +194,10 @@ func (s site) renews(t *testing.T, change func()) {
 		eventually(t, func() error { return holds(serial(p) != old, p.Metadata.Name+" shows its new certificate") })
 		if p.starts.Load() != 1 {
 			t.Errorf("%s was restarted", p.Metadata.Name)
+		}
+		keys, err := output("find", p.container.root+"/etc", p.container.root+"/var", "-ignore_readdir_race", "-name", "*.key", "-printf", "%P ")
+		if want := "edri/tls/" + p.Metadata.Name + "/node.key "; keys != want {
+			t.Errorf("%s sees the keys %q, %v; want only %q", p.Metadata.Name, keys, err, want)
 		}
 	}
 }

@@ -17,6 +17,7 @@ type volume struct {
 	PersistentVolumeClaim *struct{ ClaimName string }
 	Secret                *source
 	DownwardAPI           *source
+	EmptyDir              *struct{}
 	Projected             *struct {
 		DefaultMode os.FileMode
 		Sources     []struct{ Secret source }
@@ -32,21 +33,23 @@ type source struct {
 	}
 }
 
-// mountVolumes makes a pod's volumes, or brings their files up to date.
-func (k *kubelet) mountVolumes(p *runningPod) (mounts []mount, err error) {
+// mountVolumes makes a pod's volumes, or brings their files up to date. It returns a container's mounts.
+func (k *kubelet) mountVolumes(p *runningPod, spec containerSpec) (mounts []mount, err error) {
 	for _, v := range p.Spec.Volumes {
 		dir := filepath.Join(k.disks, p.Metadata.UID+"-"+v.Name)
 		if v.PersistentVolumeClaim != nil {
 			dir, err = k.attach(v.PersistentVolumeClaim.ClaimName, p.Spec.SecurityContext.FSGroup)
+		} else if v.EmptyDir != nil {
+			err = errors.Join(os.MkdirAll(dir, 0o777), os.Chmod(dir, 0o777))
 		} else {
 			err = k.project(p, v, dir)
 		}
 		if err != nil {
 			return nil, err
 		}
-		for _, m := range p.spec.VolumeMounts {
+		for _, m := range spec.VolumeMounts {
 			if m.Name == v.Name {
-				mounts = append(mounts, mount{dir, m.MountPath, m.ReadOnly || v.PersistentVolumeClaim == nil})
+				mounts = append(mounts, mount{dir, m.MountPath, m.ReadOnly || v.PersistentVolumeClaim == nil && v.EmptyDir == nil})
 			}
 		}
 	}

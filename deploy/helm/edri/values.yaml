@@ -2,6 +2,9 @@
 
 # The number of nodes: 1, 3 or 5. To change it later, follow the guide.
 nodes: 3
+# Nodes share a machine only while at least so many machines take pods. So no machine gets a majority.
+# Set 5 to keep five nodes apart, or 1 for a trial on one machine.
+machines: 3
 # With true, a node with an empty volume joins the running cluster and never makes a new cluster.
 # Set it to add nodes, and after a restore.
 join: false

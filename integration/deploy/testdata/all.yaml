@@ -1,5 +1,6 @@
 # Every value that the guide's commands leave alone.
 nodes: 5
+machines: 5
 join: true
 image: {repository: "registry.example.org:5000/edri", tag: "1.0", pullPolicy: Always, pullSecrets: [registry]}
 storage: {size: 1Ti, className: fast}

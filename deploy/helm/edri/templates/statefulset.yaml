@@ -15,6 +15,7 @@ spec:
     metadata:
       labels: {{- toYaml (merge (include "edri.selector" . | fromYaml) .Values.podLabels) | nindent 8 }}
       annotations:
+        kubectl.kubernetes.io/default-container: edri
         # Each pod carries its configuration file. A shared ConfigMap would give a wrong setting to old pods too.
         edri/settings: |
           {{- include "edri.settings" . | nindent 10 }}
@@ -38,6 +39,8 @@ spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
+          # With fewer machines, a drained pod waits. Beside another node, it would stay for good.
+          minDomains: {{ min .Values.nodes (.Values.machines | default 3) }}
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor
           labelSelector:
@@ -47,6 +50,31 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "edri.selector" . | nindent 14 }}
+      # All pods share one template, so the volume all-tls has every node's key. The node does not mount it.
+      # These containers copy its own folder: before it starts, and after each renewal, which a subPath would miss.
+      initContainers:
+        {{- range $follow := list false true }}
+        - name: {{ ternary "follow-tls" "copy-tls" $follow }}
+          {{- if $follow }}
+          restartPolicy: Always
+          {{- end }}
+          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          command: [edri, certs, copy, "/etc/edri/all-tls/$(POD_NAME)", "/etc/edri/tls/$(POD_NAME)", "--follow={{ $follow }}"]
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            limits: {cpu: 50m, memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: all-tls, mountPath: /etc/edri/all-tls, readOnly: true}
+            - {name: tls, mountPath: /etc/edri/tls}
+        {{- end }}
       containers:
         - name: edri
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -106,8 +134,9 @@ spec:
           downwardAPI:
             items:
               - {path: edri.yaml, fieldRef: {fieldPath: "metadata.annotations['edri/settings']"}}
-        # All pods share one template, so each mounts all nodes' folders. A subPath would never see a renewal.
         - name: tls
+          emptyDir: {medium: Memory, sizeLimit: 4Mi}
+        - name: all-tls
           projected:
             defaultMode: 0440
             sources:

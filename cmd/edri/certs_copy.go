@@ -1,0 +1,47 @@
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/cmd/internal/certs"
+)
+
+// copyInterval is how often certs copy --follow compares the files.
+const copyInterval = 2 * time.Second
+
+func (a *app) certsCopyCommand() *cobra.Command {
+	var follow bool
+	cmd := &cobra.Command{
+		Use:   "copy FROM TO",
+		Short: "Copy a node's or a client's folder",
+		Long: `Copy a node's or a client's folder, replacing the files in TO. Only your user can read
+the copy. The Helm chart uses this command to give each node only its own key.`,
+		Example: `  edri certs copy certs/n1 tls
+  edri certs copy certs/n1 tls --follow`,
+		Args: cobra.ExactArgs(2),
+	}
+	cmd.Flags().BoolVar(&follow, "follow", false, "also copy each later change, until interrupted")
+	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
+		for {
+			changed, err := certs.Copy(args[0], args[1])
+			if changed && err == nil {
+				a.note("copied the certificates to " + printable(args[1]))
+			}
+			if !follow {
+				return err
+			}
+			if err != nil { // the source may be in the middle of a change
+				a.note("cannot copy the certificates: " + printable(err.Error()))
+			}
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(copyInterval):
+			}
+		}
+	})
+	return cmd
+}
