@@ -50,6 +50,8 @@ func ExitCode(err error) int {
 		return ExitUndecodable
 	case errors.Is(err, store.ErrCorrupt):
 		return ExitCorruption
+	case store.IsLimit(err):
+		return ExitError
 	}
 	return ExitStorage
 }
@@ -65,7 +67,7 @@ func StartExitCode(err error) int {
 		return ExitRemoved
 	case errors.Is(err, raftlog.ErrStalled):
 		return ExitStall
-	case store.IsStorageFailure(err):
+	case store.IsStorageFailure(err) && !store.IsLimit(err):
 		return ExitStorage
 	}
 	return ExitError

@@ -10,7 +10,11 @@ import (
 	"github.com/edri-io/edri/internal/remote"
 )
 
-var errRate = refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
+var (
+	errRate        = refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
+	errConnections = refusal{http.StatusTooManyRequests, "too many connections from this address; close some of them"}
+	errOpenFiles   = refusal{http.StatusServiceUnavailable, "the site has too many files open; try again later"}
+)
 
 // rate counts the requests of each address within a second.
 type rate struct {

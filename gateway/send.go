@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/connlimit"
 	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/schema/check"
 )
@@ -18,6 +19,9 @@ import (
 func (x *exchange) follow(rt *route) error {
 	x.route = rt
 	x.varyByAccept()
+	if rt.isEndless(x.r) && !connlimit.Assign(x.r) {
+		return errConnections
+	}
 	if rt.framesOf != nil {
 		return x.postFrame(rt.framesOf)
 	}

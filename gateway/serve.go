@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/connlimit"
+	"github.com/edri-io/edri/internal/oslimit"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -25,6 +27,12 @@ type Service struct {
 	// Cert and Key are the files of the certificate; empty: the gateway serves without TLS. They are read
 	// again each minute.
 	Cert, Key string
+	// MaxConnections limits the connections of all clients. Default: 100,000, or fewer if the process may
+	// not open so many files.
+	MaxConnections int
+	// MaxConnectionsPerAddress limits the connections from one address or IPv6 /64 network. Behind TrustedProxies it
+	// limits each client's WebSockets and event streams. Default: seven eighths of all.
+	MaxConnectionsPerAddress int
 	Options
 	// Ready, if set, is called with the gateway's URL before the first request.
 	Ready func(h *Handler, url string) error
@@ -55,6 +63,11 @@ func (s Service) Serve(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return fmt.Errorf("listen: %w", err)
 	}
+	port = connlimit.New(connlimit.Config{
+		Name: "gateway", User: oslimit.Visitor, Most: s.MaxConnections, MostOfOne: s.MaxConnectionsPerAddress,
+		Proxies: h.rate.proxies, Logger: s.Logger,
+	}).Listener(port)
+	serving.ConnContext = connlimit.ConnContext
 	if s.Ready != nil {
 		if err := s.Ready(h, scheme+"://"+port.Addr().String()); err != nil {
 			return errors.Join(err, port.Close())

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/oslimit"
 )
 
 // assets are a folder whose files are served as they are.
@@ -110,6 +111,9 @@ func (a *assets) serve(w http.ResponseWriter, r *http.Request) error {
 		return errNoFile
 	}
 	defer file.Close()
+	if !oslimit.Visitor.MayKeep(file) {
+		return errOpenFiles
+	}
 	info, err := file.Stat()
 	content, ok := file.(io.ReadSeeker)
 	if err != nil || !info.Mode().IsRegular() || !ok {

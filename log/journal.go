@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/oslimit"
 	"github.com/edri-io/edri/store"
 )
 
@@ -27,10 +28,12 @@ const (
 type Config struct {
 	// SegmentBytes is the limit that Mark.Add is given, which decides where segments
 	// begin; 0: DefaultSegmentBytes. Here it only says how much of the active segment's
-	// file is mapped at once: twice as much, at least 512 MiB of address space.
+	// file is mapped at once: twice as much, at least 512 MiB of address space, and
+	// at most a sixteenth of the process's limit.
 	SegmentBytes int64
 	// MaxOpen is how many sealed segments are kept open for reading, default 256.
-	// Each costs a file descriptor and address space, no memory.
+	// Each costs a file descriptor and address space, no memory. So the default is
+	// lower if the process has little of either.
 	MaxOpen int
 	// RunBytes is after how many bytes of records their posting lists are
 	// written, default 16 MiB. Fewer cost more writing, more cost 20 bytes of
@@ -56,7 +59,8 @@ func (c Config) normalised() (Config, error) {
 		c.SegmentBytes = DefaultSegmentBytes
 	}
 	if c.MaxOpen == 0 {
-		c.MaxOpen = defaultMaxOpen
+		mappable := oslimit.AddressSpace() / 4 / (2 * c.SegmentBytes)
+		c.MaxOpen = int(max(1, min(defaultMaxOpen, int64(oslimit.Files()/8), mappable)))
 	}
 	if c.RunBytes == 0 {
 		c.RunBytes = defaultRunBytes

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/oslimit"
 	"github.com/edri-io/edri/store"
 )
 
@@ -98,8 +99,9 @@ func (s *segment) create() error {
 
 // openWritable opens the file of the active segment.
 func (s *segment) openWritable(segmentBytes int64) error {
+	mapped := min(max(minMmapBytes, 2*segmentBytes), oslimit.AddressSpace()/16)
 	db, err := store.OpenBolt(s.seam, s.path, &bbolt.Options{
-		NoFreelistSync: true, FreelistType: bbolt.FreelistMapType, InitialMmapSize: int(max(minMmapBytes, 2*segmentBytes)),
+		NoFreelistSync: true, FreelistType: bbolt.FreelistMapType, InitialMmapSize: int(mapped),
 	})
 	if err != nil {
 		return fmt.Errorf("open segment: %w", err)

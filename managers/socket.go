@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/foreign"
@@ -17,16 +18,23 @@ import (
 
 func init() { foreign.Join, foreign.DecodeEffects = joinSocket, decodeResultEffects }
 
+// hostGrace is how long a stopping host goes on with the lines that an SDK has written to its tunnels.
+const hostGrace = 300 * time.Millisecond
+
 // socketMembers are the instances of one socket, by the index of their subscriptions.
 type socketMembers struct {
 	instances []*instance
 	lose      context.CancelFunc
+	// abandoned ends soon after the host has begun to stop. The tunnels then go to other hosts.
+	abandoned context.Context
+	abandon   context.CancelFunc
 }
 
 func joinSocket(socket foreign.Socket) (foreign.Members, error) {
 	members := new(socketMembers)
 	var alive context.Context
 	alive, members.lose = context.WithCancel(context.Background()) // ended by Lose
+	members.abandoned, members.abandon = context.WithCancel(context.Background())
 	for n, s := range socket.Subscriptions {
 		i, err := newSocketInstance(&socket, s)
 		if err != nil {
@@ -72,7 +80,9 @@ func (s *socketMembers) Run(ctx context.Context, index int, cluster any) error {
 	p.keys, _ = c.(KeyReader)
 	p.mu.Unlock()
 	r := &run{Manager: p.manager, pools: []*pool{p}, rest: p}
-	defer r.serving.begin(ctx, r.cfg.Grace)()
+	end := r.serving.begin(ctx, r.cfg.Grace)
+	defer context.AfterFunc(s.abandoned, func() { r.serving.stop(errStopping) })()
+	defer end()
 	return r.ended(ctx, r.consume(ctx, c, event.Epoch{}))
 }
 
@@ -114,6 +124,9 @@ func (m *workerMessage) id() uint64 {
 // Lose implements foreign.Members.
 func (s *socketMembers) Lose(why error) {
 	s.lose()
+	if isHostStopping(why) {
+		time.AfterFunc(hostGrace, s.abandon)
+	}
 	for _, i := range s.instances {
 		i.pool.retire(i)
 		i.drainTunnels()
@@ -122,6 +135,9 @@ func (s *socketMembers) Lose(why error) {
 		i.mu.Unlock()
 	}
 }
+
+// isHostStopping reports whether the reason of Lose is the host's own. No handler has failed then.
+func isHostStopping(why error) bool { return errors.As(why, new(*foreign.Settlement)) }
 
 // deliverOnSocket is deliver for an SDK, which can be told to give up a single delivery.
 func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, error) {

@@ -35,7 +35,8 @@ func (s *served) complete(place string, e Effects) (any, error) {
 
 // serving has the tunnels of a run.
 type serving struct {
-	life     context.Context // of all tunnels
+	life     context.Context         // of all tunnels
+	stop     context.CancelCauseFunc // ends life
 	handlers sync.WaitGroup
 	slots    atomic.Int64 // that are taken
 }
@@ -47,7 +48,7 @@ var errStopping = errors.New("the manager stops")
 // handlers. No tunnel may begin during end.
 func (s *serving) begin(ctx context.Context, grace time.Duration) (end func()) {
 	life, stop := context.WithCancelCause(context.WithoutCancel(ctx))
-	s.life = life
+	s.life, s.stop = life, stop
 	ctx, cancel := context.WithCancel(ctx)
 	stopped := make(chan struct{})
 	context.AfterFunc(ctx, func() {
@@ -175,7 +176,7 @@ func (r *run) endingOf(ctx context.Context, err error) frames.Ending {
 	switch {
 	case s.Verb == Park:
 		return frames.Ending{Verb: frames.Reject, Reason: s.Reason}
-	case r.serving.life.Err() != nil:
+	case r.serving.life.Err() != nil || isHostStopping(err):
 		return frames.Ending{Verb: frames.GiveBack, Reason: errStopping.Error()}
 	}
 	return frames.Ending{Verb: frames.Fail, Reason: s.Reason, Delay: min(s.Delay, 7*24*time.Hour)}

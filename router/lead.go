@@ -54,6 +54,8 @@ type Router struct {
 	change  atomic.Pointer[forward.Change] // the next change of a subscription; nil: nobody waits for it
 	counts  counts
 	targets chan struct{} // see TargetsChanged
+
+	pushMemory int64 // see SetPushMemory
 }
 
 // New returns a router whose timers are in t.
@@ -64,6 +66,9 @@ func New(t *timers.Table, logger *slog.Logger) *Router {
 // Lead hands out events until ctx ends. The leader runs it.
 func (r *Router) Lead(ctx context.Context, node Node) error {
 	d := newDispatcher(node, r.logger, &r.counts)
+	if r.pushMemory > 0 {
+		d.pushMemory.budget = r.pushMemory
+	}
 	r.leading.Store(d)
 	defer func() {
 		r.leading.Store(nil)
@@ -134,11 +139,12 @@ type dispatcher struct {
 	// leases counts those that were given, for their tokens.
 	leases uint32
 	// unwritten are the queues whose cursors are to be written, some at each tick.
-	unwritten []*queue
-	answering answering
-	questions questions
-	aside     map[event.Position]aside
-	fetches   fetches
+	unwritten  []*queue
+	answering  answering
+	questions  questions
+	aside      map[event.Position]aside
+	fetches    fetches
+	pushMemory pushMemory
 	// questionsFirst belongs to the dispatcher's goroutine.
 	questionsFirst bool
 	// retries are run at the next tick.
@@ -164,6 +170,7 @@ func newDispatcher(node Node, logger *slog.Logger, counts *counts) *dispatcher {
 	return &dispatcher{
 		node: node, logger: logger, counts: counts, inbox: inbox{wake: make(chan struct{}, 1)},
 		queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}, aside: map[event.Position]aside{}, keepGone: maxGone,
+		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}},
 	}
 }
 

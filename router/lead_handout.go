@@ -79,6 +79,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 	d.hold(q, it, lease{member: m, term: d.term, number: d.leases, attempt: it.attempts + 1, until: now + wait})
 	m.credits--
 	q.credits--
+	it.lease.charge(len(rec.Event))
 	out := &Delivery{
 		Record: rec, Attempt: it.attempts + 1, Generation: q.Generation, Lease: wait, RequestDeadline: request.Deadline,
 		Token: d.encodeToken(q.tokenOf(it)), Last: it.attempts+1 >= q.Config.MaxDeliver,

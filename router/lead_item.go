@@ -40,6 +40,7 @@ type lease struct {
 	attempt int
 	until   int64 // cluster time
 	looked  int64 // when the queue's ends come to it; 0: they do not have it
+	memory  int64 // bytes that it counts in its member's memory
 }
 
 // add makes an item one of the queue's.
@@ -51,6 +52,7 @@ func (q *queue) add(it *item) {
 
 // put gives an item of the queue another state. Whoever had it on lease has it no more.
 func (q *queue) put(it *item, s state) {
+	it.lease.refund()
 	q.in[it.state]--
 	q.in[s]++
 	it.state = s
@@ -77,6 +79,7 @@ func (q *queue) done(p event.Position) {
 		return
 	}
 	q.in[it.state]--
+	it.lease.refund()
 	q.pace.finished++
 	delete(q.open, p)
 	if q.lone == p {

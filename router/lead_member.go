@@ -69,8 +69,10 @@ type Member struct {
 	cluster     event.Epoch     // to which it takes requests, if its queue forwards them
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
-	queue   *queue
-	credits int
+	queue    *queue
+	credits  int
+	memory   int64 // bytes of its pushes, see pushMemory
+	withheld int   // credits that wait for memory
 
 	mu   sync.Mutex
 	out  []byte
@@ -158,13 +160,14 @@ func (m *Member) AddCredits(n int) error {
 	d := m.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if n < 0 || n > maxCredits-m.credits {
+	if n < 0 || n > maxCredits-m.credits-m.withheld {
 		return event.Errorf(event.CodeInvalid, "%d credits and %d more: at most %d", m.credits, n, maxCredits)
 	}
 	if !m.here() {
 		return nil
 	}
 	m.setCredits(m.credits + n)
+	m.throttle()
 	d.enqueue(m.queue)
 	return nil
 }
@@ -228,6 +231,7 @@ func (m *Member) Leave(graceful bool) {
 func (m *Member) leave(graceful bool) {
 	d, q := m.dispatcher, m.queue
 	d.askOthers(m, graceful)
+	m.refundAll()
 	if !m.here() {
 		return
 	}
@@ -246,6 +250,7 @@ func (m *Member) leave(graceful bool) {
 
 // unlist takes the member out of its queue. Its leases stay.
 func (m *Member) unlist() {
+	m.refundAll()
 	m.queue.members = slices.DeleteFunc(m.queue.members, func(other *Member) bool { return other == m })
 	m.setCredits(0)
 }
@@ -290,6 +295,7 @@ func (m *Member) loseAll(q *queue) {
 	for p, it := range q.open {
 		if it.state == stateLeased && it.lease.member == m {
 			m.lose(Held{p, m.dispatcher.encodeToken(q.tokenOf(it))})
+			it.lease.refund()
 		}
 	}
 }

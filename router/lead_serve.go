@@ -212,6 +212,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	defer d.mu.Lock()
 	r := v.Journal().Read(query)
 	defer r.Close()
+	aheadBytes := 0
 	for looked := 0; r.Next(); looked++ {
 		rec := r.Record()
 		if looked == batchLooked {
@@ -225,7 +226,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 		if !matches(&q.Config, &h, rec.Stream) {
 			continue
 		}
-		if len(q.ahead) >= want {
+		if len(q.ahead) >= want || aheadBytes >= pushAheadBytes && q.pushes() {
 			q.more, q.aheadTo = true, rec.Position-1
 			return nil
 		}
@@ -233,6 +234,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 			q.ahead = make([]log.Record, 0, min(want, int(query.To-rec.Position)+1))
 		}
 		q.ahead = append(q.ahead, rec.Clone())
+		aheadBytes += len(rec.Event)
 	}
 	if err := r.Err(); err != nil {
 		q.aheadTo = max(q.matched, r.Position())

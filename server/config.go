@@ -40,6 +40,8 @@ type Config struct {
 	HeaderTimeout            time.Duration // also limits the TLS handshake
 	IdleTimeout              time.Duration // of connections to the API
 
+	PushMemory int64 // bytes for the requests of each node's pushes
+
 	LogLevel  slog.Level
 	LogFormat string // "text" or "json"
 
@@ -81,6 +83,8 @@ type Gateway struct {
 	Develop   bool   // see gateway.Options; cannot be set by a setting
 
 	TrustedProxies string // see gateway.Options
+
+	MaxConnections, MaxConnectionsPerAddress int // see gateway.Service
 
 	Spool      string // folder for uploads; empty: "spool" in the data directory
 	SpoolQuota int64  // bytes

@@ -40,14 +40,14 @@ func newCallers(t *testing.T, most, mostOfOne int, members ...consensus.MemberSt
 	c := newConnections(cfg, func() []consensus.MemberStatus { return members }, now, slog.New(slog.DiscardHandler))
 	port := newHanded(&net.TCPAddr{})
 	t.Cleanup(func() { _ = port.Close() })
-	return &callers{t, c, port, c.listener(port)}
+	return &callers{t, c, port, c.Listener(port)}
 }
 
 // connect returns the node's side of a connection; nil: it was refused.
 func (c *callers) connect(address string) net.Conn {
 	c.t.Helper()
 	ours, theirs := net.Pipe()
-	conn := c.take(remoteConn{theirs, address})
+	conn := c.Take(remoteConn{theirs, address})
 	if conn != nil {
 		c.t.Cleanup(func() { _ = conn.Close() })
 		return conn

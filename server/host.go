@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -25,9 +26,19 @@ func (s *Server) serveWorker(ctx context.Context, socket io.ReadWriteCloser, pri
 	defer c.Close()
 	var watching sync.WaitGroup
 	defer watching.Wait()
+	served := make(chan struct{})
+	defer close(served)
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	watching.Go(func() { dialer.watch(ctx) })
+	watching.Go(func() {
+		<-ctx.Done()
+		select {
+		case <-served:
+		case <-time.After(finishWorkers):
+			_ = c.Close() // never fails; ends the commits that wait for a leader
+		}
+	})
 	_ = s.host.Serve(ctx, socket, hostClient{c, s}) // it logs why the connection has ended
 }
 

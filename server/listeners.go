@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api"
+	"github.com/edri-io/edri/internal/oslimit"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -138,5 +139,5 @@ func listenLocally(dir string) (net.Listener, error) {
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, errors.Join(fmt.Errorf("open the socket: %w", err), socket.Close())
 	}
-	return socket, nil
+	return oslimit.Member.Listener(socket), nil
 }

@@ -94,6 +94,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"peer-cert": "/p.crt", "peer-key": "/p.key", "peer-ca": "/p.ca",
 		"oidc-issuer": "https://login.example.org", "oidc-audience": "edri", "oidc-claim": "email", "oidc-secret": "console",
 		"max-connections": "50", "max-connections-per-address": "5", "header-timeout": "1s", "idle-timeout": "1h",
+		"gateway-max-connections": "70", "gateway-max-connections-per-address": "7", "push-memory": "8MiB",
 		"site": "/shop", "gateway-listen": "127.0.0.1:8081", "gateway-cert": "/s.crt", "gateway-key": "/s.key", "gateway-insecure": "true", "gateway-rate": "9", "gateway-trusted-proxies": "10.0.0.0/8",
 		"gateway-spool": "/spool", "gateway-spool-quota": "1GiB",
 		"push-allow": "127.0.0.0/8,::1/128", "log-level": "debug", "log-format": "json",

@@ -32,6 +32,7 @@ const (
 	stopWithin     = 4800 * time.Millisecond
 	finishManagers = 800 * time.Millisecond  // handlers that run, and their settlements
 	finishRequests = 1200 * time.Millisecond // requests under way, and streams that were told to end
+	finishWorkers  = 1000 * time.Millisecond // the last commits for hosted workers, during finishRequests
 	handOver       = 2000 * time.Millisecond // leadership
 )
 
@@ -149,6 +150,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 // the leader.
 func (s *Server) addMachines(c *consensus.Config) error {
 	s.latencies = timeWork(s.machines.Router, s.machines.Workflows)
+	s.machines.Router.SetPushMemory(s.cfg.PushMemory)
 	mux, err := core.NewMux(s.machines.List()...)
 	if err != nil {
 		return fmt.Errorf("set up state machines: %w", err)
@@ -247,7 +249,7 @@ func (s *Server) Run(ctx context.Context) error {
 // serve serves the API until it is shut down, and watches the certificates until ctx ends. The
 // channel gets the error of a port that fails, or the reason why the node must not serve.
 func (s *Server) serve(ctx context.Context) <-chan error {
-	port := s.clients.listener(s.port)
+	port := s.clients.Listener(s.port)
 	if s.certs != nil {
 		port = s.certs.listener(port, s.cfg.Insecure, s.cfg.HeaderTimeout)
 		s.tasks.Go(func() { s.certs.run(ctx, s.node, s.logger) })

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"runtime/pprof"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -273,7 +274,7 @@ func TestErrorsHaveTheirExitCodes(t *testing.T) {
 	t.Parallel()
 	for want, errs := range map[int][]error{
 		0:  {nil},
-		1:  {errors.New("other"), store.ErrLocked, ErrStopTooSlow},
+		1:  {errors.New("other"), store.ErrLocked, ErrStopTooSlow, errors.Join(store.ErrIO, syscall.ENOMEM)},
 		2:  {ErrConfig},
 		10: {store.ErrIO},
 		11: {store.ErrCorrupt, raftlog.ErrCorrupt, &store.CorruptError{}, &raftlog.CorruptError{}, log.ErrBehind},

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/oslimit"
 )
 
 // Config describes the database to open. The zero value is a database without tables.
@@ -25,7 +26,8 @@ type Config struct {
 	// InitialMmap is how many bytes of address space the file is mapped to,
 	// and so how large it can grow until the next Open, which maps at least
 	// twice the file. It costs no memory. Default 64 GiB on 64-bit Linux, 8 GiB
-	// on other 64-bit systems, 256 MiB on 32-bit ones.
+	// on other 64-bit systems, 256 MiB on 32-bit ones; at most an eighth of
+	// the process's limit. If the system refuses the size, Open maps less.
 	InitialMmap int64
 
 	// InMemory keeps the rows in memory alone, for states that end with their process. There is
@@ -66,7 +68,7 @@ func (c Config) normalise() (Config, error) {
 		}
 	}
 	if c.InitialMmap == 0 {
-		c.InitialMmap = defaultMmap(runtime.GOOS, bits.UintSize)
+		c.InitialMmap = min(defaultMmap(runtime.GOOS, bits.UintSize), oslimit.AddressSpace()/8)
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -70,7 +70,7 @@ func Open(path string, cfg Config) (*DB, error) {
 			return nil, err
 		}
 	}
-	if db.bolt, err = OpenBolt(cfg.Seam, path, db.options()); err != nil {
+	if db.bolt, err = db.openFile(); err != nil {
 		return nil, err
 	}
 	if err := db.start(); err != nil {

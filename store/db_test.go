@@ -494,8 +494,8 @@ func TestFileThatOutgrowsItsMapFailsAndOpensAgain(t *testing.T) {
 		db.Begin().Put(a, fmt.Append(nil, i), make([]byte, 100_000))
 		db.Publish()
 		if err := db.Flush(db.Freeze()); err != nil {
-			if !errors.Is(err, ErrIO) {
-				t.Errorf("got %v, want ErrIO", err)
+			if !errors.Is(err, ErrIO) || !IsLimit(err) {
+				t.Errorf("got %v, want ErrIO at a limit", err)
 			}
 			break
 		}

@@ -69,5 +69,8 @@ func ioError(verb, path string, cause error) error {
 	if errors.Is(cause, ErrIO) || errors.Is(cause, ErrCorrupt) {
 		return fmt.Errorf("%s %s: %w", verb, path, cause)
 	}
+	if IsLimit(cause) {
+		return fmt.Errorf("%s %s: %w", verb, path, limitError{cause})
+	}
 	return fmt.Errorf("%s %s: %w: %w", verb, path, ErrIO, cause)
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"syscall"
 
 	"go.etcd.io/bbolt"
 )
@@ -20,6 +21,9 @@ const (
 	formatBucket  = "~format"
 	formatVersion = 1
 )
+
+// If the system refuses even smallMmap bytes of address space, Open gives up.
+const smallMmap = 128 << 20
 
 var versionKey = []byte("version")
 
@@ -93,15 +97,20 @@ func checkFormat(path string, tx *bbolt.Tx) error {
 	return nil
 }
 
-// options are bbolt's for the state file. The freelist is kept in the file:
+// openFile opens the state file. The freelist is kept in the file:
 // finding the free pages again at open would mean reading all of it. The file
 // must not outgrow its map, because growing the map waits until no read
 // transaction is open, and one always is.
-func (db *DB) options() *bbolt.Options {
+func (db *DB) openFile() (*bbolt.DB, error) {
 	var fileSize int64
 	if info, err := os.Stat(db.path); err == nil {
 		fileSize = info.Size()
 	}
-	size := int(mapSize(db.cfg.InitialMmap, fileSize))
-	return &bbolt.Options{FreelistType: bbolt.FreelistMapType, InitialMmapSize: size, MaxSize: size}
+	for wanted := db.cfg.InitialMmap; ; wanted /= 4 {
+		size := int(mapSize(wanted, fileSize))
+		file, err := OpenBolt(db.cfg.Seam, db.path, &bbolt.Options{FreelistType: bbolt.FreelistMapType, InitialMmapSize: size, MaxSize: size})
+		if !errors.Is(err, syscall.ENOMEM) || wanted <= max(smallMmap, 2*fileSize) {
+			return file, err
+		}
+	}
 }

@@ -20,7 +20,7 @@ func (p *program) services(cfg server.Config, logger *slog.Logger) []server.Serv
 	}
 	return []server.Service{{Name: "gateway", Run: func(ctx context.Context, c *client.Client) error {
 		return gateway.Service{
-			Dir: g.Site, Listen: g.Listen, Cert: g.Cert, Key: g.Key,
+			Dir: g.Site, Listen: g.Listen, Cert: g.Cert, Key: g.Key, MaxConnections: g.MaxConnections, MaxConnectionsPerAddress: g.MaxConnectionsPerAddress,
 			Options: gateway.Options{
 				Logger: logger, Rate: g.Rate, TrustedProxies: g.TrustedProxies, Develop: g.Develop,
 				Spool: cmp.Or(g.Spool, filepath.Join(cfg.DataDir, "spool")), SpoolQuota: g.SpoolQuota,

@@ -12,8 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/edri-io/edri/internal/connlimit"
 	"github.com/edri-io/edri/internal/console"
 	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/oslimit"
 )
 
 func (a *app) consoleCommand() *cobra.Command {
@@ -51,6 +53,7 @@ func (a *app) serveConsole(ctx context.Context, port uint16, open bool) error {
 	if err != nil {
 		return fmt.Errorf("open the console's port: %w", err)
 	}
+	listener = connlimit.New(connlimit.Config{Name: "console", User: oslimit.Client, Logger: a.workerLogger()}).Listener(listener)
 	pages := console.New(console.Config{Client: c, Private: true, Logger: a.workerLogger()})
 	mux := http.NewServeMux()
 	mux.Handle(console.Base, pages)

@@ -21,6 +21,8 @@ type gatewayFlags struct {
 	proxies   string
 	spool     string
 	quota     string
+
+	connections, perAddress int
 }
 
 func (a *app) gatewayRunCommand() *cobra.Command {
@@ -45,6 +47,8 @@ gateway provides TLS.`,
 	flags.StringVar(&f.key, "key", "", "file with the certificate's key")
 	flags.BoolVar(&f.insecure, "insecure", false, "allow serving without TLS on addresses other than loopback")
 	flags.IntVar(&f.rate, "rate", 0, "maximum requests per second from one address or IPv6 /64 network; 0 for no limit")
+	flags.IntVar(&f.connections, "max-connections", 100_000, "maximum number of connections")
+	flags.IntVar(&f.perAddress, "max-connections-per-address", 0, "maximum number of connections from one address or IPv6 /64 network; 0 for seven eighths of all")
 	flags.StringVar(&f.proxies, "trusted-proxies", "", "addresses or networks of proxies, separated by commas; --rate counts their clients by X-Forwarded-For")
 	flags.StringVar(&f.spool, "spool", "", "folder for uploaded files (default $TMPDIR, or else /var/tmp)")
 	flags.StringVar(&f.quota, "spool-quota", "10GiB", "most space that uploaded files take together")
@@ -54,6 +58,10 @@ gateway provides TLS.`,
 			return usagef("give both --cert and --key, or neither")
 		case f.cert == "" && !f.insecure && !server.IsLoopback(f.listen):
 			return usagef("--listen %s is not on the loopback interface: without TLS anyone on the network can read and change pages; give --cert and --key, or --insecure", f.listen)
+		case f.connections < 1:
+			return usagef("--max-connections %d: must be at least 1", f.connections)
+		case f.perAddress < 0:
+			return usagef("--max-connections-per-address %d: must be at least 0", f.perAddress)
 		case f.rate < 0:
 			return usagef("--rate %d: must be at least 0", f.rate)
 		}
@@ -77,7 +85,7 @@ func (a *app) runGateway(ctx context.Context, dir string, f gatewayFlags) error 
 	}
 	defer c.Close()
 	err = gateway.Service{
-		Dir: dir, Listen: f.listen, Cert: f.cert, Key: f.key,
+		Dir: dir, Listen: f.listen, Cert: f.cert, Key: f.key, MaxConnections: f.connections, MaxConnectionsPerAddress: f.perAddress,
 		Options: gateway.Options{Logger: logger, Rate: f.rate, TrustedProxies: f.proxies, Spool: f.spool, SpoolQuota: quota},
 		Ready: func(h *gateway.Handler, url string) error {
 			_, err := fmt.Fprintf(a.stdout, "site %s is at %s\n", printable(h.Site().Name()), url)

@@ -16,13 +16,18 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/connlimit"
 	"github.com/edri-io/edri/internal/host"
+	"github.com/edri-io/edri/internal/oslimit"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/server"
 )
 
 // admitWithin is how long the cluster may take to accept a worker's token. The worker then tries another host.
 const admitWithin = 3 * time.Second
+
+// maxHostConnections bounds the workers of one host, and those who only connect to it.
+const maxHostConnections = 10_000
 
 func (a *app) workflowHostCommand() *cobra.Command {
 	var listen, cert, key string
@@ -81,10 +86,12 @@ func listenForWorkers(address, cert, key string, logger *slog.Logger) (_ net.Lis
 		}
 	}
 	listener, err := net.Listen("tcp", address)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, "", err
-	case credentials == nil:
+	}
+	// Each worker also needs a connection to the cluster.
+	listener = connlimit.New(connlimit.Config{Name: "host", User: oslimit.Client, Most: min(maxHostConnections, oslimit.Files()/2), Logger: logger}).Listener(listener)
+	if credentials == nil {
 		return listener, "http://" + listener.Addr().String(), nil
 	}
 	return tls.NewListener(listener, credentials.ServerConfig(tls.NoClientCert, "http/1.1")), "https://" + listener.Addr().String(), nil

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/oslimit"
 )
 
 // dial opens a connection to the raft port of a server. The caller tracks it.
@@ -82,7 +84,7 @@ func (p *Port) DialAPI(ctx context.Context, peer raft.ServerID) (net.Conn, error
 	if address == "" {
 		return nil, fmt.Errorf("no address of %s is known", peer)
 	}
-	return p.dial(ctx, peer, address, forAPI)
+	return oslimit.Trusted.Keep(p.dial(ctx, peer, address, forAPI))
 }
 
 // goneTimeout is how long a host may take to refuse a connection.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/internal/oslimit"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -69,7 +70,7 @@ func Open(cfg Config) (*Port, error) {
 	}
 	p := &Port{
 		cfg:      cfg,
-		listener: listener,
+		listener: oslimit.Member.Listener(listener),
 		address:  identified(cmp.Or(string(cfg.ID), listener.Addr().String())),
 		rounds:   NewRounds(),
 		accepted: make(chan net.Conn, acceptQueue),
@@ -209,6 +210,10 @@ func (p *Port) greet(raw net.Conn) {
 	case forImage:
 		err = p.serveImage(g.conn)
 	case forAPI:
+		if !oslimit.Trusted.MayKeep(raw) {
+			err = oslimit.ErrFiles
+			break
+		}
 		p.cfg.API(&ownedConn{Conn: g.conn, closed: func() { p.forget(raw) }})
 		return
 	}

@@ -87,7 +87,7 @@ var layers = map[string][]string{
 	"server": {"event", "internal/console", "internal/host", "internal/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
 		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/hosted", "internal/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
 	"server/servertest":         {"internal/freeport", "server"},
-	"cmd/...":                   {"event", "internal/checking", "internal/console", "internal/host", "internal/explain", "internal/linkfields", "internal/origin", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/shell", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "traces", "cmd/internal/..."},
+	"cmd/...":                   {"event", "internal/checking", "internal/connlimit", "internal/oslimit", "internal/console", "internal/host", "internal/explain", "internal/linkfields", "internal/origin", "internal/pki", "internal/procgroup", "internal/redact", "internal/remote", "internal/shell", "internal/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "traces", "cmd/internal/..."},
 	"cmd/internal/...":          {"internal/spelling"},
 	"cmd/internal/certs":        {"internal/pki", "cmd/internal/cli"},
 	"cmd/internal/testnode":     {"internal/freeport", "internal/virtual", "consensus", "server"},
@@ -103,6 +103,7 @@ var layers = map[string][]string{
 	"integration/trial": {"event", "managers", "server", "core", "consensus"},
 
 	"gateway/internal/accounts": {"event", "client"},
+	"gateway/internal/spool":    {"internal/oslimit"},
 }
 
 // testLayers lists the imports that the tests of a folder may have beyond

@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/internal/oslimit"
 )
 
 const (
@@ -79,7 +81,7 @@ func (g *guard) dialChecked(ctx context.Context, network, address string) (net.C
 	if len(allowed) == 0 {
 		return nil, err
 	}
-	return g.dialAny(ctx, network, allowed)
+	return oslimit.Push.Keep(g.dialAny(ctx, network, allowed))
 }
 
 // dialAny returns the first connection to one of the addresses, or the first error.

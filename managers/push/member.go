@@ -65,6 +65,7 @@ type Member struct {
 	host      string
 	guard     *guard
 	transport *http.Transport
+	large     chan struct{} // has a token for each large answer that is being read
 
 	mu     sync.Mutex
 	status Status
@@ -87,6 +88,7 @@ func New(cfg Config) (*Member, error) {
 	}
 	m := &Member{cfg: cfg, host: receiver.Host, guard: newGuard(cfg.Allow)}
 	m.transport = newTransport(m.guard)
+	m.large = make(chan struct{}, largeAnswers)
 	return m, nil
 }
 

@@ -37,7 +37,7 @@ func newTransport(g *guard) *http.Transport {
 		IdleConnTimeout:        50 * time.Second, // before most proxies close the connection
 		DisableCompression:     true,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		HTTP2:                  &http.HTTP2Config{SendPingTimeout: 2 * dialTimeout, PingTimeout: dialTimeout},
+		HTTP2:                  &http.HTTP2Config{SendPingTimeout: 2 * dialTimeout, PingTimeout: dialTimeout, MaxReceiveBufferPerStream: 2 * smallAnswerBytes},
 	}
 }
 
@@ -79,11 +79,7 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 		return none, nil, m.failure(answer)
 	}
 	var body bytes.Buffer
-	into := io.Discard
-	if mayHaveEvents(answer.Header) {
-		into = &body
-	}
-	switch size, err := io.Copy(into, io.LimitReader(answer.Body, maxAnswerBytes+1)); {
+	switch size, err := m.read(ctx, answer, &body); {
 	case err != nil:
 		return none, nil, m.unanswered(ctx, err)
 	case size > maxAnswerBytes:

@@ -6,6 +6,8 @@ import (
 	"os"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/edri-io/edri/internal/oslimit"
 )
 
 // The reserve is at least this size, or a tenth of the disk if that is less. That is twice a node's
@@ -15,7 +17,7 @@ const (
 	reserveFraction = 10
 )
 
-// ErrFull means that the quota is used up, or that the disk is down to its reserve.
+// ErrFull means that the quota is used up, or that the disk or the open files are down to their reserve.
 var ErrFull = errors.New("the spool is full")
 
 // Spool is a folder for uploads.
@@ -47,7 +49,12 @@ func (s *Spool) Create(expected int64) (*File, error) {
 	if err != nil {
 		return nil, classify(err)
 	}
-	return &File{spool: s, file: f, named: os.Remove(f.Name()) != nil}, nil
+	file := &File{spool: s, file: f, named: os.Remove(f.Name()) != nil}
+	if !oslimit.Visitor.MayKeep(f) {
+		file.Close()
+		return nil, fmt.Errorf("%w: %w", ErrFull, oslimit.ErrFiles)
+	}
+	return file, nil
 }
 
 // check returns ErrFull unless n more bytes fit beside the used bytes.
