@@ -96,7 +96,7 @@ func setDownloadHeader(h http.Header, file schema.File) {
 	}
 	h.Set("Content-Disposition", "attachment")
 	if file.Name != "" {
-		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": cleanName(file.Name)}))
+		h.Set("Content-Disposition", attachment(cleanName(file.Name)))
 	}
 	if file.Size > 0 {
 		h.Set("Content-Length", strconv.FormatInt(file.Size, 10))

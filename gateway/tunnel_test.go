@@ -333,7 +333,7 @@ func downloads(t *testing.T, s *talk) {
 		t.Errorf("got %d of %d bytes, or other bytes", len(a.text), a.ContentLength)
 	}
 	a.wantHeader(t, "Content-Type", "image/png")
-	a.wantHeader(t, "Content-Disposition", "attachment; filename*=utf-8''%E7%8C%AB%20%221%22.png")
+	a.wantHeader(t, "Content-Disposition", `attachment; filename="_ _1_.png"; filename*=utf-8''%E7%8C%AB%20%221%22.png`)
 	page := s.do(t, "GET", "/orders/page/photo", "", browser...)
 	page.wantHeader(t, "Content-Disposition", "attachment; filename=a.html")
 	page.wantHeader(t, "Content-Security-Policy", "sandbox")
