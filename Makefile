@@ -68,6 +68,11 @@ axe: ## Install axe, with which make test checks the console's accessibility (ne
 	mkdir -p $(BIN)/.axe && cp .ci/axe/package*.json $(BIN)/.axe
 	npm ci --prefix $(BIN)/.axe --ignore-scripts --no-audit --no-fund
 
+.PHONY: senders
+senders: ## Install the libraries of GitHub, Stripe and Standard Webhooks, with which make test signs webhooks (needs npm)
+	mkdir -p $(BIN)/.senders && cp .ci/senders/package*.json $(BIN)/.senders
+	cd $(BIN)/.senders && npm ci --ignore-scripts --no-audit --no-fund
+
 .PHONY: otel
 otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test checks the SDK's spans and values (needs micromamba)
 	rm -rf $(BIN)/.otel

@@ -255,6 +255,9 @@ func explainUnknownTarget(err error) error {
 	if event.CodeOf(err) == event.CodeInvalid && strings.HasSuffix(err.Error(), "config: not a valid protobuf message: unknown field 17") {
 		return event.Errorf(event.CodeInvalid, "target: a node runs a release that cannot push, start runs or signal; upgrade all nodes first")
 	}
+	if event.CodeOf(err) == event.CodeInvalid && strings.HasSuffix(err.Error(), "unknown field 8") {
+		return event.Errorf(event.CodeInvalid, "headers: a node runs a release that cannot push with headers; upgrade all nodes first")
+	}
 	return err
 }
 

@@ -32,7 +32,8 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 	}
 	if t := s.Target; t != nil {
 		m.Target = &edriv1.SubscriptionTarget{
-			Push: t.Push, Secret: t.Secret, Binary: t.Binary, StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, Maker: t.Maker,
+			Push: t.Push, Secret: t.Secret, Binary: t.Binary, Headers: t.Headers,
+			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, Maker: t.Maker,
 		}
 	}
 	if filter, err := json.Marshal(s.Filter); err == nil && string(filter) != "{}" { // a Filter is always JSON
@@ -90,7 +91,8 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 	s.OnDead = m.Config.OnDead
 	if t := m.Config.Target; t != nil {
 		s.Target = &event.Target{
-			Push: t.Push, Secret: t.Secret, Binary: t.Binary, StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunID: t.RunId, Maker: t.Maker,
+			Push: t.Push, Secret: t.Secret, Binary: t.Binary, Headers: t.Headers,
+			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunID: t.RunId, Maker: t.Maker,
 		}
 	}
 	for _, wait := range m.Config.Backoff {

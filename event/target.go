@@ -19,6 +19,9 @@ type Target struct {
 	Secret string `json:"secret,omitempty"`
 	// Binary posts events in the binary mode of CloudEvents. Such pushes cannot be signed.
 	Binary bool `json:"binary,omitempty"`
+	// Headers names the file in each node's secrets directory whose lines are headers of each push,
+	// such as "Authorization: Bearer TOKEN".
+	Headers string `json:"headers,omitempty"`
 
 	// StartWorkflow is the workflow of which each event starts a run. The input is the event's data.
 	StartWorkflow string `json:"start_workflow,omitempty"`
@@ -44,6 +47,8 @@ func (t *Target) check() error {
 		return Errorf(CodeInvalid, "push: cannot be combined with start_workflow or signal; make a subscription for each")
 	case t.Push == "" && (t.Secret != "" || t.Binary):
 		return Errorf(CodeInvalid, "secret and binary: need push")
+	case t.Push == "" && t.Headers != "":
+		return Errorf(CodeInvalid, "headers: needs push")
 	case t.Secret != "" && t.Binary:
 		return Errorf(CodeInvalid, "binary: cannot be combined with a secret, because the signature would not cover the event's attributes")
 	case t.RunID != "" && !runs:

@@ -130,19 +130,25 @@ func isForm(r *http.Request) bool {
 // errMedia is the error of a body that is neither a form nor JSON.
 var errMedia = refusal{http.StatusUnsupportedMediaType, "the body must be a form or JSON, and not compressed"}
 
-func (g *received) addBody(r *http.Request) error {
+// readBody reads a body that has no files.
+func readBody(r *http.Request) ([]byte, error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBody)) // the limit of a path with files is higher
 	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
-		return event.TooLarge("body in bytes", max(r.ContentLength, large.Limit+1), large.Limit)
+		return nil, event.TooLarge("body in bytes", max(r.ContentLength, large.Limit+1), large.Limit)
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return refusal{http.StatusRequestTimeout, fmt.Sprintf("the body did not arrive within %v", bodyTime)}
+		return nil, refusal{http.StatusRequestTimeout, fmt.Sprintf("the body did not arrive within %v", bodyTime)}
 	}
 	if err != nil {
-		return event.Errorf(event.CodeInvalid, "the body is incomplete")
+		return nil, event.Errorf(event.CodeInvalid, "the body is incomplete")
 	}
-	if len(body) == 0 {
-		return nil
+	return body, nil
+}
+
+func (g *received) addBody(r *http.Request) error {
+	body, err := readBody(r)
+	if err != nil || len(body) == 0 {
+		return err
 	}
 	media, parameters, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	switch {

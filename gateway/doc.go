@@ -27,6 +27,8 @@
 //	tunnel                 tunnel*.go, tunnel.js
 //	max_body               upload*.go, internal/spool
 //
+// A webhook's route has neither guard nor fields. It checks a signature, and stores the body unchanged (webhook*.go).
+//
 // # Data
 //
 // The fields of the path, the query and the body become the data of an event. The type's schema converts

@@ -66,7 +66,9 @@ func (x *exchange) end() {
 // fail answers with an error. It logs the details that clients must not see, except in development mode.
 func (x *exchange) fail(err error) {
 	p := problemOf(err)
-	if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
+	if rt := x.routeOf(x.r); rt != nil && rt.webhook != nil {
+		x.logRefusedWebhook(rt, p.Status, err)
+	} else if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
 		level := slog.LevelWarn
 		if p.Status == http.StatusInternalServerError {
 			level = slog.LevelError // a mistake of the site, a handler or edri

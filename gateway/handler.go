@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/linger"
 	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/secrets"
 	"github.com/edri-io/edri/internal/spans"
 )
 
@@ -59,6 +60,8 @@ type Options struct {
 	// SpoolReserve is how many bytes of the spool's disk must stay free. The default and minimum is 2 GiB, or
 	// a tenth of the disk if that is less.
 	SpoolReserve int64
+	// Secrets is the folder with the secrets that webhooks name. Default: none, so webhooks get 503.
+	Secrets string
 }
 
 // Handler serves the site in a folder. It is safe for concurrent use. Call Close when done.
@@ -74,6 +77,7 @@ type Handler struct {
 	develops bool
 	tasks    *tasks
 	spool    *spool.Spool
+	secrets  secrets.Dir
 	// recheckInterval is how often the guard is asked about the client of a session.
 	recheckInterval time.Duration
 	// unreadTime is how long the spool keeps files that no handler reads.
@@ -97,6 +101,7 @@ type served struct {
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
 	applied    sync.Map
 	warned     sync.Map    // the topics of warnOnce
+	refusals   sync.Map    // when logRefusedWebhook last logged, by route and status
 	hasBuckets atomic.Bool // see createBuckets
 }
 
@@ -116,7 +121,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	}
 	h := &Handler{
 		dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop,
-		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime,
+		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime, secrets: secrets.Dir(o.Secrets),
 	}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
@@ -150,6 +155,7 @@ func (h *Handler) serve(site *Site) {
 	if site.docs {
 		s.handleDocs()
 	}
+	s.checkSecrets()
 	h.serving.Store(s)
 }
 

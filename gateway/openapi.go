@@ -82,6 +82,9 @@ func (rt *route) describedPath() string {
 
 // describe returns the route's operation. pathNames are the names of its wildcards in the description.
 func (rt *route) describe(c components, pathNames []string) object {
+	if rt.webhook != nil {
+		return rt.webhook.describe(rt.responses(c))
+	}
 	about := object{"summary": "a page", "responses": rt.responses(c)}
 	t := rt.sends()
 	if rt.account != "" {
@@ -157,7 +160,7 @@ func (rt *route) responses(c components) object {
 		all["303"] = object{"description": "redirects to " + rt.then.text}
 	case rt.account != "":
 		all["204"] = object{"description": "done; a login sets the session's cookie"}
-	case rt.notify != nil:
+	case rt.notify != nil || rt.webhook != nil:
 		all["202"] = object{"description": "the event is recorded"}
 	case rt.request != nil:
 		all["200"] = content("the response", contentJSON, c.schema(rt.request, rt.request.response))

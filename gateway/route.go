@@ -26,12 +26,15 @@ type route struct {
 	events          *blanks
 	tunnel          *eventType
 	account         string // an action such as login
+	webhook         *webhookRoute
 	// socket has a route for each type that the client of a WebSocket may send. events may be set too.
 	socket map[string]*route
 	// framesOf is the tunnel whose input this route takes. See addFrameRoutes.
 	framesOf *route
 	// maxBody is the limit of a body with files, in bytes. 0: the route takes no files.
 	maxBody int64
+	// raw takes the body as bytes, whatever its content type.
+	raw bool
 
 	page *page
 	with []read
@@ -82,7 +85,11 @@ func (l *loader) parseRoute(r reader, m member) *route {
 			made.wildcards = append(made.wildcards, found[1])
 		}
 	}
-	options := r.members(m.value, slices.Sorted(maps.Keys(routeOptions))...)
+	if isWebhook(m) {
+		l.parseWebhook(r, made, m)
+		return made
+	}
+	options := r.members(m.value, append(slices.Sorted(maps.Keys(routeOptions)), "webhook")...)
 	for _, option := range options {
 		routeOptions[option.name](l, r, made, option)
 	}
@@ -116,6 +123,7 @@ var routeOptions = map[string]func(*loader, reader, *route, member){
 	"socket":   (*loader).parseSocket,
 	"tunnel":   func(l *loader, r reader, made *route, m member) { made.tunnel = l.site.typeOf(r.text(m)) },
 	"max_body": (*loader).parseMaxBody,
+	"raw":      func(_ *loader, r reader, made *route, m member) { made.raw = r.flag(m) },
 }
 
 // blanks reads a text with names in braces.
@@ -165,7 +173,7 @@ func (r *route) faults(options []member) (faults []string) {
 	}
 	for name, of := range map[string][]string{
 		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket", "tunnel"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket", "tunnel"},
-		"wait": {"request"}, "form": {"request", "notify", "account"},
+		"wait": {"request"}, "raw": {"max_body"}, "form": {"request", "notify", "account"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {
 			fault("%s needs %s", name, strings.Join(of, " or "))

@@ -25,6 +25,9 @@ func (x *exchange) follow(rt *route) error {
 	if rt.framesOf != nil {
 		return x.postFrame(rt.framesOf)
 	}
+	if rt.webhook != nil {
+		return x.receiveWebhook(rt)
+	}
 	wrong, err := x.receive(rt)
 	if err != nil {
 		return err

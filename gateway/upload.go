@@ -175,10 +175,11 @@ func bodyError(err error) error {
 func (g *received) addUpload(r *http.Request, u *upload) error {
 	media, parameters, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	disposition := r.Header.Get("Content-Disposition")
+	isFile := g.route.raw || disposition != ""
 	var err error
 	switch {
-	case disposition == "" && r.ContentLength == 0: // neither fields nor a file
-	case disposition == "" && media == contentParts:
+	case !isFile && r.ContentLength == 0: // neither fields nor a file
+	case !isFile && media == contentParts:
 		// Package multipart takes the end of the body within a part's header for the end of the form.
 		body := io.MultiReader(r.Body, strings.NewReader("\r\n"), noFinalBoundary{})
 		err = g.spoolParts(multipart.NewReader(body, parameters["boundary"]), u)
@@ -187,7 +188,7 @@ func (g *received) addUpload(r *http.Request, u *upload) error {
 				err = bodyError(err)
 			}
 		}
-	case disposition == "" && (media == contentForm || media != "" && event.IsJSONType(media)):
+	case !isFile && (media == contentForm || media != "" && event.IsJSONType(media)):
 		err = g.addBody(r)
 		g.refuseForgedFiles()
 	default:

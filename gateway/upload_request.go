@@ -157,6 +157,9 @@ func (x *exchange) restartTimer() {
 func (rt *route) describeUpload(c components) object {
 	t, own := rt.request, rt.ownNames()
 	file := object{"type": "string", "format": "binary"}
+	if rt.raw {
+		return object{"required": true, "content": object{contentBytes: object{"schema": file}}}
+	}
 	properties, required := object{}, []string{}
 	for name, s := range t.properties {
 		switch {

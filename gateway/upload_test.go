@@ -131,6 +131,9 @@ func uploadKinds(t *testing.T, _ *talk, g *shop) {
 	g.do(t, "POST", "/orders/1/photo", formOf("photo; filename=empty", ""), multipartType...).want(t, 200, toldOf("empty", anyBytes, ""))
 	g.do(t, "POST", "/orders/1/photo?note=raw", large, "Content-Type", "image/png").want(t, 200, toldOf("file", "image/png", large)+" raw")
 	g.do(t, "POST", "/orders/1/photo", "{}", "Content-Disposition", `attachment; filename="a.json"`).want(t, 200, toldOf("a.json", "application/json", "{}"))
+	for media, body := range map[string]string{"application/json": `{"z": "<b>", "a": 1.0}`, "application/x-www-form-urlencoded": "z=%41&a"} {
+		g.do(t, "POST", "/raw", body).want(t, 200, toldOf("file", media, body))
+	}
 	g.do(t, "POST", "/scan", "abc", append(as("ann"), "Content-Type", "")...).want(t, 200, toldOf("file", anyBytes, "abc"))
 	g.do(t, "GET", "/_edri/openapi.json", "", as("ann")...).want(t, 200, `"multipart/form-data":{"schema":{"properties":{"note":{"type":"string"},"photo":{"format":"binary"`)
 }

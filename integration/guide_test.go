@@ -118,7 +118,7 @@ func scrapesOf(t *testing.T, config string) (commands []string) {
 // build binaries that the shell has already.
 func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 	t.Parallel()
-	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "push", "queues", "schedules", "types", "workflows"} {
+	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "push", "queues", "schedules", "types", "webhooks", "workflows"} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
 			chapters, err := guide.Read("../docs/" + page + ".md")

@@ -126,6 +126,8 @@ func levelOfCreate(o createOp) uint32 {
 // levelOfConfig returns the feature level from which on all nodes know the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	switch s, _, err := decodeConfig(config); {
+	case err == nil && s.Target != nil && s.Target.Headers != "":
+		return feature.PushHeaders
 	case err == nil && s.Target != nil:
 		return feature.Targets
 	case err == nil && (s.Stream != "" || s.StreamPrefix != "" || s.OnDead != ""):

@@ -52,6 +52,11 @@ func decodeTarget(b []byte) (*event.Target, error) {
 			f.SetString(&t.RunID)
 		case 7:
 			f.SetString(&t.Maker)
+		case 8:
+			f.SetString(&t.Headers)
+			if t.Headers == "" { // levelOfConfig would not see the field, and older nodes cannot read it
+				f.Unknown()
+			}
 		default:
 			f.Unknown()
 		}
@@ -77,7 +82,7 @@ func withTarget(config []byte, t *event.Target) []byte {
 	}
 	b := wire.AppendBool(wire.AppendBytes(wire.AppendBytes(nil, 1, t.Push), 2, t.Secret), 3, t.Binary)
 	b = wire.AppendBytes(wire.AppendBytes(wire.AppendBytes(b, 4, t.StartWorkflow), 5, t.Signal), 6, t.RunID)
-	return wire.AppendMessage(out, fieldTarget, wire.AppendBytes(b, 7, t.Maker))
+	return wire.AppendMessage(out, fieldTarget, wire.AppendBytes(wire.AppendBytes(b, 7, t.Maker), 8, t.Headers))
 }
 
 // targetOf returns the target of a config, nil if it has none.
@@ -141,13 +146,16 @@ func unlistTarget(tx *core.Tx, name []byte) error {
 	return countRows(tx, targetCountKey, "subscriptions with a target", -1, maxTargets)
 }
 
-// checkSecret refuses a target whose secret is not the name of a file.
+// checkSecret refuses a target whose secrets are not the names of files.
 func checkSecret(t *event.Target) error {
-	if t == nil || t.Secret == "" {
+	if t == nil {
 		return nil
 	}
-	if err := secrets.CheckName(t.Secret); err != nil {
+	if err := secrets.CheckName(t.Secret); t.Secret != "" && err != nil {
 		return event.Errorf(event.CodeInvalid, "secret: %v", err)
+	}
+	if err := secrets.CheckName(t.Headers); t.Headers != "" && err != nil {
+		return event.Errorf(event.CodeInvalid, "headers: write them into a secret, one on each line; %v", err)
 	}
 	return nil
 }
@@ -162,6 +170,7 @@ func targetRights(t *event.Target) (rights []core.Right) {
 	}
 	need(core.Push, core.URLs, t.Push)
 	need(core.Use, core.Secrets, t.Secret)
+	need(core.Use, core.Secrets, t.Headers)
 	need(core.Start, core.Workflows, t.StartWorkflow)
 	if t.Signal != "" {
 		need(core.Signal, core.Workflows, t.StartWorkflow)

@@ -25,6 +25,11 @@ func TestTargetsNeedTheFeatureLevel(t *testing.T) {
 			t.Errorf("%v needs level %d", op, got)
 		}
 	}
+	config := pushingTo("https://a.example")
+	config.Target.Headers = "a.headers"
+	if got := m.Level(bodyOf(t, update("s", config))); got != feature.PushHeaders {
+		t.Errorf("headers need level %d", got)
+	}
 }
 
 func TestEachChangeOfATargetIsNotedAndTheirNumberIsBounded(t *testing.T) {

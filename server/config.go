@@ -67,6 +67,7 @@ type Config struct {
 	LeaseTimeout     time.Duration // 0: HeartbeatTimeout
 
 	PushAllow []netip.Prefix // loopback and link-local networks to which pushes may go
+	PushProxy PushProxy
 
 	Gateway Gateway
 	Workers []Worker   // only in the file, under "workers"

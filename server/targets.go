@@ -117,6 +117,8 @@ func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targe
 		m.push, m.err = push.New(push.Config{
 			Subscription: s.Config, Name: cfg.NodeID, Allow: cfg.PushAllow,
 			Secret:  cfg.secretsDir().Reader(target.Secret),
+			Headers: cfg.secretsDir().Reader(target.Headers),
+			Proxy:   cfg.PushProxy.forReceiver(target.Push, cfg.secretsDir()),
 			Permit:  func() error { return t.permit(target) },
 			Changed: func() { t.fail(m, nil) },
 		})
@@ -200,8 +202,10 @@ func (t *targets) permit(target *event.Target) error {
 	if !grants.Allows(core.Right{Verb: core.Push, Object: core.URLs, Name: target.Push}) {
 		return fmt.Errorf("its maker %s lacks the right push on the URL", maker) // whose path may be secret
 	}
-	if use := (core.Right{Verb: core.Use, Object: core.Secrets, Name: target.Secret}); target.Secret != "" && !grants.Allows(use) {
-		return fmt.Errorf("its maker %s lacks the right %s", maker, use)
+	for _, secret := range [...]string{target.Secret, target.Headers} {
+		if use := (core.Right{Verb: core.Use, Object: core.Secrets, Name: secret}); secret != "" && !grants.Allows(use) {
+			return fmt.Errorf("its maker %s lacks the right %s", maker, use)
+		}
 	}
 	return nil
 }

@@ -1989,8 +1989,7 @@ type SubscriptionTarget struct {
 	// The principal who set the target last, with whose current rights the nodes act. It stays if a
 	// request has the stored target unchanged, with this field. Otherwise the caller becomes the maker.
 	Maker string `protobuf:"bytes,7,opt,name=maker,proto3" json:"maker,omitempty"`
-	// The file in each node's secrets directory whose lines are headers of each push. It stays if a request
-	// has the rest of the stored target unchanged, with its maker. From feature level 5 on.
+	// The file in each node's secrets directory whose lines are headers of each push. From feature level 5 on.
 	Headers       string `protobuf:"bytes,8,opt,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -24,6 +24,7 @@ func (p *program) services(cfg server.Config, logger *slog.Logger) []server.Serv
 			Options: gateway.Options{
 				Logger: logger, Rate: g.Rate, TrustedProxies: g.TrustedProxies, Develop: g.Develop,
 				Spool: cmp.Or(g.Spool, filepath.Join(cfg.DataDir, "spool")), SpoolQuota: g.SpoolQuota,
+				Secrets:      cmp.Or(cfg.Secrets, filepath.Join(cfg.DataDir, "secrets")),
 				SpoolReserve: 2 * int64(cfg.DiskReserve), // uploads must stop well before the node does
 			},
 			Ready: func(_ *gateway.Handler, url string) error {

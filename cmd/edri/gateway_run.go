@@ -21,6 +21,7 @@ type gatewayFlags struct {
 	proxies   string
 	spool     string
 	quota     string
+	secrets   string
 
 	connections, perAddress int
 }
@@ -52,6 +53,7 @@ gateway provides TLS.`,
 	flags.StringVar(&f.proxies, "trusted-proxies", "", "addresses or networks of proxies, separated by commas; --rate counts their clients by X-Forwarded-For")
 	flags.StringVar(&f.spool, "spool", "", "folder for uploaded files (default $TMPDIR, or else /var/tmp)")
 	flags.StringVar(&f.quota, "spool-quota", "10GiB", "most space that uploaded files take together")
+	flags.StringVar(&f.secrets, "secrets", "", "folder of the files that webhooks name as secrets")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch {
 		case (f.cert == "") != (f.key == ""):
@@ -86,7 +88,7 @@ func (a *app) runGateway(ctx context.Context, dir string, f gatewayFlags) error 
 	defer c.Close()
 	err = gateway.Service{
 		Dir: dir, Listen: f.listen, Cert: f.cert, Key: f.key, MaxConnections: f.connections, MaxConnectionsPerAddress: f.perAddress,
-		Options: gateway.Options{Logger: logger, Rate: f.rate, TrustedProxies: f.proxies, Spool: f.spool, SpoolQuota: quota},
+		Options: gateway.Options{Logger: logger, Rate: f.rate, TrustedProxies: f.proxies, Spool: f.spool, SpoolQuota: quota, Secrets: f.secrets},
 		Ready: func(h *gateway.Handler, url string) error {
 			_, err := fmt.Fprintf(a.stdout, "site %s is at %s\n", printable(h.Site().Name()), url)
 			return wrapWrite(err)

@@ -10,6 +10,7 @@ import (
 func registerTarget(flags *pflag.FlagSet, t *event.Target) {
 	flags.StringVar(&t.Push, "push", "", "let the nodes post each event to this URL")
 	flags.StringVar(&t.Secret, "secret", "", "sign pushes with the key in this file of each node's secrets directory")
+	flags.StringVar(&t.Headers, "headers", "", "push with the headers in this file of each node's secrets directory, such as Authorization")
 	flags.BoolVar(&t.Binary, "binary", false, "push the data as the body and the attributes as headers; not with --secret")
 	flags.StringVar(&t.StartWorkflow, "start-workflow", "", "start a run of this workflow with each event's data")
 	flags.StringVar(&t.Signal, "signal", "", "send each event's data to a run as this signal; with --start-workflow, start the run if needed")
@@ -33,12 +34,13 @@ func mergeTarget(flags *pflag.FlagSet, given event.Target, s *event.Subscription
 	set("start-workflow", &t.StartWorkflow, given.StartWorkflow)
 	set("signal", &t.Signal, given.Signal)
 	if t.Push == "" { // these go with the settings that they belong to
-		t.Secret, t.Binary = "", false
+		t.Secret, t.Headers, t.Binary = "", "", false
 	}
 	if t.StartWorkflow == "" && t.Signal == "" {
 		t.RunID = ""
 	}
 	set("secret", &t.Secret, given.Secret)
+	set("headers", &t.Headers, given.Headers)
 	set("run-id", &t.RunID, given.RunID)
 	if flags.Changed("binary") {
 		t.Binary, changed = given.Binary, true

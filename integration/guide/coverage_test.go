@@ -87,6 +87,8 @@ var runBy = map[blocks]string{
 	{"typescript-workflows.md", "text"}:  "TestTypeScriptWorkers",
 	{"typescript-workflows.md", "ts"}:    "TestTypeScriptWorkers",
 	{"upgrades.md", "sh"}:                "TestCommandsOfTheOperationsGuideRun",
+	{"webhooks.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
+	{"webhooks.md", "yaml"}:              "TestCommandsOfTheUsersPagesRun",
 	{"worker-protocol.md", "plain"}:      "TestConversationOfTheGuideIsTrue",
 	{"workflows-reference.md", "curl"}:   "TestHTTPIsAsTheGuidesSay",
 	{"workflows-operating.md", "sh"}:     "TestCommandsOfTheUsersPagesRun",

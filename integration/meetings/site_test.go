@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -20,6 +21,7 @@ const (
 // piece is one piece of work.
 type piece struct {
 	name  string
+	made  time.Time
 	want  int            // bookings
 	after event.Position // the site's last position before the order
 	// atRisk says that a column may destroy the piece, and told how a person learned of that.
@@ -43,6 +45,8 @@ type site struct {
 	stops   []func() // end the program; empty: it does not run
 	open    []*piece // not known to be finished
 	reader  *readModel
+	// received are the pieces that came as webhooks.
+	received []*piece
 }
 
 func (w *world) newSite(level uint32) *site {
@@ -66,7 +70,7 @@ func (s *site) stopProgram() {
 
 // order orders a new piece. before can tell the bank how to answer it.
 func (s *site) order(state string, before ...func(piece string)) *piece {
-	p := &piece{name: fmt.Sprint(state, "-", len(s.pieces)+1), want: 1, after: s.last()}
+	p := &piece{name: fmt.Sprint(state, "-", len(s.pieces)+1), made: s.now(), want: 1, after: s.last()}
 	s.pieces = append(s.pieces, p)
 	s.open = append(s.open, p)
 	for _, prepare := range before {
@@ -159,8 +163,9 @@ func (s *site) notice(p *piece) string {
 // save takes a backup, and returns a function that makes a site of it.
 func (s *site) save() (restore func() *site) {
 	backup, open := s.backUp(), slices.Clone(s.open)
+	received := slices.Clone(s.received)
 	return func() *site {
-		restored := &site{node: s.restoreNode(backup), name: s.name, version: s.version, open: open, reader: s.reader.clone()}
+		restored := &site{node: s.restoreNode(backup), name: s.name, version: s.version, open: open, reader: s.reader.clone(), received: received}
 		restored.startNode()
 		return restored
 	}

@@ -23,6 +23,7 @@ func SubscriptionSettings(s client.SubscriptionInfo) (facts Facts) {
 		facts.add("target", TargetText(t))
 		facts.add("target error", s.TargetError)
 		facts.add("secret", t.Secret)
+		facts.add("headers", t.Headers)
 		if t.Binary {
 			facts.add("mode", "binary")
 		}

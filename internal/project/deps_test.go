@@ -135,7 +135,7 @@ var testLayers = map[string][]string{
 	"gateway/live":         {"server/servertest"},
 	"gateway":              {"server/servertest"},
 	"internal/console":     {"server/servertest", "internal/console/consoletest"},
-	"integration/meetings": {"consensus", "internal/feature"}, // to set a node's clock and feature level
+	"integration/meetings": {"consensus", "internal/feature", "gateway", "internal/webhook"}, // to set a node's clock and feature level, and to send webhooks
 	"integration/...":      {"internal/console/consoletest", "internal/linkfields", "managers", "managers/managerstest"},
 	"server":               {"internal/explain", "schema", "integration/line", "managers/managerstest", "client/clienttest"},
 	"examples/...":         {"workflows/workflowstest", "server/servertest", "gateway"},

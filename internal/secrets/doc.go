@@ -3,6 +3,8 @@
 // Links and pushes name their secrets and never hold them, so no secret is in the Raft log or in a
 // backup. Whoever names a secret needs the right to use it, see core.Secrets.
 //
+// A site's webhooks name secrets too. The operator deploys a site, so they need no right.
+//
 // Invariants:
 //
 //   - A name has no separator and does not begin with a dot, so it never leaves the directory.

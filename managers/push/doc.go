@@ -16,9 +16,9 @@
 //   - An event that the receiver could not get is never charged with an attempt. That also holds
 //     while the secret is missing or the maker lacks a right.
 //   - An event that always gets 429 or 503 does not stop events of other keys: probes take turns (probe.go).
-//   - No request leaves unsigned if the target has a secret.
+//   - No request leaves without the signature and the headers that its target names.
 //   - The guard checks the address that is dialled, for each connection. Nothing resolves a name again
-//     after the check. There is no proxy, and no redirect is followed.
+//     after the check. No redirect is followed. Only a proxy that the operator has set resolves names itself (proxy.go).
 //   - Reasons and troubles name the receiver's host, never its path or query, which may be secret.
 //
 // Nothing here is replicated. A receiver may get an event twice, always with the same effect id; the

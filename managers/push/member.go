@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/webhook"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -40,6 +41,10 @@ type Config struct {
 	Name string
 	// Secret returns the text of the target's secret, if it has one. It is called for each request.
 	Secret func() (string, error)
+	// Headers does the same for the secret with the target's headers.
+	Headers func() (string, error)
+	// Proxy returns the URL of an HTTP proxy, with its user and password. It is called for each request; nil: no proxy.
+	Proxy func() (*url.URL, error)
 	// Permit returns why nothing may be pushed now. It is called for each request; nil: always allowed.
 	Permit func() error
 	// Allow are the networks that may be dialled although they are loopback or link-local.
@@ -66,6 +71,8 @@ type Member struct {
 	guard     *guard
 	transport *http.Transport
 	large     chan struct{} // has a token for each large answer that is being read
+	// proxyAnswers is true if an answer may be the proxy's own. With HTTPS, the connection fails instead.
+	proxyAnswers bool
 
 	mu     sync.Mutex
 	status Status
@@ -82,6 +89,9 @@ func New(cfg Config) (*Member, error) {
 	if target == nil || target.Push == "" || target.Secret != "" && cfg.Secret == nil {
 		return nil, errors.New("push: the subscription needs a Target with Push, and a target with a secret needs Config.Secret")
 	}
+	if target.Headers != "" && cfg.Headers == nil {
+		return nil, errors.New("push: a target with headers needs Config.Headers")
+	}
 	receiver, err := url.Parse(target.Push)
 	if err != nil {
 		return nil, err
@@ -89,6 +99,9 @@ func New(cfg Config) (*Member, error) {
 	m := &Member{cfg: cfg, host: receiver.Host, guard: newGuard(cfg.Allow)}
 	m.transport = newTransport(m.guard)
 	m.large = make(chan struct{}, largeAnswers)
+	if cfg.Proxy != nil {
+		m.useProxy(receiver)
+	}
 	return m, nil
 }
 
@@ -200,26 +213,24 @@ func (m *Member) handle(ctx, cut context.Context, d *managers.Delivery) (manager
 	return managers.Settlement{Verb: managers.Ack, Effects: effects}, nil
 }
 
-// prepare returns the keys that sign a request, or why nothing may be sent.
-func (m *Member) prepare() ([][]byte, error) {
+// prepare returns the credentials of a request, or why nothing may be sent.
+func (m *Member) prepare() (c credentials, err error) {
 	if m.cfg.Permit != nil {
 		if err := m.cfg.Permit(); err != nil {
-			return nil, err
+			return c, err
 		}
 	}
-	name := m.cfg.Subscription.Target.Secret
-	if name == "" {
-		return nil, nil
+	if m.cfg.Proxy != nil {
+		if _, err := m.cfg.Proxy(); err != nil {
+			return c, err
+		}
 	}
-	text, err := m.cfg.Secret()
-	if err != nil {
-		return nil, err
+	target := m.cfg.Subscription.Target
+	if c.keys, err = readSecret(target.Secret, m.cfg.Secret, webhook.StandardKeys); err != nil {
+		return c, err
 	}
-	keys, err := parseKeys(text)
-	if err != nil {
-		return nil, fmt.Errorf("secret %s: %w", name, err)
-	}
-	return keys, nil
+	c.header, err = readSecret(target.Headers, m.cfg.Headers, parseHeaders)
+	return c, err
 }
 
 // setTrouble notes an outage that lasts at least for wait, or with nil the end of the trouble.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptrace"
 	"strconv"
@@ -44,7 +45,7 @@ func newTransport(g *guard) *http.Transport {
 // post sends an event and returns the effects in the answer. An error is a failed attempt; an outage is none.
 func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effects, *outage, error) {
 	var none managers.Effects
-	keys, err := m.prepare()
+	secret, err := m.prepare()
 	if err != nil {
 		return none, &outage{why: err, local: true}, nil
 	}
@@ -54,7 +55,7 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 	request, err := m.newRequest(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { connecting.Store(true) },
 		GotConn: func(httptrace.GotConnInfo) { connecting.Store(false) },
-	}), d, keys)
+	}), d, secret)
 	if err != nil {
 		return none, nil, err
 	}
@@ -72,11 +73,11 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 	switch status := answer.StatusCode; {
 	case status == http.StatusGone:
 		return none, &outage{why: ErrGone}, nil
-	case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable:
+	case m.isDown(status):
 		why := fmt.Errorf("%s answered %d %s to the event at position %d", m.host, status, http.StatusText(status), d.Position)
 		return none, &outage{why: why, until: time.Now().Add(retryAfter(answer.Header)), refused: d.Position}, nil
 	case status/100 != 2:
-		return none, nil, m.failure(answer)
+		return none, nil, m.failure(answer, secret)
 	}
 	var body bytes.Buffer
 	switch size, err := m.read(ctx, answer, &body); {
@@ -92,7 +93,7 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 	return effects, nil, nil
 }
 
-func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, keys [][]byte) (*http.Request, error) {
+func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, secret credentials) (*http.Request, error) {
 	target := m.cfg.Subscription.Target
 	id := []string{cehttp.EncodeHeader(d.EffectID())}
 	now := strconv.FormatInt(time.Now().Unix(), 10)
@@ -104,8 +105,8 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, keys [][]
 		header["Content-Type"] = []string{cehttp.MediaEvent}
 		body = d.Recorded.AppendJSON(make([]byte, 0, 512+len(d.Data)))
 	}
-	if len(keys) > 0 {
-		header["Webhook-Signature"] = []string{sign(keys, id[0], now, body)}
+	if len(secret.keys) > 0 {
+		header["Webhook-Signature"] = []string{secret.keys.Sign(id[0], now, body)}
 	}
 	if own := spans.Current(ctx); !own.IsZero() {
 		if header[spans.ParentHeader] = []string{own.Parent}; own.State != "" {
@@ -118,6 +119,7 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, keys [][]
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(header, secret.header)
 	request.Header = header
 	return request, nil
 }
@@ -131,7 +133,7 @@ func (m *Member) unanswered(ctx context.Context, err error) error {
 }
 
 // failure is the reason of an answer that is no success, with the beginning of its text.
-func (m *Member) failure(answer *http.Response) error {
+func (m *Member) failure(answer *http.Response, secret credentials) error {
 	what := strings.TrimSpace(fmt.Sprintf("%s answered %d %s", m.host, answer.StatusCode, http.StatusText(answer.StatusCode)))
 	if answer.StatusCode/100 == 3 {
 		return fmt.Errorf("%s; redirects are not followed, so push to the final URL", what)
@@ -140,6 +142,7 @@ func (m *Member) failure(answer *http.Response) error {
 		return errors.New(what)
 	}
 	body, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // the status says enough; a body read to its end keeps the connection
+	body = secret.hide(body)
 	if text := strings.Join(strings.Fields(string(body[:min(len(body), quotedBytes)])), " "); text != "" {
 		return fmt.Errorf("%s: %q", what, text)
 	}

@@ -33,6 +33,7 @@ class Target:
     start_workflow: str = ""
     signal: str = ""
     run_id: str = ""
+    headers: str = ""
 
 
 @dataclass(frozen=True)
@@ -50,6 +51,7 @@ def target_settings(target: Target, ordering_key: str) -> Message:
         "push": target.push,
         "secret": target.secret,
         "binary": target.binary,
+        "headers": target.headers,
         "startWorkflow": target.start_workflow,
         "signal": target.signal,
         "runId": target.run_id,

@@ -23,6 +23,10 @@ class Targets(Case):
         self.client.subscribe(self.name, types=self.name, target=edri.Target())
         self.assertNotIn("target", self.config())
 
+    def test_a_push_names_its_headers(self):
+        with self.assertRaisesRegex(edri.Error, "headers: needs push"):
+            self.client.subscribe(self.name, types=self.name, target=edri.Target(headers="a.headers"))
+
 
 class Events(Case):
     def test_only_a_copy_has_an_origin(self):

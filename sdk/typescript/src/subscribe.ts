@@ -120,8 +120,8 @@ function givenSettings(options: SubscribeOptions): Config {
 }
 
 /** Returns a text that is the same for targets that do the same. */
-function targetText({ push, secret, binary, startWorkflow, signal, runId }: Target = {}): string {
-  return toJSON([push, secret, binary, startWorkflow, signal, runId].map((value) => value || ""));
+function targetText({ push, secret, binary, headers, startWorkflow, signal, runId }: Target = {}): string {
+  return toJSON([push, secret, binary, headers, startWorkflow, signal, runId].map((value) => value || ""));
 }
 
 /** Returns a filter that selects these types, and keeps its other conditions. */

@@ -307,6 +307,8 @@ export interface Target {
   push?: string;
   secret?: string;
   binary?: boolean;
+  /** The name of a secret with one header on each line. */
+  headers?: string;
   startWorkflow?: string;
   signal?: string;
   runId?: string;

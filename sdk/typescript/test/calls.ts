@@ -149,4 +149,5 @@ test("a target is set, kept and removed", async ({ client, name }) => {
   deepEqual(JSON.stringify(dead.data).includes("no run id at /id"), true);
   await client.subscribe(name, { types, target: {} });
   await rejects(client.subscribe(name, { types, target: { signal: "paid" } }), /needs run_id/);
+  await rejects(client.subscribe(name, { types, target: { headers: "a.headers" } }), /headers: needs push/);
 });

@@ -1,0 +1,130 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+	"unicode/utf8"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/webhook"
+)
+
+const (
+	// untyped stands for the type of a webhook that names none.
+	untyped = "event"
+	// refusalInterval is how often the log tells of one route's refusals with one status. Anybody can cause them.
+	refusalInterval = time.Minute
+)
+
+// receiveWebhook stores a signed body as an event, once for each id of the sender.
+func (x *exchange) receiveWebhook(rt *route) error {
+	body, err := readBody(x.r)
+	if err != nil {
+		return err
+	}
+	keys, err := x.keysOf(rt.webhook)
+	if err != nil {
+		return event.Errorf(event.CodeUnavailable, "%v", err)
+	}
+	m, err := webhook.Schemes[rt.webhook.sender].Verify(keys, x.r.Header, body, time.Now())
+	if err != nil {
+		return refusal{http.StatusUnauthorized, err.Error()}
+	}
+	if m.ID == "" {
+		return refusal{http.StatusBadRequest, "the webhook has no id, so a repeat could not be recognized"}
+	}
+	e := x.event(m.ID, &eventType{name: fillName(rt.webhook.typ, m)}, body)
+	e.Source += (&url.URL{Path: rt.describedPath()}).EscapedPath()
+	e.DataContentType = contentBytes
+	if !rt.raw {
+		e.DataContentType = mediaOfWebhook(x.r.Header, body)
+	}
+	if checks := x.site.typeOf(e.Type).checks; checks != nil {
+		if err := checks.CheckData(e.DataContentType, body); err != nil {
+			return refusal{http.StatusUnprocessableEntity, err.Error()}
+		}
+	}
+	return x.storeWebhook(fillName(rt.webhook.stream, m), e, rt.webhook.remember)
+}
+
+func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Duration) error {
+	// The commit goes on if the sender stops waiting, because some senders never retry.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), answerTime)
+	defer cancel()
+	x.createBuckets(ctx)
+	// The key has no digest of the body, because a sender may render a retry anew.
+	once := client.Once{Key: "webhook/" + hex.EncodeToString(digestOf(e.Source, e.ID)), Keep: remember}
+	_, err := x.client.Commit(ctx, client.OnceOp(once), client.AppendOp(stream, event.ExpectAny, e))
+	// After the key's time, the deduplication window may still know the id.
+	if code := event.CodeOf(err); code == event.CodeExists || code == event.CodeIDConflict {
+		x.w.Header().Set(replayed, "true")
+	} else if err != nil {
+		return fmt.Errorf("store webhook %q: %w", e.ID, err)
+	}
+	x.w.WriteHeader(http.StatusAccepted)
+	return nil
+}
+
+// fillName returns a webhook's type or stream. It escapes the sender's values, so that they add no slash.
+func fillName(name blanks, m webhook.Message) string {
+	values := map[string]string{"id": m.ID, "type": cmp.Or(m.Type, untyped)}
+	filled, _ := name.fill(func(field string) (string, error) { return url.PathEscape(values[field]), nil })
+	return filled
+}
+
+// mediaOfWebhook lets the body decide whether it is JSON, because no signature covers Content-Type.
+func mediaOfWebhook(header http.Header, body []byte) string {
+	if json.Valid(body) && utf8.Valid(body) {
+		return contentJSON
+	}
+	if media := cleanType(header.Get("Content-Type")); !event.IsJSONType(media) {
+		return media
+	}
+	return contentBytes
+}
+
+// keysOf reads a route's secret for each request, so that a new key takes effect at once.
+func (h *Handler) keysOf(w *webhookRoute) (webhook.Keys, error) {
+	if h.secrets == "" {
+		return nil, errors.New("the gateway has no secrets directory; give --secrets, or Options.Secrets in Go")
+	}
+	secret, err := h.secrets.Read(w.secret)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := webhook.Schemes[w.sender].Keys(secret)
+	if err != nil {
+		return nil, fmt.Errorf("secret %s: %w", w.secret, err)
+	}
+	return keys, nil
+}
+
+// checkSecrets tells the operator of missing secrets before the first webhook comes.
+func (s *served) checkSecrets() {
+	for _, rt := range s.site.routes {
+		if rt.webhook == nil {
+			continue
+		}
+		if _, err := s.keysOf(rt.webhook); err != nil {
+			s.logger.Error("a route refuses all webhooks until its secret can be read", "route", rt.pattern(), "error", err)
+		}
+	}
+}
+
+// logRefusedWebhook also logs the sender's mistakes, because no person sees the answer to a webhook.
+func (x *exchange) logRefusedWebhook(rt *route, status int, err error) {
+	topic := fmt.Sprint(rt.pattern(), " ", status)
+	last, ok := x.refusals.Load(topic)
+	if !ok || time.Since(last.(time.Time)) >= refusalInterval || status >= http.StatusInternalServerError {
+		x.refusals.Store(topic, time.Now())
+		x.logger.Warn("a webhook was not accepted", "request", x.id, "route", rt.pattern(), "status", status, "error", err)
+	}
+}

@@ -1,0 +1,75 @@
+package server
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+)
+
+func TestAPushSendsItsHeadersThroughTheProxy(t *testing.T) {
+	t.Parallel()
+	direct, r := newReceiver(t), newReceiver(t)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if h := request.Header; request.RequestURI != direct.URL+"/bills" || h.Get("Authorization") != "Bearer t0ken" || h.Get("Proxy-Authorization") != "Basic YW5uOnJpZ2h0" {
+			t.Errorf("the proxy got %s with %v", request.RequestURI, h)
+		}
+		r.Config.Handler.ServeHTTP(w, request)
+	}))
+	t.Cleanup(proxy.Close)
+	cfg := pushing(t)
+	cfg.Secrets = t.TempDir()
+	cfg.PushProxy = PushProxy{URL: proxy.URL, Secret: "proxy.login"}
+	g := newGateOf(t, cfg)
+	g.role("pusher", "push urls *")
+	g.role("user", "use secrets bills.headers")
+	g.bind("ann", access.Worker, "pusher")
+	s := ofType("bills", "order.placed", event.Target{Push: direct.URL + "/bills", Headers: "bills.headers"})
+	_, err := g.as("ann").EnsureSubscription(g.ctx, s, managers.Start{})
+	codeIs(t, "without the right use", err, event.CodeDenied)
+	codeIs(t, "bind", g.admin.BindRole(g.ctx, "token/ann", "user"), "")
+	g.subscribe("ann", s)
+
+	g.emit("order.placed", "1")
+	g.awaitAlarm("secret proxy.login")
+	writeFile(t, filepath.Join(cfg.Secrets, "proxy.login"), []byte("ann:right\n"))
+	g.awaitAlarm("secret bills.headers")
+	writeFile(t, filepath.Join(cfg.Secrets, "bills.headers"), []byte("Authorization: Bearer t0ken\n"))
+	g.awaitBills(1)
+	codeIs(t, "unbind", g.admin.UnbindRole(g.ctx, "token/ann", "user"), "")
+	g.emit("order.placed", "2")
+	g.awaitAlarm("token/ann lacks the right")
+	if n := direct.requests.Load(); n > 0 {
+		t.Errorf("%d requests went past the proxy", n)
+	}
+}
+
+func TestTheSettingsOfThePushProxy(t *testing.T) {
+	t.Parallel()
+	const proxy = "http://proxy.test:3128"
+	p := PushProxy{URL: proxy, Except: "Shop.test, .corp.test,10.0.0.0/8,::1"}
+	if got := p.check(); got != nil {
+		t.Fatal(got)
+	}
+	for host, direct := range map[string]bool{
+		"shop.test:81": true, "a.SHOP.test.": true, "corp.test": true, "10.1.2.3": true, "[::1]": true,
+		"myshop.test": false, "shop.test.other.test": false, "192.0.2.1": false,
+	} {
+		if got := p.forReceiver("https://"+host, "") == nil; got != direct {
+			t.Errorf("%s is direct: got %v", host, got)
+		}
+	}
+	for _, p := range []PushProxy{
+		{URL: "proxy.test:3128"}, {URL: "http://ann:t0p@proxy.test"}, {URL: proxy + "/proxy.pac"}, {Secret: "a"},
+		{URL: proxy, Secret: "ann:t0p"}, {URL: proxy, Except: "*.test"}, {URL: proxy, Except: "shop.test:81"},
+	} {
+		if got := p.check(); got == nil || strings.Contains(got.err.Error(), "t0p") {
+			t.Errorf("%+v: got %v", p, got)
+		}
+	}
+}
