@@ -116,9 +116,9 @@ func (u *uploader) post(ctx context.Context, batch *otlp.TracesData) error {
 		return temporary{error: withoutURL(err)}
 	}
 	defer answer.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, maxAnswerBytes)) // so that the connection is used again
+	said, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes)) // if it breaks off, the status must do
 	if answer.StatusCode/100 == 2 {
-		return nil
+		return partialSuccess(said)
 	}
 	err = fmt.Errorf("the collector answered %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
 	switch answer.StatusCode {
@@ -132,7 +132,10 @@ func (u *uploader) post(ctx context.Context, batch *otlp.TracesData) error {
 func (u *uploader) call(ctx context.Context, batch *otlp.TracesData) error {
 	request := connect.NewRequest(batch)
 	maps.Copy(request.Header(), u.header)
-	_, err := u.grpc.CallUnary(ctx, request)
+	answer, err := u.grpc.CallUnary(ctx, request)
+	if err == nil {
+		return partialSuccess(answer.Msg.ProtoReflect().GetUnknown())
+	}
 	if code := connect.CodeOf(err); code == connect.CodeUnavailable || code == connect.CodeAborted {
 		return temporary{error: withoutURL(err)}
 	}

@@ -38,7 +38,7 @@ var layers = map[string][]string{
 	"internal/linkfields": {"event", "client"},
 	"internal/story":      {"event", "internal/ids", "log", "workflows"},
 	"internal/spans":      {"event", "internal/ops", "internal/wire"},
-	"traces":              {"event", "internal/checking", "internal/spans"},
+	"traces":              {"event", "internal/checking", "internal/spans", "internal/wire"},
 	"internal/wake":       {"event", "log", "core"},
 	"internal/sse":        {"event"},
 	"internal/console":    {"event", "internal/shell", "core", "managers", "workflows", "client", "internal/explain"},
