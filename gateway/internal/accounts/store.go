@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -87,10 +88,7 @@ func (s Store) SignUp(ctx context.Context, name, password string, logIn bool) (t
 	if logIn {
 		token, ops = s.begin(name, hash, ops)
 	}
-	if _, err = s.Client.Commit(ctx, ops...); event.CodeOf(err) == event.CodeCheckFailed {
-		err = ErrTaken
-	}
-	return token, err
+	return token, s.commit(ctx, ops, ErrTaken)
 }
 
 // LogIn begins a session and returns its token, or ErrWrong or ErrTooManyTries.
@@ -100,8 +98,7 @@ func (s Store) LogIn(ctx context.Context, name, password string) (token string, 
 		return "", err
 	}
 	token, ops := s.begin(name, hashIn(known), nil)
-	_, err = s.Client.Commit(ctx, ops...)
-	return token, err
+	return token, s.commit(ctx, ops, ErrWrong)
 }
 
 // LogOut ends the caller's session, if there is one.
@@ -129,11 +126,31 @@ func (s Store) ChangePassword(ctx context.Context, name, old, password string) (
 		return "", err
 	}
 	token, ops := s.begin(name, hash, []client.Op{s.putPassword(name, hash, &known.Revision)})
-	if _, err = s.Client.Commit(ctx, ops...); event.CodeOf(err) == event.CodeCheckFailed {
-		err = ErrWrong // the password has changed meanwhile, or an operator has deleted it
-	}
-	return token, err
+	return token, s.commit(ctx, ops, ErrWrong) // the password may have changed meanwhile
 }
+
+// commit returns conflict if a key is not at its expected revision. Any other refusal by the bucket is the
+// site's fault.
+func (s Store) commit(ctx context.Context, ops []client.Op, conflict error) error {
+	_, err := s.Client.Commit(ctx, ops...)
+	if err == nil {
+		return nil
+	}
+	cause := event.AsError(err)
+	if len(cause.Violations) > 0 {
+		cause = cause.Violations[0].Err
+	}
+	switch cause.Code {
+	case event.CodeRevisionConflict:
+		return conflict
+	case event.CodeNotFound, event.CodeInvalid, event.CodeTooLarge, event.CodeQuotaExceeded:
+		return siteFault(cause)
+	}
+	return err
+}
+
+// siteFault drops the code of an error, by which the gateway would blame the visitor.
+func siteFault(err error) error { return fmt.Errorf("use the bucket of the accounts: %v", err) }
 
 // check returns the key with a user's hash, if the password is right.
 func (s Store) check(ctx context.Context, name, password string) (*client.KeyEntry, error) {
@@ -143,6 +160,10 @@ func (s Store) check(ctx context.Context, name, password string) (*client.KeyEnt
 	found, err := s.get(ctx, Users+name, passwords+name)
 	if err != nil {
 		return nil, err
+	}
+	// Asked for every name, so that the time does not tell which users exist.
+	if _, err := s.Client.BucketInfo(ctx, s.Bucket, client.KeyReadOptions{}); event.CodeOf(err) == event.CodeNotFound {
+		return nil, siteFault(err)
 	}
 	return found[1], s.Limiter.try(ctx, guesser{s.From, name}, func() bool { return matches(password, hashIn(found[1])) && found[0] != nil })
 }

@@ -1,0 +1,28 @@
+package gateway_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/gateway"
+)
+
+func TestAMissingOrFullBucketIsTheSitesFault(t *testing.T) {
+	t.Parallel()
+	s := openSite(t, gateway.Options{}, map[string]string{"site.yaml": accountSite, "pages/who.html": "", "pages/form.html": ""})
+	s.do(t, "POST", "/login", "name=no+name&password=x").want(t, 422) // which creates the bucket
+	if err := s.cluster.DeleteBucket(t.Context(), "people"); err != nil {
+		t.Fatal(err)
+	}
+	s.do(t, "POST", "/signup", loginOf("ann")).want(t, 500)
+	s.do(t, "POST", "/login", loginOf("ann")).want(t, 500)
+	if log, err := os.ReadFile(s.log); !strings.Contains(string(log), "does not exist") {
+		t.Errorf("the log does not say why: %s, %v", log, err)
+	}
+	if _, err := s.cluster.CreateBucket(t.Context(), "people", client.BucketConfig{MaxKeys: 1}); err != nil {
+		t.Fatal(err)
+	}
+	s.do(t, "POST", "/signup", loginOf("ann")).want(t, 500)
+}
