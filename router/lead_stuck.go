@@ -12,8 +12,8 @@ import (
 
 // A subscription whose events wait and of which none is finished for stuckAfter is an
 // alarm. It ends when no event waits any more, or when events were finished for calmAfter without a
-// gap of that length. A paused subscription is not stuck, nor is one whose event has its first
-// attempt under way: a handler may take its time.
+// gap of that length. A paused subscription is not stuck. A first attempt under way delays the alarm by
+// ack_wait, and no longer: a handler that hangs may extend its lease for ever.
 const (
 	stuckAfter = 5 * time.Minute
 	calmAfter  = 1 * time.Minute
@@ -32,7 +32,7 @@ type pace struct {
 }
 
 // look judges the progress of a queue.
-func (p *pace) look(now int64, waits bool, begun func() bool) {
+func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 	switch {
 	case !waits || p.last == 0:
 		p.last, p.since = now, 0
@@ -44,7 +44,7 @@ func (p *pace) look(now int64, waits bool, begun func() bool) {
 		if now-p.steady >= int64(calmAfter) {
 			p.since = 0
 		}
-	case p.since == 0 && now-p.last >= int64(stuckAfter) && !begun():
+	case p.since == 0 && now-p.last >= int64(stuckAfter) && now-p.last-int64(stuckAfter) >= int64(grace()):
 		p.since = p.last
 	}
 	p.seen = p.finished
@@ -56,24 +56,24 @@ func (q *queue) waits() bool {
 	return !q.Paused && (len(q.open) > held+q.in[stateAside] || q.more || len(q.ahead) > 0)
 }
 
-// begun reports whether a member has a first attempt.
-func (q *queue) begun() bool {
+// grace returns ack_wait if a member has a first attempt, else 0.
+func (q *queue) grace() time.Duration {
 	if q.in[stateLeased] == 0 {
-		return false
+		return 0
 	}
 	for _, it := range q.open {
 		if it.state == stateLeased && it.attempts == 0 {
-			return true
+			return q.Config.AckWait
 		}
 	}
-	return false
+	return 0
 }
 
 // judge looks at the progress of all queues and raises an alarm for each that is stuck.
 func (d *dispatcher) judge(now int64) error {
 	var stuck []*queue
 	for _, q := range d.queues {
-		q.pace.look(now, q.waits(), q.begun)
+		q.pace.look(now, q.waits(), q.grace)
 		if q.pace.since != 0 {
 			stuck = append(stuck, q)
 		}
@@ -86,12 +86,15 @@ func (d *dispatcher) judge(now int64) error {
 		v := d.node.View()
 		defer v.Close()
 		for _, q := range stuck[:min(len(stuck), maxStuckTold)] {
-			what, err := q.tellStuck(v)
+			what, err := q.tellOldest(v)
 			if err != nil {
 				return err
 			}
 			told = append(told, stuckAlarm+q.Config.Name)
-			d.node.Alarm(told[len(told)-1], what)
+			core.PrivateAlarm{
+				Text: q.stuckSince() + what + "; " + q.tellMembers(), Public: q.stuckSince() + "; " + q.tellMembers(),
+				Object: core.Subscriptions, Name: q.Config.Name,
+			}.Raise(d.node, told[len(told)-1])
 		}
 	}
 	if others := len(stuck) - len(told); others > 0 {
@@ -102,10 +105,12 @@ func (d *dispatcher) judge(now int64) error {
 	return nil
 }
 
-// tellStuck says how a queue is stuck.
-func (q *queue) tellStuck(v *core.View) (string, error) {
-	what := fmt.Sprintf("subscription %q has been stuck since %s: events wait", q.Config.Name,
+func (q *queue) stuckSince() string {
+	return fmt.Sprintf("subscription %q has been stuck since %s: events wait", q.Config.Name,
 		time.Unix(0, q.pace.since).UTC().Format(time.RFC3339))
+}
+
+func (q *queue) tellMembers() string {
 	members := fmt.Sprintf("%s %d of %d pending events", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
 	if q.memberCount() == 0 {
 		members = "it has no members"
@@ -113,17 +118,22 @@ func (q *queue) tellStuck(v *core.View) (string, error) {
 	if q.full() {
 		members += ", and max_pending blocks new deliveries"
 	}
+	return members
+}
+
+// tellOldest continues stuckSince with the oldest event and its key.
+func (q *queue) tellOldest(v *core.View) (string, error) {
 	oldest := q.oldestOpen()
 	if oldest == 0 {
-		return fmt.Sprintf("%s from position %d on; %s", what, q.matched+1, members), nil
+		return fmt.Sprintf(" from position %d on", q.matched+1), nil
 	}
-	what = fmt.Sprintf("%s, the oldest at position %d", what, oldest)
+	what := fmt.Sprintf(", the oldest at position %d", oldest)
 	rec, err := v.Journal().Get(oldest)
 	if err != nil {
 		if event.CodeOf(err) == event.CodeCompacted {
 			err = nil // retention or a purge ended it; it is skipped
 		}
-		return fmt.Sprintf("%s; %s", what, members), err
+		return what, err
 	}
 	h, err := event.ScanHeader(rec.Event)
 	if err != nil {
@@ -134,5 +144,5 @@ func (q *queue) tellStuck(v *core.View) (string, error) {
 	} else if key := q.order.of(&rec, &h); len(key) > 0 {
 		what = fmt.Sprintf("%s, which blocks its ordering key %q", what, key)
 	}
-	return fmt.Sprintf("%s; %s", what, members), nil
+	return what, nil
 }

@@ -127,3 +127,26 @@ func TestManyStuckSubscriptionsAreCounted(t *testing.T) {
 	}
 	s.expectAlarm("", "3 more subscriptions")
 }
+
+// A push to a receiver that never answers is such a member.
+func TestFirstAttemptsThatFinishNothingAreAnAlarm(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	config := patient("a")
+	config.AckWait, config.OrderingKey = int64(time.Minute), ""
+	s.subscribe("s", config)
+	m := s.join("s", "m", 100)
+	for p := event.Position(1); p <= 20; p++ {
+		s.append("a")
+		s.run()
+		m.gets(fmt.Sprint(p))
+		if p > 1 {
+			m.says(p-1, edriv1.Settle_NAK)
+		}
+		if p == 17 {
+			s.expectAlarm("s") // ack_wait is not over
+		}
+		s.wait(20 * time.Second)
+	}
+	s.expectAlarm("s", "1 member has 1 of 20 pending")
+}
