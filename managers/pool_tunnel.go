@@ -6,12 +6,11 @@ import (
 	"io"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
 
 type rawTunnel = Tunnel[schema.Message, schema.Message]
-
-var errNoTunnelSlot = errors.New("the worker processes serve as many tunnels as their hello allows")
 
 // servesTunnel reports whether a delivery may be a tunnel for the processes. For a worker that has not
 // asked for tunnels, an opening event is an ordinary event.
@@ -29,7 +28,7 @@ func (p *pool) servesTunnel(d *Delivery) bool {
 func (r *run) handleTunnel(ctx context.Context, p *pool, d *Delivery) (Effects, error) {
 	i := p.takeTunnelSlot()
 	if i == nil {
-		return Effects{}, errNoTunnelSlot
+		return Effects{}, frames.ErrWorkersFull
 	}
 	err := r.attach(ctx, d, func(ctx context.Context, s *served) error { return i.serveTunnel(ctx, &rawTunnel{served: s}) })
 	if err != nil {

@@ -101,7 +101,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 	slots := &r.serving.slots
 	if slots.Add(1) > int64(r.cfg.Tunnels) {
 		slots.Add(-1)
-		return fmt.Errorf("the manager serves %d tunnels, which is its limit", r.cfg.Tunnels)
+		return frames.ManagerFull(r.cfg.Tunnels)
 	}
 	end, err := attacher(ctx, r.serving.life)
 	if err != nil {

@@ -27,6 +27,7 @@ const (
 	Failed                   // as by a nak
 	Lost                     // as when a member's lease ends
 	Rejected                 // to the dead letters now
+	Afresh                   // no attempt so far counts
 )
 
 func (t Taken) parse() (generation uint64, position event.Position, f failures, err error) {
@@ -63,6 +64,9 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 	if err != nil {
 		return false, err
 	}
+	if why == Afresh {
+		failed = failures{}
+	}
 	g, ok, err := getProgress(tx, generation)
 	if !ok || err != nil {
 		return false, err
@@ -79,7 +83,7 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 	tx.Note(noteReturned{generation, position, failed.count})
 	o := settleOp{name: g.name, reason: []byte(reason), delay: int64(delay), delayed: delay > 0}
 	switch why {
-	case Unfinished:
+	case Unfinished, Afresh:
 		return true, nil
 	case Rejected:
 		c.verb = verbPark
@@ -103,4 +107,19 @@ func (t Taken) Pending(v *core.View) (bool, error) {
 	}
 	p, ok, err := viewPending(v, generation, position)
 	return ok && !p.done, err
+}
+
+// LastFailureOf returns when and why the last attempt at another event of the same subscription has failed.
+// It returns zeros unless that event waits for a retry.
+func (t Taken) LastFailureOf(v *core.View, position event.Position) (stamp int64, reason string, _ error) {
+	generation, _, _, err := t.parse()
+	if err != nil {
+		return 0, "", err
+	}
+	p, ok, err := viewPending(v, generation, position)
+	if !ok || p.due == 0 || p.failures.count == 0 || err != nil {
+		return 0, "", err
+	}
+	last := p.failures.all()[p.failures.count-1]
+	return last.stamp, last.reason, nil
 }

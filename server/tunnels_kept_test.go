@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
@@ -228,4 +229,27 @@ func TestARevokedTokenEndsTheTunnelOfAnAbsentCaller(t *testing.T) {
 	if err := <-causes; event.CodeOf(err) != event.CodeBroken || !strings.Contains(err.Error(), "lost its rights") {
 		t.Errorf("the handler has %v", err)
 	}
+}
+
+func TestAnAbandonedTunnelGivesUpItsSlotAndGoesOnLater(t *testing.T) {
+	t.Parallel()
+	u, typ := newLinked(t, single(t)).tunneler(), newTunnelType[string, string]()
+	serveTunnels(u, typ, managers.Config{Tunnels: 1}, func(_ context.Context, h *textHandler) error {
+		for m, err := range h.Receive() {
+			if err == nil {
+				err = h.Commit(managers.Effects{}, m)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	first := u.open(typ, keptTunnel)
+	u.echoes(first, "one")
+	first.Detach()
+	second := u.open(typ, client.TunnelOptions{Kept: true, Timeout: time.Hour})
+	u.echoes(second, "hello")
+	u.ok(second.Close())
+	u.echoes(must[*textCaller](t)(client.AttachTunnel(u.ctx, u.caller, typ, first.Key(), client.TunnelOptions{After: 1})), "two")
 }

@@ -99,6 +99,9 @@ func (t *Tunnel) checkTicket(side int, ticket []byte, epoch event.Epoch) *event.
 }
 
 func stale(t *Tunnel, side int) *event.Error {
+	if side == handler && t.suspended {
+		return event.Errorf(event.CodeStaleToken, "tunnel %d is %s", t.ID, reasonSuspended)
+	}
 	if side == handler {
 		return event.Errorf(event.CodeStaleToken, "this handler no longer has tunnel %d", t.ID)
 	}
@@ -135,6 +138,7 @@ func (m *machine) attach(tx *core.Tx, o attachOp) ([]byte, error) {
 		m.wakeAt(tx, t, t.Opened+uint64(maxAge))
 	}
 	s.attach(tx, o.ticket)
+	t.suspended = false // another subscription may come late
 	t.State, t.Subscription, t.Member, t.Attempt = stateAttached, o.subscription, cut(o.member, maxMemberBytes), uint64(attempt)
 	save(tx, t)
 	return nil, nil

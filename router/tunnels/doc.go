@@ -12,6 +12,9 @@
 //	  │  └─────────────┴─ kept or repeatable; else broken ──────┤
 //	  └─ no handler in time; given up; 7 days ──────────────────┘
 //
+// If a tunnel finds no slot, the leader suspends idle kept tunnels (lead_slots.go). A suspended tunnel is
+// waiting, but hands its delivery back only when the leader resumes it.
+//
 // Each end attaches with a random ticket. Only the last ticket of a side writes and joins, so a paused
 // handler and a doubled caller get stale_token. The commits of an attachment have rising batch numbers,
 // so a repeated commit has no second effect.

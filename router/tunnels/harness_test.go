@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing/synctest"
@@ -45,6 +47,7 @@ type cluster struct {
 	ahead   atomic.Int64 // of the cluster's time
 	tickets atomic.Int64
 	queue   chan proposal
+	alarms  sync.Map // by subject
 	// barred is the verb that nobody has any more; nil: all have all rights.
 	barred atomic.Pointer[core.Verb]
 
@@ -216,10 +219,23 @@ func (n *node) lag(lags bool) {
 
 func (c *cluster) Now() int64                    { return time.Now().UnixNano() + c.ahead.Load() }
 func (n *node) View() *core.View                 { return n.state.View() }
-func (n *node) Alarm(string, string)             {}
-func (n *node) ClearAlarms(string, []string)     {}
+func (c *cluster) Alarm(subject, what string)    { c.alarms.Store(subject, what) }
 func (c *cluster) ticket() []byte                { return fmt.Appendf(nil, "%016d", c.tickets.Add(1)) }
 func (c *cluster) row(id event.Position) *Tunnel { return must(c.leading().row(id)) }
+
+func (c *cluster) ClearAlarms(kind string, keep []string) {
+	for key := range c.alarms.Range {
+		if subject := key.(string); strings.HasPrefix(subject, kind) && !slices.Contains(keep, subject) {
+			c.alarms.Delete(subject)
+		}
+	}
+}
+
+func (c *cluster) alarm(subject string) string {
+	value, _ := c.alarms.Load(subject)
+	what, _ := value.(string)
+	return what
+}
 
 func (n *node) row(id event.Position) (*Tunnel, error) {
 	v := n.View()

@@ -20,7 +20,7 @@ const (
 	// proposed again.
 	lookTime = time.Second
 	tickTime = 50 * time.Millisecond
-	// rightsTime is the wait between two looks at the rights of the ends.
+	// rightsTime is the wait between two looks at the rights of the ends, and at the slots.
 	rightsTime = 200 * time.Millisecond
 	// maxLosses is how many losses a tick proposes.
 	maxLosses = 1000
@@ -40,16 +40,19 @@ type Rights interface {
 	Allows(principal string, r core.Right) bool
 }
 
-// Lead proposes the loss of ends that stay away or have lost their rights, until ctx ends. The leader runs it.
+// Lead proposes the loss of ends that stay away or have lost their rights, until ctx ends. It also
+// suspends idle tunnels whose slots are needed. The leader runs it.
 func (ts *Tunnels) Lead(ctx context.Context, node Leader, rights Rights) error {
 	r := ts.relay
 	defer r.stopWatching()
 	if err := r.watchAll(node); err != nil {
 		return err
 	}
+	slots := &slots{relay: r, node: node, alarms: map[string]time.Time{}}
+	defer func() { slots.endAlarms(time.Now().Add(alarmTime)) }()
 	var look <-chan time.Time // nil while there is no tunnel
 	for {
-		if look == nil && r.checkRights(rights) {
+		if look == nil && (r.checkRights(rights) || len(slots.alarms) > 0) {
 			look = time.After(rightsTime)
 		}
 		var next <-chan time.Time
@@ -62,6 +65,9 @@ func (ts *Tunnels) Lead(ctx context.Context, node Leader, rights Rights) error {
 			return nil
 		case <-look:
 			look = nil
+			if err := slots.look(time.Now()); err != nil {
+				return err
+			}
 		case <-next:
 		case <-wake:
 		}
@@ -132,7 +138,7 @@ func (t *tunnel) patience(side int) time.Duration {
 		return callerTime
 	case side == handler && t.State == stateAttached:
 		return handlerTime
-	case side == handler && t.Lost > 0:
+	case side == handler && t.Lost > 0 && !t.suspended:
 		return lookTime
 	}
 	return 0

@@ -43,6 +43,7 @@ func (m *machine) stateMachine() core.StateMachine {
 			Spares().NeedsIn(closes).
 			Audits(func(o closeOp) core.Act { return core.Act{Done: "closed", Kind: "tunnel", Name: o.id.String()} }),
 		core.Op(ops.LoseTunnelEnd, "lose_tunnel_end", decodeLose, nil, m.lose).Since(feature.Tunnels).Spares(),
+		core.Op(ops.SuspendTunnel, "suspend_tunnel", decodeSuspend, nil, m.suspend).Since(feature.SuspendTunnels).Spares(),
 	}}
 }
 
@@ -91,7 +92,7 @@ func (t *Tunnel) fail(code event.Code, message string) { t.code, t.message = str
 
 // end ends a tunnel and saves it.
 func (m *machine) end(tx *core.Tx, t *Tunnel) error {
-	t.State, t.Ended = stateEnded, now(tx)
+	t.State, t.Ended, t.suspended = stateEnded, now(tx), false
 	m.wakeAt(tx, t, t.Ended+uint64(keptAfterEnd))
 	tx.Delete(idKey(kindDelivery, t.ID))
 	if !t.Kept {

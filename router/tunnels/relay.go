@@ -44,6 +44,8 @@ type relay struct {
 	tunnels map[event.Position]*tunnel
 	// watched has the tunnels that wait for an end. It is nil unless this node leads.
 	watched map[*tunnel]struct{}
+	// freed counts by subscription the attached tunnels that have ended since the leader's last look.
+	freed map[string]int
 	// local has the ends of this node's own clients, by the numbers under which trunks announce them.
 	local   map[uint64]*end
 	numbers uint64
@@ -64,7 +66,7 @@ func New(t *timers.Table, r *router.Router, logger *slog.Logger) *Tunnels {
 	return &Tunnels{machine: m, relay: &relay{
 		logger: logger, wake: make(chan struct{}, 1), tunnels: map[event.Position]*tunnel{},
 		local: map[uint64]*end{}, early: map[event.Position][]*end{}, trunks: map[*Trunk]struct{}{},
-		absent: map[event.Position]*Session{},
+		absent: map[event.Position]*Session{}, freed: map[string]int{},
 	}}
 }
 

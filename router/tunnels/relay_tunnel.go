@@ -13,6 +13,8 @@ type tunnel struct {
 	ends [2]*end // nil: not joined
 	// due is when the absence of an end has an effect; zero: the end is not missed.
 	due [2]time.Time
+	// touched is when the row or an end has changed last.
+	touched time.Time
 	// revoked says that an end's own node has taken its rights. Every node remembers that, since it may lead next.
 	revoked [2]bool
 	// barred says that the principal of a side lacks its right, and checked in which edition of the rights,
@@ -44,6 +46,9 @@ func (r *relay) updateLocked(row *Tunnel) {
 	}
 	old := t.Tunnel
 	t.Tunnel = row
+	if r.watched != nil && old.State == stateAttached && row.State == stateEnded {
+		r.freed[row.Subscription]++
+	}
 	for side, e := range t.ends {
 		if row.sides[side].attachment != old.sides[side].attachment {
 			t.due[side], t.revoked[side], t.taken = time.Time{}, false, nil
@@ -127,6 +132,7 @@ func (r *relay) loadLocked(node Node, id event.Position) (*tunnel, error) {
 
 // watchLocked notes on the leader which ends of a tunnel are missed. It drops a tunnel that nobody needs.
 func (r *relay) watchLocked(t *tunnel) {
+	t.touched = time.Now()
 	for side := range t.due {
 		if wait := t.patience(side); wait == 0 || r.watched == nil {
 			t.due[side] = time.Time{}

@@ -69,6 +69,7 @@ type Tunnel struct {
 
 	sides         [2]side
 	repeatable    bool
+	suspended     bool // it waits, and has not handed its delivery back
 	keyHash       string
 	code, message string // of the error with which it ended
 	changes       uint64 // counts the writes of the row
@@ -123,14 +124,14 @@ func (t *Tunnel) stream(side int) string {
 func (t *Tunnel) setTimer(timer timers.Timer) { t.due, t.timer = uint64(timer.Due), timer.Number }
 
 // columns lists the fields in the order of the row.
-func (t *Tunnel) columns() (numbers [21]*uint64, flags [4]*bool, texts [18]*string) {
+func (t *Tunnel) columns() (numbers [21]*uint64, flags [5]*bool, texts [18]*string) {
 	c, h := &t.sides[caller], &t.sides[handler]
 	return [...]*uint64{
 			(*uint64)(&t.ID), &t.changes, &t.Opened, &t.Ended, &t.due, &t.timer, &t.Attempt, &t.Lost, &t.Mark.Read, &t.Mark.Frames, &t.Mark.Bytes,
 			&c.attachment, &c.batch, &c.written.Frames, &c.written.Bytes, &c.written.Cost,
 			&h.attachment, &h.batch, &h.written.Frames, &h.written.Bytes, &h.written.Cost,
 		},
-		[...]*bool{&t.Kept, &t.repeatable, &c.written.Closed, &h.written.Closed},
+		[...]*bool{&t.Kept, &t.repeatable, &c.written.Closed, &h.written.Closed, &t.suspended},
 		[...]*string{
 			&t.State, &t.Type, &t.Stream, &t.keyHash, &t.Subscription, &t.Member, &t.Reason, &t.code, &t.message, &t.Problem,
 			&c.ticket, &c.former, &h.ticket, &h.former, &c.principal, &h.principal, &c.epoch, &h.epoch,
