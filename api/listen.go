@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/linger"
+	"github.com/edri-io/edri/internal/silence"
 )
 
 const (
@@ -44,7 +45,7 @@ func NewServer(handler http.Handler, times Times) *http.Server {
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
 	return &http.Server{
-		Handler:           restWithin(times.Headers, handler),
+		Handler:           whileHeard(restWithin(times.Headers, handler)),
 		Protocols:         protocols,
 		ConnContext:       withOrigin,
 		MaxHeaderBytes:    maxHeaderBytes,
@@ -58,6 +59,24 @@ func NewServer(handler http.Handler, times Times) *http.Server {
 			PingTimeout:                   pingTimeout,
 		},
 	}
+}
+
+// whileHeard limits the silence of HTTP/2 connections that come from a silence.Listener.
+func whileHeard(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ProtoMajor == 2 {
+			silence.Allow(connOf(r.Context()), limitOfSilence(r))
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// limitOfSilence returns how long the peer may be silent once it has made this request.
+func limitOfSilence(r *http.Request) time.Duration {
+	if len(r.Header[silence.LinkHeader]) > 0 {
+		return silence.OfLink
+	}
+	return pingAfter + pingTimeout
 }
 
 // restWithin bounds the time for the part of a request that its handler did not read. A server of

@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http"
+
+	"github.com/edri-io/edri/internal/silence"
 )
 
 // origin is how a request has reached the node.
@@ -26,7 +28,11 @@ type (
 
 func withOrigin(ctx context.Context, conn net.Conn) context.Context {
 	from := overNetwork
-	switch conn.(type) {
+	accepted := conn
+	if watched, ok := conn.(*silence.Conn); ok {
+		accepted = watched.NetConn()
+	}
+	switch accepted.(type) {
 	case MemberConn:
 		from = fromMember
 	case *net.UnixConn:

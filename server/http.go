@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/host"
+	"github.com/edri-io/edri/internal/silence"
 	"github.com/edri-io/edri/router/connector"
 )
 
@@ -67,6 +68,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	}
 	s.http = api.NewServer(api.GuardHosts(hosts, s.withConsole(api.Identify(s.rights, refusals, withAdmin(handler)))),
 		api.Times{Headers: s.cfg.HeaderTimeout, Idle: s.cfg.IdleTimeout})
+	s.http.HTTP2.PingTimeout = silence.PingTimeout // serve gives it only listeners of that package
 	if s.certs != nil {
 		s.certs.wrong = refusals.WrongCertificate
 		s.http.ConnState = s.certs.watch

@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/checking"
 	"github.com/edri-io/edri/internal/host"
 	"github.com/edri-io/edri/internal/machines"
+	"github.com/edri-io/edri/internal/silence"
 	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router/connector"
@@ -249,7 +250,7 @@ func (s *Server) Run(ctx context.Context) error {
 // serve serves the API until it is shut down, and watches the certificates until ctx ends. The
 // channel gets the error of a port that fails, or the reason why the node must not serve.
 func (s *Server) serve(ctx context.Context) <-chan error {
-	port := s.clients.Listener(s.port)
+	port := silence.Listener(s.clients.Listener(s.port))
 	if s.certs != nil {
 		port = s.certs.listener(port, s.cfg.Insecure, s.cfg.HeaderTimeout)
 		s.tasks.Go(func() { s.certs.run(ctx, s.node, s.logger) })
@@ -264,10 +265,11 @@ func (s *Server) serve(ctx context.Context) <-chan error {
 		}
 	})
 	s.serving.Store(s.http)
-	for _, l := range []net.Listener{port, s.members, s.socket} {
-		if l == nil {
-			continue
-		}
+	listeners := []net.Listener{port, silence.Listener(s.members)}
+	if s.socket != nil {
+		listeners = append(listeners, silence.Listener(s.socket))
+	}
+	for _, l := range listeners {
 		s.tasks.Go(func() {
 			if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				failed <- fmt.Errorf("serve the API: %w", err)

@@ -20,6 +20,11 @@
 // (session.go). If the link is new or was resumed, both sides commit a join, the accepting side
 // first. Then the copiers run, and a greeting every 5 s exchanges cursors and status.
 //
+// # Slow lines
+//
+// Greetings, Pull and Push each have a connection. Any byte counts as life (package silence). A source
+// begins with small batches, and fits them to the rate at which the line takes them (fit.go).
+//
 // # Requests
 //
 // Every node of the dialling side is a member of the link's subscriptions (requests.go, member.go): one at

@@ -9,22 +9,38 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// rateSpan is the shortest time over which the rate is taken. It is at most twice as long.
-const rateSpan = 2 * time.Second
+const (
+	// rateSpan is the shortest time over which the rate is taken. It is at most twice as long.
+	rateSpan = 2 * time.Second
+	// A source moves the cursor within moveEvery, also without a chosen event. After overdueAfter, events wait.
+	overdueAfter = moveEvery + 3*time.Second
+	// byteTime is how long a byte may take before its batch counts as stalled: 24 kbit/s.
+	byteTime = time.Second / 3000
+)
 
 // flow is what a copier tells people about its direction, and how they tell it to skip an event.
 type flow struct {
 	skips chan skip // read only while an event is refused
 
-	mu            sync.Mutex
-	begun         bool
-	cursor, end   event.Position
-	waiting       entry     // position and stamp of the oldest event that is not committed; zero: none
-	moved         time.Time // when the cursor moved last, or an event began to wait
-	events, bytes uint64
-	older, newer  count
-	refused       *edriv1.LinkRefusal
-	refusedAt     time.Time
+	mu          sync.Mutex
+	begun       bool
+	cursor, end event.Position
+	waiting     entry     // position and stamp of the oldest event that is not committed; zero: none
+	moved       time.Time // when the cursor moved last, or an event began to wait
+	offers      []offer   // the batches with events that wait for their results, oldest first
+	// unreached is an end of the other side's journal beyond the cursor, and when this side heard of it.
+	unreached entry
+	// arriving counts the bytes of the next batch from the other side. furthest is the most of any try.
+	arriving, furthest int
+	events, bytes      uint64
+	older, newer       count
+	refused            *edriv1.LinkRefusal
+	refusedAt          time.Time
+}
+
+type offer struct {
+	first entry // position and stamp
+	bytes int   // that must still cross the line
 }
 
 type count struct {
@@ -43,24 +59,55 @@ func newFlow() *flow { return &flow{skips: make(chan skip)} }
 func (f *flow) begin(cursor event.Position) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.offers, f.arriving = nil, 0
 	if !f.begun || cursor != f.cursor {
 		f.begun, f.cursor, f.waiting, f.moved = true, cursor, entry{}, time.Now()
 	}
 }
 
-// reaches notes the source's last position.
-func (f *flow) reaches(end event.Position) {
+// reaches notes the last position of the other side's journal, at a time of this cluster.
+func (f *flow) reaches(end event.Position, now int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.end = end
+	if f.unreached.position <= f.cursor || f.unreached.position > end {
+		f.unreached = entry{position: end, stamp: now}
+	}
+}
+
+// arrives notes bytes of a batch from the other side.
+func (f *flow) arrives(bytes int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.arriving += bytes
+	f.furthest = max(f.furthest, f.arriving)
+}
+
+// arrived notes that the batch is whole.
+func (f *flow) arrived() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.arriving, f.furthest = 0, 0
 }
 
 func (f *flow) offered(b *batch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.end = max(f.end, b.end); b.count > 0 && f.waiting.position == 0 {
-		first := b.first()
-		f.waiting, f.moved = entry{position: first.position, stamp: first.stamp}, time.Now()
+	f.end = max(f.end, b.end)
+	for len(f.offers) > 0 && f.offers[len(f.offers)-1].first.position > b.from { // refused, and offered again
+		f.offers = f.offers[:len(f.offers)-1]
+	}
+	if b.count == 0 {
+		return
+	}
+	first := b.first()
+	o := offer{first: entry{position: first.position, stamp: first.stamp}}
+	if b.sent == 0 {
+		o.bytes = len(b.rows)
+	}
+	f.offers = append(f.offers, o)
+	if f.waiting.position == 0 {
+		f.waiting, f.moved = o.first, time.Now()
 	}
 }
 
@@ -76,7 +123,12 @@ func (f *flow) committed(b *batch) {
 	f.cursor, f.moved = b.to, now
 	f.events += uint64(b.count)
 	f.bytes += uint64(b.sent)
+	for len(f.offers) > 0 && f.offers[0].first.position <= b.to {
+		f.offers = f.offers[1:]
+	}
 	switch {
+	case len(f.offers) > 0:
+		f.waiting = f.offers[0].first
 	case b.catchesUp():
 		f.waiting = entry{position: b.to + 1, stamp: b.first().stamp}
 	case f.waiting.position <= b.to:
@@ -121,14 +173,32 @@ func (f *flow) skip(ctx context.Context, position uint64) error {
 	}
 }
 
-// stalled returns for how long an event has waited while the cursor stood.
-func (f *flow) stalled() time.Duration {
+// oldestLocked returns the oldest event that waits, and for how long it has waited while the cursor stood.
+// Before a batch from the other side is whole, it returns the least that is known.
+func (f *flow) oldestLocked(now int64) (entry, time.Duration) {
+	stood, known := time.Since(f.moved), time.Duration(now-f.unreached.stamp)
+	switch {
+	case f.waiting.position != 0:
+		return f.waiting, stood
+	case f.begun && f.unreached.position > f.cursor && (f.arriving >= minBatchBytes || min(stood, known) >= overdueAfter):
+		return entry{position: f.cursor + 1, stamp: f.unreached.stamp}, min(stood, known)
+	}
+	return entry{}, 0
+}
+
+// stalled returns for how long an event has waited while the cursor stood, or 0 if that is no alarm yet.
+// A large batch has more time. A batch that begins again and again gains none.
+func (f *flow) stalled(now int64) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.waiting.position == 0 {
-		return 0
+	bytes := f.furthest
+	if len(f.offers) > 0 {
+		bytes = f.offers[0].bytes
 	}
-	return time.Since(f.moved)
+	if _, stood := f.oldestLocked(now); stood > alarmStalled+time.Duration(bytes)*byteTime {
+		return stood
+	}
+	return 0
 }
 
 // message returns the flow at a time of the cluster. begun is false if no copier has run.
@@ -136,7 +206,8 @@ func (f *flow) message(now int64) (m *edriv1.LinkFlow, begun bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m = &edriv1.LinkFlow{Cursor: uint64(f.cursor), End: uint64(max(f.end, f.cursor)), Events: f.events, Bytes: f.bytes, Refused: f.refused}
-	setBehind(m, f.waiting, now)
+	oldest, _ := f.oldestLocked(now)
+	setBehind(m, oldest, now)
 	if time.Since(f.newer.at) <= 2*rateSpan {
 		m.Rate = float64(f.events-f.older.events) / max(time.Since(f.older.at), time.Second).Seconds()
 	}

@@ -17,8 +17,6 @@ const (
 	movePositions = 100_000
 	// gatherTime lets the events of a busy journal come together in one batch.
 	gatherTime = 2 * time.Millisecond
-	// minBatchBytes is the size of batches under the lowest rates.
-	minBatchBytes = 4 << 10
 )
 
 // journal is this node's journal as the source of a link.
@@ -37,9 +35,10 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 	f := j.watcher.follow(&j.selection)
 	defer j.watcher.leave(f)
 	var given time.Time
+	var fit fit
 	size := 0
 	for looked := after; ; {
-		b, err := j.scan(after, looked, size)
+		b, err := j.scan(after, looked, size, fit.full())
 		if err != nil {
 			return err
 		}
@@ -49,6 +48,7 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 			if err := yield(b); err != nil {
 				return err
 			}
+			fit.taken(size)
 		}
 		if looked < b.end {
 			if err := ctx.Err(); err != nil {
@@ -70,8 +70,8 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 }
 
 // scan returns the next batch after a position. No chosen event stands between there and looked. size is
-// the likely size of the rows.
-func (j *journal) scan(after, looked event.Position, size int) (*batch, error) {
+// the likely size of the rows, and full the size that ends the batch.
+func (j *journal) scan(after, looked event.Position, size, full int) (*batch, error) {
 	v := j.node.View()
 	defer v.Close()
 	l, err := j.allowed(v)
@@ -101,9 +101,8 @@ func (j *journal) scan(after, looked event.Position, size int) (*batch, error) {
 	}
 	q.To = min(b.end, q.From+movePositions-1)
 	b.to = q.To
-	full := fullBatchBytes
 	if l.Config.Rate > 0 {
-		full = int(min(max(l.Config.Rate, minBatchBytes), fullBatchBytes))
+		full = int(min(max(l.Config.Rate, minBatchBytes), int64(full)))
 	}
 	var route []byte
 	r := records.Read(q)

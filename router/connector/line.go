@@ -17,15 +17,17 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/secrets"
+	"github.com/edri-io/edri/internal/silence"
 	"github.com/edri-io/edri/router/links"
 )
 
 const (
 	// The times are longer than a client's, because a line may be far and narrow.
-	dialWithin  = 10 * time.Second
-	pingAfter   = 3 * time.Second
-	pingTimeout = 10 * time.Second
-	// frameBytes keeps frames short. Each side takes the other for dead if no whole frame comes in time.
+	dialWithin = 10 * time.Second
+	pingAfter  = 3 * time.Second
+	// deadAfter ends a line on which no connection gets a byte.
+	deadAfter = 13 * time.Second
+	// frameBytes keeps frames short. A receiver confirms only whole frames, and its sender hears nothing else.
 	frameBytes = 16 << 10
 
 	// epochHeader is as in package api: a node of another cluster or epoch refuses the call.
@@ -37,14 +39,19 @@ const (
 // line carries the calls of one revision of a link. It sends each to one of the link's addresses, whatever
 // the URL says: the addresses that the other side advertises may be out of reach, or somebody else's.
 type line struct {
-	link      *links.Link
-	maker     consensus.Caller
-	secrets   secrets.Dir
-	token     func() (string, error) // nil: none
-	transport transport
-	http      *http.Client
-	at        atomic.Uint32 // counts through the addresses
-	cfg       *Config
+	link    *links.Link
+	maker   consensus.Caller
+	secrets secrets.Dir
+	token   func() (string, error) // nil: none
+	// Each direction has its own connection, so that neither greetings nor results wait behind batches.
+	calls, pulls, pushes transport
+	dialer               func(ctx context.Context, network, address string) (net.Conn, error)
+	conns                *silence.Group
+	// copies says that the line is a session's. The other side must miss the members of subscriptions sooner.
+	copies bool
+	http   *http.Client
+	at     atomic.Uint32 // counts through the addresses
+	cfg    *Config
 }
 
 // transport is an *http.Transport, but in tests.
@@ -59,7 +66,9 @@ func (c *Connector) dial(l *links.Link) *line {
 	if l.Config.Token != "" {
 		n.token = n.secrets.Reader(l.Config.Token)
 	}
-	n.transport = c.newTransport(n)
+	n.dialer = (&net.Dialer{Timeout: dialWithin}).DialContext
+	n.conns = &silence.Group{All: deadAfter, One: silence.OfLink}
+	n.calls, n.pulls, n.pushes = c.newTransport(n), c.newTransport(n), c.newTransport(n)
 	n.http = &http.Client{Transport: n, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return n
 }
@@ -68,18 +77,49 @@ func (n *line) newTransport() transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
-	dialer := &net.Dialer{Timeout: dialWithin}
 	return &http.Transport{
-		Protocols: protocols, DialContext: dialer.DialContext, IdleConnTimeout: time.Minute, DisableCompression: true,
-		DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			config, err := n.tlsConfig()
-			if err != nil {
-				return nil, err
-			}
-			return (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, network, address)
-		},
-		HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout, MaxReadFrameSize: frameBytes, MaxReceiveBufferPerStream: 1 << 20},
+		Protocols: protocols, DialContext: n.connect, DialTLSContext: n.connectTLS, IdleConnTimeout: time.Minute, DisableCompression: true,
+		HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: silence.PingTimeout, MaxReadFrameSize: frameBytes, MaxReceiveBufferPerStream: 1 << 20},
 	}
+}
+
+func (n *line) connect(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := n.dialer(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return n.conns.Add(conn), nil
+}
+
+func (n *line) connectTLS(ctx context.Context, network, address string) (net.Conn, error) {
+	config, err := n.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	if config.ServerName, _, err = net.SplitHostPort(address); err != nil {
+		return nil, err
+	}
+	raw, err := n.connect(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	conn := tls.Client(raw, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		_ = raw.Close() // the handshake's error says more
+		return nil, err
+	}
+	return conn, nil
+}
+
+// transportOf returns the transport for a call.
+func (n *line) transportOf(r *http.Request) transport {
+	switch r.URL.Path {
+	case edriv1connect.LinksPullProcedure:
+		return n.pulls
+	case edriv1connect.LinksPushProcedure:
+		return n.pushes
+	}
+	return n.calls
 }
 
 // client returns a client of the other side. Close it before the line.
@@ -87,7 +127,13 @@ func (n *line) client() (*client.Client, error) {
 	return client.New(client.Config{Servers: []string{anyServer}, HTTPClient: n.http, Logger: n.cfg.Logger})
 }
 
-func (n *line) close() { n.transport.CloseIdleConnections() }
+// close ends all connections, also those that still carry the batches of a canceled call.
+func (n *line) close() {
+	for _, t := range []transport{n.calls, n.pulls, n.pushes} {
+		t.CloseIdleConnections()
+	}
+	n.conns.Close()
+}
 
 func (n *line) addressAt(at uint32) string {
 	return n.link.Config.To[int(at%uint32(len(n.link.Config.To)))]
@@ -103,7 +149,7 @@ func (n *line) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, err
 	}
-	response, err := n.transport.RoundTrip(out)
+	response, err := n.transportOf(r).RoundTrip(out)
 	if err != nil && r.Context().Err() == nil || err == nil && response.StatusCode >= http.StatusBadGateway {
 		n.passOver(at)
 	}
@@ -126,6 +172,9 @@ func (n *line) prepare(r *http.Request, at uint32) (*http.Request, error) {
 	r.URL, r.Host = &url.URL{Scheme: base.Scheme, Host: base.Host, Path: base.Path + procedure, RawQuery: r.URL.RawQuery}, ""
 	if procedure != edriv1connect.LinksGreetProcedure {
 		r.Header.Set(epochHeader, n.link.Peer.Current().String())
+	}
+	if n.copies {
+		r.Header.Set(silence.LinkHeader, "true")
 	}
 	if n.token != nil {
 		token, err := n.token()

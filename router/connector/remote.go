@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"net/http"
 	"net/url"
 	"strings"
 
@@ -36,6 +37,7 @@ func (n *line) greet(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkW
 type remoteSource struct {
 	line  *line
 	epoch event.Epoch // of this side
+	flow  *flow
 	selection
 }
 
@@ -48,7 +50,7 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	call := connect.NewClient[edriv1.LinkPull, edriv1.LinkBatch](s.line.http, anyServer+edriv1connect.LinksPullProcedure, callOptions)
+	call := connect.NewClient[edriv1.LinkPull, edriv1.LinkBatch](s, anyServer+edriv1connect.LinksPullProcedure, callOptions)
 	stream, err := call.CallServerStream(ctx, connect.NewRequest(request))
 	if err != nil {
 		return fromCall(err)
@@ -58,6 +60,7 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 		_ = stream.Close()
 	}()
 	for stream.Receive() {
+		s.flow.arrived()
 		b, err := parseBatch(stream.Msg())
 		if err == nil {
 			err = s.check(b)
@@ -70,6 +73,26 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 		}
 	}
 	return fromCall(stream.Err())
+}
+
+// Do implements connect.HTTPClient. It tells the flow of each byte, long before a slow batch is whole.
+func (s *remoteSource) Do(r *http.Request) (*http.Response, error) {
+	response, err := s.line.http.Do(r)
+	if err == nil {
+		response.Body = countedBody{response.Body, s.flow}
+	}
+	return response, err
+}
+
+type countedBody struct {
+	io.ReadCloser
+	flow *flow
+}
+
+func (b countedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	b.flow.arrives(n)
+	return n, err
 }
 
 // check refuses a batch with an event that this side has not asked for. The maker's rights may allow much more.

@@ -18,9 +18,12 @@ import (
 
 const (
 	greetEvery = 5 * time.Second
-	// contactWithin bounds the greetings before the copy. Later greetings may wait behind batches.
+	// contactWithin bounds the greetings before the copy, and greetWithin those that share the line with batches.
 	contactWithin = 30 * time.Second
-	provenAfter   = time.Second // see session.copied
+	greetWithin   = 2 * time.Minute
+	// A stream that breaks after steadyAfter begins again by itself.
+	steadyAfter = 20 * time.Second
+	provenAfter = time.Second // see session.copied
 	// The wait between two contacts doubles from the first to the last.
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
@@ -48,6 +51,7 @@ type session struct {
 // keep runs a link until ctx ends.
 func (c *Connector) keep(ctx context.Context, l *links.Link) {
 	s := &session{Connector: c, link: l, line: c.dial(l), state: c.stateOf(l)}
+	s.line.copies = true
 	defer s.line.close()
 	if restored := l.Epoch != c.cfg.Node.Epoch(); restored || l.Paused {
 		s.state.enter(statePaused, nil, l.Revision)
@@ -94,12 +98,27 @@ func (s *session) contact(ctx context.Context) error {
 	s.copied = true
 	ctx, end := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
-	for _, run := range []func(context.Context) error{s.send, s.receive, s.report} {
-		running.Go(func() { end(run(ctx)) })
-	}
+	running.Go(func() { end(s.persist(ctx, s.send)) })
+	running.Go(func() { end(s.persist(ctx, s.receive)) })
+	running.Go(func() { end(s.report(ctx)) })
 	running.Wait()
 	end(nil)
 	return context.Cause(ctx)
+}
+
+// persist copies one direction. A proxy ends a stream that is quiet for a minute. That must not end the
+// contact, because the other direction may need longer for one event.
+func (s *session) persist(ctx context.Context, direction func(context.Context) error) error {
+	for {
+		began := time.Now()
+		err := direction(ctx)
+		if ctx.Err() != nil || event.CodeOf(err) != event.CodeUnavailable || time.Since(began) < steadyAfter {
+			return err
+		}
+		if _, err := s.greet(ctx); err != nil { // the other side's journal may be another by now
+			return err
+		}
+	}
 }
 
 // current returns the link's row and this side's lineage.
@@ -250,11 +269,13 @@ func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, greetWithin)
+	defer cancel()
 	welcome, err := s.line.greet(ctx, g)
 	if err != nil {
 		return nil, err
 	}
-	s.state.received.reaches(event.Position(welcome.End))
+	s.state.received.reaches(event.Position(welcome.End), s.cfg.Node.Now())
 	if err := s.checkJournals(l, welcome); err != nil {
 		return nil, err
 	}
@@ -331,7 +352,7 @@ func (s *session) receive(ctx context.Context) error {
 		}
 		err := until.Err()
 		if err == nil {
-			from := &remoteSource{s.line, l.Epoch, selection{wants: wants, streamPrefix: l.Config.StreamPrefix}}
+			from := &remoteSource{s.line, l.Epoch, s.state.received, selection{wants: wants, streamPrefix: l.Config.StreamPrefix}}
 			err = newCopier(demandedSource{from, d}, to, s.state.received).run(until)
 		}
 		changed := until.Err() != nil && ctx.Err() == nil

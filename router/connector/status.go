@@ -53,6 +53,7 @@ type state struct {
 	// Of a link that the other side dials.
 	heard  time.Time
 	report *edriv1.Link
+	well   time.Time // when it last reported no trouble, or began to call
 }
 
 func (c *Connector) stateOf(l *links.Link) *state {
@@ -121,8 +122,12 @@ func (s *state) hear(report *edriv1.Link) {
 	if time.Since(s.heard) > silentAfter {
 		s.since = time.Now()
 	}
+	if report.GetReason() == "" || time.Since(s.heard) > silentAfter {
+		s.well = time.Now()
+	}
 	s.heard = time.Now()
 	s.report = &edriv1.Link{Since: report.GetSince(), Sent: heardFlow(report.GetSent()), Received: heardFlow(report.GetReceived())}
+	s.report.Reason = printable(report.GetReason())
 }
 
 // heardFlow returns a flow of the other side with short, printable texts.
@@ -148,7 +153,8 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	s := c.stateOf(l)
 	sent, sentAt := s.sent.refusal()
 	received, receivedAt := s.received.refusal()
-	stalled := max(s.sent.stalled(), s.received.stalled())
+	now := c.cfg.Node.Now()
+	stalled := max(s.sent.stalled(now), s.received.stalled(now))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := condition{state: s.name, since: s.since}
@@ -162,6 +168,9 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 		k.state, k.reason = statePaused, "the other side has paused it"
 	case l.Accepted && time.Since(s.heard) <= silentAfter:
 		k.state, k.report = stateConnected, s.report
+		if s.heard.Sub(s.well) > alarmDown {
+			k.alarms, k.reason = true, "the other side says: "+s.report.Reason
+		}
 		k.refused(s.report.GetReceived().GetRefused(), s.report.GetSent().GetRefused(), "at the other side")
 		if k.state == stateStopped {
 			k.since = time.Unix(0, s.report.Since)
@@ -176,7 +185,8 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	case s.name == stateConnecting:
 		k.alarms, k.reason = !l.Accepted && time.Since(s.since) > alarmDown, "the other side has not answered yet"
 	case s.name == stateConnected:
-		if s.stalls = stalled > alarmStalled; s.stalls {
+		s.stalls = stalled > 0
+		if s.stalls {
 			k.alarms, k.reason = true, fmt.Sprintf("events wait, and none has arrived for %v", stalled.Round(time.Minute))
 		}
 		k.since = slices.MaxFunc([]time.Time{k.since, sentAt, receivedAt}, time.Time.Compare)
@@ -214,7 +224,8 @@ func (c *Connector) alarm(list []*links.Link) {
 			if state == stateConnected {
 				state = "stalled"
 			}
-			c.cfg.Node.Alarm(alarmKind+l.Name, fmt.Sprintf("link %s is %s: %s", l.Name, state, k.reason))
+			what := fmt.Sprintf("link %s is %s", l.Name, state)
+			core.PrivateAlarm{Text: what + ": " + k.reason, Public: what, Object: core.Links, Name: l.Name}.Raise(c.cfg.Node, alarmKind+l.Name)
 		}
 	}
 	c.cfg.Node.ClearAlarms(alarmKind, subjects)
