@@ -104,6 +104,9 @@ func (t *teller) tell(e story.Event) (*edriv1.StoryEvent, error) {
 	m.Schedule = storyText([]byte(m.Schedule))
 	if record, ok := story.RecordOf(r.Stream, &h); ok {
 		t.tellRun(m, record)
+		if err := t.tellFailures(m, record.Run); err != nil {
+			return nil, err
+		}
 	}
 	if m.Subscription, err = t.maker(&r, m.Id); err != nil {
 		return nil, err
@@ -145,6 +148,23 @@ func (t *teller) tellRun(m *edriv1.StoryEvent, r story.Record) {
 	if run, err := engine.RunByNumber(t.v, r.Run); err == nil { // else it is forgotten
 		m.RunStatus, m.RunPaused = runwire.StatusMessage(run.Status), run.Paused
 	}
+}
+
+// tellFailures adds to the first event of a known run why that run fails.
+func (t *teller) tellFailures(m *edriv1.StoryEvent, run uint64) error {
+	if m.RunStatus == 0 || m.RunStatus == edriv1.RunStatus_COMPLETED {
+		return nil
+	}
+	d, err := engine.DetailsOf(t.v, run, false)
+	if err != nil {
+		return err
+	}
+	m.RunError = d.ErrorText()
+	steps, err := engine.FailingSteps(t.v, run, maxStoryOpen)
+	for _, f := range steps {
+		m.Failing = append(m.Failing, failingMessage(f))
+	}
+	return err
 }
 
 // tellOpen adds the subscriptions that have not handled an event.

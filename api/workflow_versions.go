@@ -71,7 +71,7 @@ func (s *service) listWorkers(of []*edriv1.WorkflowVersions) (list []*edriv1.Con
 	for _, w := range of {
 		listed[w.Name] = true
 	}
-	workers, err := s.cfg.Workflows.Workers(func(workflow string) bool { return !listed[workflow] })
+	workers, err := s.cfg.Workflows.ConnectedWorkers(func(workflow string) bool { return !listed[workflow] })
 	for _, w := range workers {
 		m := &edriv1.ConnectedWorker{Name: w.Name, Joined: w.Joined, Runs: uint64(w.Runs), Slots: uint32(w.Slots)}
 		for _, served := range w.Workflows {

@@ -186,7 +186,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		Note: d.Note, Started: r.Started, Ended: r.Ended, Advance: r.Advance, Events: r.Events,
 		Attributes: string(d.Attributes), Memo: string(d.Memo), Correlation: r.Correlation,
 		Result: string(d.Result), Error: string(d.Failure), Parent: d.Parent, Next: r.Next, Unread: r.Unread, Busy: r.Busy,
-		ScheduledFor: d.Scheduled, Queued: r.Queued, HashedIds: r.HashedIDs,
+		ScheduledFor: d.Scheduled, Queued: r.Queued, HashedIds: r.HashedIDs, Fault: d.Fault,
 	}
 	m.AwaitedSignals = r.Signals
 	m.CanceledBy = d.CanceledBy
@@ -194,7 +194,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		m.PausedBy = d.PausedBy
 	}
 	if f := d.Failing; f.Seq != 0 {
-		m.Failing = &edriv1.FailingStep{Seq: f.Seq, Name: f.Name, Attempts: uint32(f.Attempts), Error: f.Error}
+		m.Failing = failingMessage(f)
 	}
 	if r.First != r.Number {
 		m.First = r.First

@@ -56,8 +56,9 @@ type OpResult struct {
 	Started bool
 	Err     *event.Error
 
-	timeLeft time.Duration // of a claimed request
-	call     string        // the same
+	timeLeft   time.Duration // of a claimed request
+	call       string        // the same
+	bulkRepair uint64        // its number
 }
 
 // Result is the result of a commit.
@@ -87,6 +88,7 @@ func newResult(r *wire.CommitResult) (Result, error) {
 		result.Results[i].Key = KeyChanged{event.Position(op.KeyRevision), event.Position(op.KeyPrevious)}
 		result.Results[i].Run, result.Results[i].Started = op.Run, op.Started
 		result.Results[i].timeLeft, result.Results[i].call = time.Duration(op.TimeLeft), op.Call
+		result.Results[i].bulkRepair = op.BulkRepair
 		if op.Transaction != nil {
 			var err error
 			if result.Results[i].Txn, err = newKeyTxnResult(op.Transaction); err != nil {

@@ -49,6 +49,10 @@ type StoryEvent struct {
 	RunStatus    workflows.Status
 	RunPaused    bool
 	ScheduledFor time.Time
+	// RunError is the error with which the run ended, or the fault of its code that has paused it. Failing
+	// are up to 20 steps that are being retried or block it.
+	RunError string
+	Failing  []FailingStep
 
 	// Open are up to 20 subscriptions that still owe the event or gave it up. MoreOpen counts the others.
 	Open     []OpenDelivery
@@ -84,6 +88,10 @@ func newStoryEvent(m *edriv1.StoryEvent) StoryEvent {
 		Stream: m.Stream, Type: m.Type, ID: m.Id, Source: m.Source, Subject: m.Subject, Kind: m.Kind, Actor: m.Actor, Origin: m.Origin, Data: m.Data,
 		Subscription: m.Subscription, Schedule: m.Schedule, Run: m.Run, Workflow: m.Workflow, Name: m.Name,
 		RunStatus: runwire.StatusOf(m.RunStatus), RunPaused: m.RunPaused, ScheduledFor: timeOf(m.ScheduledFor), MoreOpen: int(m.MoreOpen),
+	}
+	e.RunError = m.RunError
+	for _, f := range m.Failing {
+		e.Failing = append(e.Failing, FailingStep{Seq: f.Seq, Name: f.Name, Attempts: int(f.Attempts), Error: f.Error})
 	}
 	for _, o := range m.Open {
 		e.Open = append(e.Open, OpenDelivery{

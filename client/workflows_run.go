@@ -56,6 +56,8 @@ type Run struct {
 	Failing *FailingStep
 	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
 	PausedBy, CanceledBy string
+	// Fault is the beginning of the panic, exception or divergence that has paused it.
+	Fault string
 }
 
 // FailingStep is a step whose last attempt has failed.
@@ -105,6 +107,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 	for _, p := range m.Permits {
 		r.Permits = append(r.Permits, runwire.PermitOf(p))
 	}
+	r.Fault = m.Fault
 	if f := m.Failing; f != nil {
 		r.Failing = &FailingStep{Seq: f.Seq, Name: f.Name, Attempts: int(f.Attempts), Error: f.Error}
 	}

@@ -77,7 +77,7 @@ func FuzzOperations(f *testing.F) {
 			t.Fatalf("operation %d changed its message %x to %x", number, before, body)
 		}
 		var op edriv1.Op
-		outer := protowire.AppendBytes(protowire.AppendTag(nil, protowire.Number(number&0x7f), protowire.BytesType), body)
+		outer := protowire.AppendBytes(protowire.AppendTag(nil, protowire.Number(number&0xff), protowire.BytesType), body)
 		known := proto.Unmarshal(outer, &op) == nil && op.Op != nil
 		if err == nil && known && hasUnknown(op.ProtoReflect()) {
 			t.Errorf("operation %d takes %x, which has fields that the schema does not know", number, body)

@@ -169,6 +169,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Router.Lead(ctx, n) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Schedules.Lead(ctx, n) },
 		s.leadRuns,
+		s.leadBulkRepairs,
 		s.leadLinks,
 		s.leadTunnels,
 	}

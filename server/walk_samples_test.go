@@ -50,6 +50,9 @@ var samples = map[protoreflect.Name]string{
 	"PreviewRepairRequest": `{"reset":{"id":"r","revision":1}}`,
 
 	"ResetRun":        `{"id":"r","revision":1}`,
+	"DismissRun":      `{"id":"r"}`,
+	"StartBulkRepair": `{"workflow":"w"}`,
+	"StopBulkRepair":  `{"workflow":"w","number":1}`,
 	"DeleteRun":       `{"id":"r"}`,
 	"AdvanceRun":      `{"id":"r","advance":1}`,
 	"CompleteStep":    `{"id":"r","step":"s","result":"1"}`,

@@ -247,7 +247,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	case res.goesOn:
 		record.Kind, rec.Heartbeat = KindStepHeartbeat, res.heartbeat
 	case res.err != nil:
-		record.Kind = KindStepFailed
+		record.Kind, rec.Stack = KindStepFailed, res.err.stack
 		record.Do = failStep(&rec, o, res)
 		if record.Do == nil && !rec.Blocks {
 			rec.Asked = r.m.seq

@@ -69,6 +69,10 @@ func appendStep(b []byte, r *StepRecord) []byte {
 		b = append(b, `,"asked":`...)
 		b = strconv.AppendUint(b, r.Asked, 10)
 	}
+	if r.Stack != "" {
+		b = append(b, `,"stack":`...)
+		b = appendText(b, r.Stack)
+	}
 	return append(b, '}')
 }
 

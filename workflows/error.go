@@ -16,6 +16,8 @@ type Error struct {
 
 	// signal is the name of the signal that could not be decoded; empty: it is another error.
 	signal string
+	// stack is where a foreign step has raised it; see StepRecord.Stack.
+	stack string
 }
 
 // Types of errors of edri itself.

@@ -11,6 +11,9 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
+// maxStepStack bounds the stack of a failed attempt, in bytes: a history may have thousands of them.
+const maxStepStack = 2 << 10
+
 // foreignStep returns a step whose function the SDK has.
 func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any] {
 	return Step[any, any]{&stepSpec{
@@ -50,7 +53,9 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.Error != nil && r.Pause:
 		return nil, refusedResult{errorOf(r.Error)}
 	case r.Error != nil:
-		return nil, errorOf(r.Error)
+		failure := errorOf(r.Error)
+		failure.stack = cut(r.Stack, maxStepStack)
+		return nil, failure
 	case r.HasEffects():
 		effects, err := foreign.DecodeEffects(r, sourceOf(t.r.run.Type))
 		if err != nil {

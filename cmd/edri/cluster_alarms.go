@@ -21,7 +21,7 @@ var errUnhealthy = errors.New("the cluster needs a person")
 // deadLetters returns the subscriptions that have dead letters. The status is most needed when the
 // cluster is in trouble, so a failure here is only a warning.
 func (a *app) deadLetters(ctx context.Context, c *client.Client, nodes []explain.Node) []client.SubscriptionInfo {
-	if !slices.ContainsFunc(nodes, func(n explain.Node) bool { return n.Status.Ready && n.Status.Role == "leader" }) {
+	if !hasLeader(nodes) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(askEachFor, a.timeout))
@@ -35,6 +35,26 @@ func (a *app) deadLetters(ctx context.Context, c *client.Client, nodes []explain
 		}
 	}
 	return dead
+}
+
+func hasLeader(nodes []explain.Node) bool {
+	return slices.ContainsFunc(nodes, func(n explain.Node) bool { return n.Status.Ready && n.Status.Role == "leader" })
+}
+
+// writeFailedRuns writes the unresolved failures that are too few or too new for an alarm.
+func (a *app) writeFailedRuns(ctx context.Context, c *client.Client, nodes []explain.Node) error {
+	if a.output != outputText || !hasLeader(nodes) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(askEachFor, a.timeout))
+	defer cancel()
+	f, _ := c.Failures(ctx, "") // an older or a slow leader still tells its alarms
+	for _, w := range explain.FailureWarnings(f.Counts) {
+		if _, err := fmt.Fprintf(a.stdout, "FAILURES: %s: %s\n", printable(w.Text), w.Command); err != nil {
+			return wrapWrite(err)
+		}
+	}
+	return nil
 }
 
 func deadByName(dead []client.SubscriptionInfo) map[string]int {

@@ -41,7 +41,7 @@ node does not answer, its row shows the reason. If no node answers, the exit cod
   LEVEL          the cluster's feature level, and the binary's if that is newer
   READY          whether the node should get requests, and why not
 
-Alarms follow the tables, and then the dead letters of the subscriptions that you may read.
+Alarms follow the tables, and then the dead letters and failed runs that you may read.
 
 With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
 not ready. Dead letters alone do not fail the check. Nodes of different epochs do, such as
@@ -70,7 +70,10 @@ func (a *app) clusterStatus(ctx context.Context, check bool) error {
 	var failed []error
 	for _, n := range answers {
 		if n.Err == nil {
-			if err := a.writeStatus(answers, a.deadLetters(ctx, c, answers)); err != nil || !check {
+			if err := a.writeStatus(answers, a.deadLetters(ctx, c, answers)); err != nil {
+				return err
+			}
+			if err := a.writeFailedRuns(ctx, c, answers); err != nil || !check {
 				return err
 			}
 			return checkNodes(answers)

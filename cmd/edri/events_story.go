@@ -107,6 +107,8 @@ type storyEventJSON struct {
 	Name         string             `json:"name,omitempty"`
 	RunStatus    workflows.Status   `json:"run_status,omitempty"`
 	RunPaused    bool               `json:"run_paused,omitempty"`
+	RunError     string             `json:"run_error,omitempty"`
+	Failing      []failingJSON      `json:"failing,omitempty"`
 	ScheduledFor time.Time          `json:"scheduled_for,omitzero"`
 	Open         []openDeliveryJSON `json:"open,omitempty"`
 	MoreOpen     int                `json:"more_open,omitempty"`
@@ -127,7 +129,10 @@ func newStoryJSON(s client.Story) storyJSON {
 		one := storyEventJSON{
 			Position: e.Position, Parent: e.Parent, Stamp: e.Stamp, Stream: e.Stream, Type: e.Type, ID: e.ID, Source: e.Source, Subject: e.Subject,
 			Kind: e.Kind, Actor: e.Actor, Origin: e.Origin, Subscription: e.Subscription, Schedule: e.Schedule, Run: e.Run, Workflow: e.Workflow,
-			Name: e.Name, RunStatus: e.RunStatus, RunPaused: e.RunPaused, ScheduledFor: e.ScheduledFor, MoreOpen: e.MoreOpen,
+			Name: e.Name, RunStatus: e.RunStatus, RunPaused: e.RunPaused, ScheduledFor: e.ScheduledFor, MoreOpen: e.MoreOpen, RunError: e.RunError,
+		}
+		for _, f := range e.Failing {
+			one.Failing = append(one.Failing, failingJSON(f))
 		}
 		for _, o := range e.Open {
 			open := openDeliveryJSON{Subscription: o.Subscription, Dead: o.Dead, Paused: o.Paused, Behind: o.Behind, Attempts: o.Attempts}

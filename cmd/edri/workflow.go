@@ -31,6 +31,7 @@ own id has the form ID/NUMBER, that run is chosen.`,
 		a.workflowStartCommand(), a.workflowListCommand(), a.workflowShowCommand(), a.workflowHistoryCommand(),
 		a.workflowSignalCommand(), a.workflowQueryCommand(), a.workflowUpdateCommand(), a.workflowCancelCommand(),
 		a.workflowTerminateCommand(), a.workflowPauseCommand(), a.workflowResumeCommand(), a.workflowResetCommand(),
+		a.workflowFailuresCommand(), a.workflowRetryAllCommand(), a.workflowDismissCommand(), a.workflowDismissAllCommand(), a.workflowStopRepairCommand(),
 		a.workflowRetryCommand(), a.workflowCompleteCommand(), a.workflowRemoveCommand(), a.workflowWaitCommand(), a.workflowCheckCommand(),
 		a.workflowDefinitionsCommand(), a.workflowVersionsCommand(), a.workflowHostCommand(), a.workflowTestServerCommand(), a.workflowConformCommand(),
 	)
@@ -67,6 +68,7 @@ type runJSON struct {
 	Open        []openJSON       `json:"open,omitempty"`
 	Workers     *int             `json:"workers,omitempty"` // that have its code
 	Signals     []string         `json:"awaited_signals,omitempty"`
+	Fault       string           `json:"fault,omitempty"`
 	Failing     *failingJSON     `json:"failing,omitempty"`
 	Queued      bool             `json:"queued,omitempty"`
 	Permits     []permitJSON     `json:"permits,omitempty"`
@@ -103,7 +105,7 @@ func newRunJSON(r client.Run) runJSON {
 		Started: r.Started, Ended: timeOrNil(r.Ended), Advance: r.Advance, Events: r.Events, Attributes: r.Attributes,
 		Memo: r.Memo, Correlation: r.Correlation, Result: r.Result, Error: r.Err, Parent: r.Parent, Scheduled: timeOrNil(r.ScheduledFor), First: r.First,
 		Next: r.Next, Unread: r.Unread, Busy: r.Busy, Worker: r.Worker, Workers: r.Workers, Signals: r.Signals,
-		Failing: (*failingJSON)(r.Failing), Queued: r.Queued,
+		Failing: (*failingJSON)(r.Failing), Fault: r.Fault, Queued: r.Queued,
 	}
 	for _, p := range r.Permits {
 		j.Permits = append(j.Permits, permitJSON(p))

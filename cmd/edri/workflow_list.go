@@ -31,7 +31,7 @@ its name in brackets. With --error, so does the error of a run that has ended.
 
 --by error counts the runs that ended with an error. It groups them by workflow, error
 type and message, and ignores words that contain a digit. Each row names one example
-run.
+run. Retried and reset runs do not count. See also 'edri workflow failures'.
 
 ` + explain.FilterHelp,
 		Example: `  edri workflow ls --status failed --since 1d --by error

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -92,6 +93,9 @@ func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 		fmt.Fprintf(&out, "\nat work  worker %s, since %s: a step shows once something of it is recorded\n",
 			printable(r.Worker), shortDuration(t.Now.Sub(t.Last)))
 	}
+	if r.Status != workflows.Completed {
+		writeStepStack(&out, t)
+	}
 	if t.Pause != nil && r.Paused {
 		writePause(&out, t.Pause.Diagnose(r))
 	}
@@ -100,6 +104,21 @@ func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 		writeWaits(&out, r, t)
 	}
 	return untrailed(out.Bytes())
+}
+
+// writeStepStack writes where the last step with a stack has failed.
+func writeStepStack(out *bytes.Buffer, t *explain.Timeline) {
+	for _, item := range slices.Backward(t.Items) {
+		frames := item.Frames()
+		if len(frames) == 0 {
+			continue
+		}
+		fmt.Fprintf(out, "\nstep %s failed in\n", printable(item.Name))
+		for _, line := range frames {
+			fmt.Fprintf(out, "  %s\n", printable(line))
+		}
+		return
+	}
 }
 
 // untrailed removes the blanks with which tables fill their last columns.

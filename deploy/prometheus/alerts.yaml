@@ -204,6 +204,13 @@ groups:
         annotations:
           summary: "Workflow steps keep failing."
 
+      - alert: EdriRunsFailed
+        expr: max by (job) (edri_workflow_unresolved_failures) >= 5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Workflow runs have failed, and nobody has retried or dismissed them."
+
       - alert: EdriRunsPaused
         expr: max by (job) (edri_workflow_paused{by="failure"}) > 0
         for: 1m

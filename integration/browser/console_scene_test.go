@@ -216,7 +216,7 @@ func (u sceneUser) useRuns() {
 	u.act("", "runs.retry", "Retried 2 runs")
 	u.ends("blocked-3", workflows.Completed, receipt)
 	u.tab.await("!" + find(`main a[href*="id=blocked-"]`)) // the retried runs are listed as failing until their steps succeed
-	u.act("", "runs.retry-now", "Retried retrying-2")
+	u.act("", "runs.retry-now", "Retried 1 run")
 	u.ends("retrying-2", workflows.Completed, receipt)
 
 	u.act("", "runs.start", "Started by-hand", "type", "fulfil", "id", "by-hand", "input", "{}", "attributes", "customer=17")

@@ -136,6 +136,19 @@ func children() row {
 	}))
 }
 
+// In bulkRetries the leader retries the parent of a failed child.
+func bulkRetries() row {
+	r := children()
+	r.name = "bulk retries"
+	r.retry = func(s *site, p *piece) {
+		failed := s.awaitRun(p.name, workflows.Failed)
+		s.bank.answerAll()
+		must(s.StartBulkRepair(s.ctx, workflows.BulkRepair{Workflow: fulfil}, ""))
+		s.await("the retry", func() bool { return must(s.Client.Run(s.ctx, failed.RunID, client.Linearizable)).Next != 0 })
+	}
+	return r
+}
+
 func spawnedRuns() row {
 	r := runs("spawned runs", goWorker(func(s *site) []workflows.Defined {
 		other := s.paying("pay", s.charge().Do)

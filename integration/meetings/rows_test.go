@@ -31,7 +31,7 @@ type row struct {
 func rows() []row {
 	return []row{
 		deliveries("deliveries"), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
-		runsInGo(), runsInPython(), runsInTypeScript(), children(), spawnedRuns(), requestsOfRuns(), queues(),
+		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
 		changedInputs(), cleanups(), keptTunnels(), keys(), readers(),
 	}
 }

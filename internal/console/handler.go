@@ -72,6 +72,7 @@ func New(cfg Config) *Handler {
 	mux.HandleFunc("POST "+Base+"openid", h.beginOpenID)
 	mux.HandleFunc("POST "+Base+"logout", logout)
 	mux.HandleFunc("GET "+Base+"do/{action}", h.serveDialog)
+	mux.HandleFunc("POST "+Base+"ask/{action}", h.serveDialog) // proxies refuse an address with many arguments
 	mux.HandleFunc("POST "+Base+"do/{action}", h.serveAction)
 	mux.HandleFunc("POST "+Base+"command/{action}", h.serveCommand)
 	mux.HandleFunc("GET "+Base+"download/{name}", h.serveDownload)

@@ -33,6 +33,7 @@ type health struct {
 	Nodes         []explain.Node
 	Alarms        []explain.Alarm
 	Subscriptions []client.SubscriptionInfo
+	Failures      client.Failures
 	Err           error // of reading the subscriptions
 }
 
@@ -47,6 +48,9 @@ func (v *visit) health() health {
 func (v *visit) readHealth() (h health) {
 	h.Nodes = explain.AskNodes(v.ctx, v.client, statusTimeout)
 	h.Alarms = explain.Alarms(h.Nodes)
+	if s, _ := explain.Members(h.Nodes); s.LeaderID != "" && v.MaySome(core.Read, core.Workflows) {
+		v.addFailures(&h)
+	}
 	if !v.MaySome(core.Read, core.Subscriptions) {
 		return h
 	}
@@ -66,6 +70,19 @@ func (v *visit) readHealth() (h health) {
 		return cmp.Compare(b.Behind+uint64(b.Pending), a.Behind+uint64(a.Pending))
 	})
 	return h
+}
+
+// addFailures adds warnings of the failing runs that no alarm shows to the reader.
+func (v *visit) addFailures(h *health) {
+	ctx, cancel := context.WithTimeout(v.ctx, healthWithin)
+	defer cancel()
+	h.Failures, _ = v.client.Failures(ctx, "") // an older or a slow leader still tells its alarms
+	if !slices.ContainsFunc(h.Alarms, func(a explain.Alarm) bool { return a.Kind == "failure" }) {
+		for i := range h.Failures.Counts {
+			h.Failures.Counts[i].Alarmed = 0
+		}
+	}
+	h.Alarms = append(h.Alarms, explain.FailureWarnings(h.Failures.Counts)...)
 }
 
 type overview struct {
@@ -160,6 +177,17 @@ func (v *visit) alarmCard(a explain.Alarm) alarmCard {
 	}
 	switch {
 	case a.Kind == "node":
+	case a.Kind == "failure":
+		if title, example, found := strings.Cut(strings.TrimSuffix(c.Title, "."), ". The first is "); found {
+			c.Title, c.Detail = title+".", "The first is "+example
+		}
+		if v.MaySome(core.Read, core.Workflows) {
+			c.Link, c.Label = link("failures", "type", a.Name), "Show the failures"
+		}
+		if g, found := onlyGroup(v.health().Failures, a.Name); found {
+			row := newFailureRow(g, v.health().Failures.RepairsInBulk)
+			c.Button = v.ButtonWith("Retry all", row.Retry, row.Args)
+		}
 	case a.Kind == "workflow":
 		filter := `status = "running"`
 		if strings.Contains(a.Command, "failing") {

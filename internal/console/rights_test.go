@@ -50,7 +50,7 @@ func TestWhatAPageOffersSucceeds(t *testing.T) {
 		actions int
 	}{
 		{{"backup", 0}, {"reader", 1}, {"link", 1}, {"writer", 7}, {"operator", 0}},
-		{{"oncall", 27}}, {{"worker", 30}}, {{"admin", len(console.ActionNames())}},
+		{{"oncall", 27}}, {{"worker", 30}}, {{"admin", len(console.ActionNames()) - 1}}, // no bulk repair lasts long enough for repair.stop
 	} {
 		t.Run(group[0].role, func(t *testing.T) {
 			t.Parallel()

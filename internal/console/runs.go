@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,12 +16,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// failuresGrouped is how many of the newest failures of each kind the page groups.
-const failuresGrouped = 200
-
 func init() {
 	addPage(page{Path: "runs", Template: "runs", Section: "runs", Load: loadRuns})
-	addPage(page{Path: "failures", Template: "runs_failures", Section: "runs", Load: loadFailures})
 	addPage(page{Path: "workflows", Template: "runs_workflows", Section: "runs", Load: loadWorkflows})
 }
 
@@ -121,90 +118,6 @@ func firstRuns(v *visit, filter string, o client.ListOptions) (client.RunPage, e
 		return page, err
 	}
 	return client.RunPage{}, nil
-}
-
-type failuresPage struct {
-	runsHead
-	Kinds []failureKind
-	Cut   bool // older open runs were not searched
-}
-
-// failureKind has the groups of the runs in one state.
-type failureKind struct {
-	Title, Tone string
-	Action      string // that retries them; empty: none
-	More        bool   // older runs are left out
-	Groups      []failureRow
-}
-
-type failureRow struct {
-	*explain.FailureGroup
-	Step   string
-	Filter string // finds the group's runs, and others with the same type of error
-	Args   []any  // name the runs for an action
-}
-
-func loadFailures(v *visit) (_ any, err error) {
-	var p failuresPage
-	v.Title = "Failures"
-	if p.runsHead, err = loadRunsHead(v, "failures"); err != nil {
-		return nil, err
-	}
-	// The first two kinds share one search, since the node reads up to 10,000 open runs for it.
-	failing, err := firstRuns(v, "failing = true", client.ListOptions{Page: failuresGrouped})
-	if err != nil {
-		return nil, err
-	}
-	p.Cut = failing.Cursor != ""
-	byPause := map[bool][]client.Run{}
-	for _, r := range failing.Runs {
-		byPause[r.Paused] = append(byPause[r.Paused], r)
-	}
-	p.Kinds = []failureKind{
-		{"Paused by a failure", "bad", "runs.retry", p.Cut, groupFailures(byPause[true], "failing = true and paused = true")},
-		{"Steps that are being retried", "warn", "runs.retry-now", p.Cut, groupFailures(byPause[false], "failing = true and paused = false")},
-	}
-	for _, of := range []struct{ title, action, filter string }{
-		{"Failed runs", "runs.retry", `status = "failed"`}, {"Runs that timed out", "", `status = "timed_out"`},
-	} {
-		page, err := firstRuns(v, of.filter, client.ListOptions{Page: failuresGrouped})
-		if err != nil {
-			return nil, err
-		}
-		p.Kinds = append(p.Kinds, failureKind{of.title, "bad", of.action, page.Cursor != "", groupFailures(page.Runs, of.filter)})
-	}
-	p.Kinds = slices.DeleteFunc(p.Kinds, func(k failureKind) bool { return len(k.Groups) == 0 })
-	return p, nil
-}
-
-func groupFailures(runs []client.Run, filter string) (rows []failureRow) {
-	groups, _ := explain.GroupFailures(func(yield func(client.Run, error) bool) { // yields no error
-		for _, r := range runs {
-			if f := r.Failing; f != nil && r.Err == nil {
-				r.Err = &workflows.Error{Type: f.Name, Message: f.Error}
-			} else if r.Err == nil {
-				r.Err = &workflows.Error{Message: cmp.Or(r.Note, string(r.Status))}
-			}
-			if !yield(r, nil) {
-				return
-			}
-		}
-	})
-	for _, g := range groups {
-		r := g.Example
-		row := failureRow{FailureGroup: g, Filter: filter + " and type = " + explain.FilterText(r.Type)}
-		if r.Failing != nil {
-			row.Step = r.Failing.Name
-		} else if r.Status == workflows.Failed {
-			row.Filter += " and error = " + explain.FilterText(r.Err.Type)
-		}
-		row.Args = []any{"type", r.Type}
-		for _, run := range g.Current {
-			row.Args = append(row.Args, "run", runRef(run))
-		}
-		rows = append(rows, row)
-	}
-	return rows
 }
 
 type workflowsPage struct {

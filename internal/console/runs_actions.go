@@ -29,27 +29,31 @@ const (
 	runsAtOnce = 16
 )
 
-// runChange is a change of the runs that the arguments name: some by "run", or all that match "filter".
+// runChange is a change of the runs that the arguments name: some by "run", all that match "filter", or
+// the failures of a "group".
 type runChange struct {
 	verb, done, text string
 	flag             string // of the command, for the note; empty: there is no note
+	bulk             string // the command for a group; empty: there is none
 	harmful          bool
 	do               func(c *client.Client, ctx context.Context, run client.RunID, note string) error
 	needless         func(client.Run) string
 }
 
 var runChanges = []runChange{
-	{verb: "retry", done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
+	{verb: "retry", bulk: "workflow retry-all", done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
 		text: "The failed steps get all their attempts again. A paused run goes on. A failed run goes on as a new run that keeps its results and effect ids.",
 		do: func(c *client.Client, ctx context.Context, run client.RunID, note string) error {
 			_, err := explain.Retry(ctx, c, run, client.RunRetry{Note: note})
 			return err
 		}},
-	{verb: "retry-now", done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
+	{verb: "retry-now", bulk: "workflow retry-all", done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
 		text: "Steps that wait for their next attempt make it at once.",
 		do: func(c *client.Client, ctx context.Context, run client.RunID, _ string) error {
 			return c.RetryStep(ctx, run, 0)
 		}},
+	{verb: "dismiss", bulk: "workflow dismiss-all", done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal,
+		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and can still be retried."},
 	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun,
 		text: "Running steps finish. No new step starts, and signals and timers wait until you resume."},
 	{verb: "resume", done: "Resumed", flag: "note", do: (*client.Client).ResumeRun,
@@ -110,6 +114,9 @@ func selectedRuns(a url.Values) (runs []client.RunID, err error) {
 }
 
 func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
+	if b, ok := ch.bulkOf(a); ok {
+		return ch.askBulk(v, b)
+	}
 	runs, err := selectedRuns(a)
 	if err != nil {
 		return dialog{}, err
@@ -143,6 +150,9 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 }
 
 func (ch runChange) command(a url.Values) string {
+	if b, ok := ch.bulkOf(a); ok {
+		return shell.Edri(ch.bulk, b.Workflow).Flag("group", b.Group).Flag("note", a.Get("note")).String()
+	}
 	c := withFlags(shell.Edri("workflow "+strings.Replace(ch.verb, "-", " --", 1)), a, "filter", "cursor")
 	runs := a["run"]
 	if len(runs) > 1 {
@@ -153,6 +163,9 @@ func (ch runChange) command(a url.Values) string {
 }
 
 func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
+	if b, ok := ch.bulkOf(a); ok {
+		return startBulk(v, b, a.Get("note"))
+	}
 	runs, err := selectedRuns(a)
 	if err != nil {
 		return outcome{}, err

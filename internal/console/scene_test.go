@@ -50,7 +50,7 @@ func TestPagesShowTheScene(t *testing.T) {
 		"subscription?name=invoices":  {"has failed 1 time, and holds back the key invoice/10", "6 customer c-1 has no address", `3 total: cannot read "seven"`, "of its key"},
 		"runs":                        {"5 paused", "2 failed", "retrying-1 failing", "the bank is busy"},
 		"runs?filter=customer%3D7%3D": {"invalid", "How to write a filter"},
-		"failures":                    {"3 bank: card service: 503", "2 bank: the bank is busy", "was declined fulfil · bank", "1 panic"},
+		"failures":                    {"3 bank: card service: 503", "2 bank: the bank is busy", "2 bank: card", "was declined fulfil", "1 panic: no such country"},
 		"workflows":                   {"v3 1 worker new runs begin here", "v1 no worker"},
 		"workflows?count=1":           {"v3 1 worker 10 open"},
 		"run?id=blocked-1":            {"Step charge has no attempts left", "reserve desk completed 2 attempts", "child pack", "charge failed 3 attempts", `"c-17"`},

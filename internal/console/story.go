@@ -40,7 +40,7 @@ func (v *visit) story(p event.Position) storyCard {
 	events := 0
 	var lineOf func(l *explain.StoryLine, parent string) storyLine
 	lineOf = func(l *explain.StoryLine, parent string) storyLine {
-		line := storyLine{StoryLine: l, ID: parent + "-" + rowID(l.Subscription), Link: placeOf(l)}
+		line := storyLine{StoryLine: l, ID: parent + "-" + rowID(l.Subscription, fmt.Sprint(l.Seq)), Link: placeOf(l)}
 		if l.Event != nil {
 			line.ID, events = fmt.Sprint("story", l.Event.Position), events+1
 		}
@@ -59,12 +59,10 @@ func placeOf(l *explain.StoryLine) string {
 	switch {
 	case l.Subscription != "":
 		return link("subscription", "name", l.Subscription)
-	case l.Event == nil:
-		return ""
-	case l.Run != "" && l.Event.RunStatus != "":
+	case l.Run != "" && (l.Event == nil || l.Event.RunStatus != ""):
 		slash := strings.LastIndex(l.Run, "/")
 		return link("run", "id", l.Run[:slash], "number", l.Run[slash+1:])
-	case l.Chosen:
+	case l.Event == nil, l.Chosen:
 		return ""
 	}
 	return link("event", "position", l.Event.Position)

@@ -16,7 +16,7 @@ import (
 // Alarm is something that needs a person.
 type Alarm struct {
 	Text string
-	// Kind is subscription, workflow, link, schedule or node. Name is the name of that thing; it is
+	// Kind is subscription, workflow, failure (of runs), link, schedule or node. Name is the name of that thing; it is
 	// empty if the alarm is about a node, or about many things.
 	Kind, Name string
 	// Advice says what to do, unless Text does. Command shows more; it may be empty.
@@ -27,7 +27,10 @@ type Alarm struct {
 	Retry bool
 }
 
-const adviceToRetry = "Fix the cause, then retry the runs."
+const (
+	adviceToRetry  = "Fix the cause, then retry the runs."
+	adviceToRepair = "Fix the cause, then retry the runs. Dismiss failed runs that need no retry."
+)
 
 // alarmKinds sorts alarms by their texts, which nodes of every release send. The first match counts.
 // The group of a pattern is the name, and follows the command.
@@ -41,6 +44,8 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`^subscription (".*?") holds back `), "subscription", "", "edri subscriptions dead"},
 	{regexp.MustCompile(`^subscription (".*?"): `), "subscription", "Check its target.", "edri subscriptions show"},
 	{regexp.MustCompile(`^\S+ more subscriptions? `), "subscription", "", "edri subscriptions ls"},
+	{regexp.MustCompile(`^workflow (.+?): [\d,]+ runs? (?:has|have|is|are) `), "failure", adviceToRepair, "edri workflow failures"},
+	{regexp.MustCompile(`^workflows `), "failure", adviceToRepair, "edri workflow failures"},
 	{regexp.MustCompile(`^workflow (.+?), version \d+: `), "workflow", "", "edri workflow versions"},
 	{regexp.MustCompile(`^workflow (.+?): step `), "workflow", "Fix the cause. The step is retried by itself.", ""},
 	{regexp.MustCompile(`^workflow (.+?): `), "workflow", adviceToRetry, ""},

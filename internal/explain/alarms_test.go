@@ -14,6 +14,7 @@ func TestAlarmsLeadToTheirPlaces(t *testing.T) {
 		`subscription "mail" holds back 3 events behind 1 dead letter, the first at position 4`:                           {"subscription", "mail", "edri subscriptions dead mail"},
 		`subscription "hook": is paused because the receiver answered 410 Gone`:                                           {"subscription", "hook", "edri subscriptions show hook"},
 		`2 more subscriptions are stuck`:                                            {"subscription", "", "edri subscriptions ls"},
+		`workflow fulfil: 1,200 runs have failed. The first is o/1`:                 {"failure", "fulfil", "edri workflow failures fulfil"},
 		`workflow fulfil: 3 of its runs are paused by a failure, the first is o/1`:  {"workflow", "fulfil", `edri workflow ls --filter 'failing = true and type = "fulfil"'`},
 		`workflow fulfil, version 2: 1 run waits for a worker, the first is o/1`:    {"workflow", "fulfil", "edri workflow versions fulfil"},
 		`queue bank: 2,000 runs and steps wait, the oldest for more than 1h0m0s`:    {"queue", "bank", "edri queues show bank"},

@@ -4,33 +4,26 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/gist"
 )
-
-const maxCurrent = 1000
 
 // FailureGroup has the runs of a workflow that ended with errors alike.
 type FailureGroup struct {
 	Count   int
 	Last    time.Time  // the latest end
 	Example client.Run // the first in the order of the list
-	// Current has the first 1,000 runs of the group that no later run has replaced.
-	Current []client.RunID
 }
 
-// valued are the words of a message that have a digit: numbers, times and most ids.
-var valued = regexp.MustCompile(`\S*\d\S*`)
-
-// Gist is the same for messages that differ only in words with a digit.
-func Gist(message string) string { return valued.ReplaceAllString(message, "#") }
+// Gist is the same for messages that differ only in ids and numbers.
+func Gist(message string) string { return gist.Of(message) }
 
 // GroupFailures counts runs by their workflow, and by the type and the gist of their error. The
-// largest group is first.
+// largest group is first. It leaves out runs that a retry or a reset has replaced.
 func GroupFailures(runs iter.Seq2[client.Run, error]) ([]*FailureGroup, error) {
 	byKey := map[[3]string]*FailureGroup{}
 	var groups []*FailureGroup
@@ -38,7 +31,7 @@ func GroupFailures(runs iter.Seq2[client.Run, error]) ([]*FailureGroup, error) {
 		if err != nil {
 			return nil, err
 		}
-		if r.Err == nil {
+		if r.Err == nil || r.Next != 0 {
 			continue
 		}
 		key := [3]string{r.Type, r.Err.Type, Gist(r.Err.Message)}
@@ -49,9 +42,6 @@ func GroupFailures(runs iter.Seq2[client.Run, error]) ([]*FailureGroup, error) {
 			groups = append(groups, g)
 		}
 		g.Count++
-		if len(g.Current) < maxCurrent && r.Next == 0 {
-			g.Current = append(g.Current, r.RunID)
-		}
 		if r.Ended.After(g.Last) {
 			g.Last = r.Ended
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/gist"
 	"github.com/edri-io/edri/internal/shell"
 	"github.com/edri-io/edri/workflows"
 )
@@ -95,8 +96,8 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		row("asked", d.Asked)
 		mend("before that", revisionBefore(r.History, d.Revision))
 	case d.Text != "":
-		why(d.Text)
-		for i, line := range firstFrames(d.Stack) {
+		row("why", gist.Fault(p.Reason, d.Text))
+		for i, line := range Frames(d.Stack) {
 			row([]string{"stack", ""}[min(i, 1)], line)
 		}
 		mend("an earlier point", "N")
@@ -136,37 +137,4 @@ func revisionBefore(history []workflows.Range, revision event.Revision) string {
 		}
 	}
 	return ""
-}
-
-// shownFrames is how many calls of a stack are shown.
-const shownFrames = 3
-
-// firstFrames returns the first calls of a stack, two lines each: those of who panicked,
-// where it is of a panic.
-func firstFrames(stack string) []string {
-	lines := strings.Split(strings.TrimSpace(stack), "\n")
-	if strings.HasPrefix(lines[0], "goroutine ") {
-		lines = lines[1:]
-	}
-	for i := 0; i+1 < len(lines); i += 2 {
-		if strings.HasPrefix(lines[i], "panic(") {
-			lines = lines[i+2:]
-			for len(lines) > 2 && strings.HasPrefix(lines[0], "runtime.") {
-				lines = lines[2:]
-			}
-			break
-		}
-	}
-	more := len(lines) > 2*shownFrames
-	lines = lines[:min(len(lines), 2*shownFrames)]
-	shown := make([]string, 0, len(lines)+1)
-	for _, line := range lines {
-		if line != "" {
-			shown = append(shown, strings.ReplaceAll(line, "\t", "    "))
-		}
-	}
-	if more {
-		shown = append(shown, "…")
-	}
-	return shown
 }

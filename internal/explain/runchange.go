@@ -58,6 +58,14 @@ func NeedsNoRetry(r client.Run) string {
 	return Replaced(r)
 }
 
+// NeedsNoDismissal returns why r cannot be dismissed, or "".
+func NeedsNoDismissal(r client.Run) string {
+	if r.Status != workflows.Failed && r.Status != workflows.TimedOut {
+		return "it has not failed"
+	}
+	return ""
+}
+
 // RunName is ID/NUMBER.
 func RunName(r client.RunID) string { return fmt.Sprintf("%s/%d", Printable(r.ID), r.Number) }
 

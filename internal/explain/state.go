@@ -12,14 +12,15 @@ import (
 const FilterHelp = `A filter compares fields with values, as in: type = "fulfil" and status = "failed"
   operators  =, !=, <, <=, >, >=, in (...), prefix, contains; and, or, not, parentheses
   fields     status, type, id, started, ended, version, paused, error (the error's type),
-             failing, last_error, waits_in, and the attributes that workflows declare
+             failing, last_error, unresolved, failure_group, waits_in, and declared attributes
   values     strings and times need double quotes; a time is RFC 3339 or a date
   status     running, paused, completed, failed, canceled, terminated, timed_out or
              continued; running includes paused
   paused     true or false
   failing    true if a step is being retried, or a failure has paused the run
   waits_in   a queue in which the run or one of its steps waits
-  last_error the text of that error, or of the error with which the run ended`
+  last_error the text of that error, or of the error with which the run ended
+  unresolved true if 'edri workflow failures' counts the run, in its failure_group`
 
 // RunError returns the error with which a run ended, the last error of its failing step, or the
 // reason of its pause. It is empty if there is none.
@@ -27,6 +28,8 @@ func RunError(r client.Run) string {
 	switch f := r.Failing; {
 	case r.Err != nil:
 		return r.Err.Error()
+	case r.Fault != "":
+		return r.Fault
 	case f != nil:
 		return fmt.Sprintf("step %s failed %s: %s", f.Name, event.FormatCount(f.Attempts, "time"), f.Error)
 	case r.Paused:

@@ -21,7 +21,9 @@ type StoryLine struct {
 	Chosen bool
 	// Run is ID/NUMBER in the first line of a run. Subscription is set in the line of a subscription.
 	Run, Subscription string
-	Title             string
+	// Seq and Run are set in the line of a failing step, which has no event.
+	Seq   uint64
+	Title string
 	// State is a word or two, or empty. Level is good, warn, bad, or empty.
 	State, Level string
 	Note         string
@@ -64,6 +66,7 @@ func TellStory(s client.Story, chosen event.Position, all bool) *StoryLine {
 		}
 	}
 	for _, line := range lines {
+		line.addFailing()
 		line.addOpen(at)
 	}
 	if len(lines[0].Children) == 0 {
@@ -116,6 +119,12 @@ func eventLine(e *client.StoryEvent) *StoryLine {
 		if !e.ScheduledFor.IsZero() {
 			line.Note += " by a schedule, for " + Time(e.ScheduledFor)
 		}
+		if len(e.Failing) > 0 && !e.RunPaused {
+			line.State, line.Level = "failing", "warn"
+		}
+		if e.RunError != "" {
+			line.Note += ", then " + e.RunError
+		}
 	case kind != "":
 		thing, done, _ := strings.Cut(kind, ".")
 		if line.Title, line.Note = strings.TrimSpace(thing+" "+e.Name), strings.TrimSpace(done+" in run "+e.Run); done == "" {
@@ -147,6 +156,21 @@ func maker(e *client.StoryEvent) string {
 		return by
 	}
 	return strings.TrimSpace(e.Kind + " " + by)
+}
+
+// addFailing adds the lines of the steps that fail in the line's run.
+func (l *StoryLine) addFailing() {
+	if l.Event == nil {
+		return
+	}
+	for _, f := range l.Event.Failing {
+		line := &StoryLine{Run: l.Run, Seq: f.Seq, Title: "step " + f.Name, State: "retrying", Level: "warn"}
+		if l.Event.RunPaused {
+			line.State, line.Level = "failed", "bad"
+		}
+		line.Note = "after " + event.FormatCount(f.Attempts, "attempt") + ": " + f.Error
+		l.Children = append(l.Children, line)
+	}
 }
 
 // addOpen adds the lines of the subscriptions that have not handled the line's event.

@@ -33,6 +33,7 @@ type Item struct {
 	Position event.Position
 	Before   event.Revision
 
+	stack     string            // of the last attempt
 	typ       string            // of a child
 	values    map[string]string // that an event is to have
 	filter    json.RawMessage   // that is to select it
@@ -71,6 +72,7 @@ type told struct {
 	Queue   string           `json:"queue"`
 	At      string           `json:"at"`
 
+	Stack      string `json:"stack"`
 	First      uint64 `json:"first"`
 	InputBytes int    `json:"input_bytes"`
 
@@ -115,7 +117,7 @@ func (i *Item) attempt(kind string, d *told, at time.Time) {
 
 // keep takes the result or the error of an event.
 func (i *Item) keep(d *told) {
-	i.Result, i.Err = nil, d.Error
+	i.Result, i.Err, i.stack = nil, d.Error, d.Stack
 	for _, result := range []json.RawMessage{d.Result, d.Response, d.Event} {
 		if result != nil {
 			i.Result = result

@@ -179,6 +179,7 @@ type Result struct {
 	ID     uint64          `json:"id"`
 	Value  json.RawMessage `json:"value"`
 	Error  *Error          `json:"error"`
+	Stack  string          `json:"stack"`
 	Append json.RawMessage `json:"append"`
 	Put    json.RawMessage `json:"put"`
 	Delete json.RawMessage `json:"delete"`

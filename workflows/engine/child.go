@@ -135,6 +135,9 @@ func (w *work) tellParent(r *run, o outcome, next *run) error {
 	}
 	w.tx.Delete(key)
 	parent.open--
+	if r.status.isFailure() && w.tx.Feature() >= feature.ResolveFailures {
+		r.marks |= markResolved
+	}
 	if started, err := w.startNextChild(parent, r); started || err != nil {
 		return err
 	}

@@ -76,6 +76,7 @@
 //	'x' field 0 value BE8 number       index, see attributes.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended
 //	'y' type                           BE8 number of these
+//	'X' type 0 BE8 number              bulk repair, see bulk.go
 //	'Q', 'K', 'A', 'O', 'T', 'B', 'R', 'P'  queues and their permits, see queue_row.go
 //
 // # JSON
@@ -95,6 +96,10 @@
 // the worker's own result is refused (strict.go). Only workers that know rules 3 replay either, and
 // get the run (markRepaired). One that has the run already and does not know them loses it
 // (lead_repaired.go).
+//
+// The rows say whether a failure is unresolved (unresolved.go). The leader groups these failures in its
+// memory (lead_unresolved.go), raises one alarm for each cause (lead_incidents.go), and repairs them in
+// bulk (lead_bulk.go).
 //
 // # Queues
 //

@@ -64,16 +64,27 @@ func (w *work) clearFailing(r *run) error {
 
 // firstFailing returns the failing step with the lowest number, zero if there is none.
 func firstFailing(v *core.View, number uint64) (FailingStep, error) {
+	list, err := FailingSteps(v, number, 1)
+	if len(list) == 0 {
+		return FailingStep{}, err
+	}
+	return list[0], err
+}
+
+// FailingSteps returns the first failing steps of a run.
+func FailingSteps(v *core.View, number uint64, limit int) (list []FailingStep, _ error) {
 	lo, hi := pairsOf(kindFailing, number)
 	it := v.Scan(machineName, lo, hi, false)
 	defer it.Close()
-	if !it.Next() {
-		return FailingStep{}, it.Err()
+	for len(list) < limit && it.Next() {
+		b := wire.ReadRow(it.Value())
+		b.Version(rowVersion)
+		list = append(list, FailingStep{Seq: second(it.Key()), Attempts: b.Uvarint(), Name: string(b.Text()), Error: string(b.Text())})
+		if err := b.Done(errRow, "failing step"); err != nil {
+			return nil, err
+		}
 	}
-	b := wire.ReadRow(it.Value())
-	b.Version(rowVersion)
-	f := FailingStep{Seq: second(it.Key()), Attempts: b.Uvarint(), Name: string(b.Text()), Error: string(b.Text())}
-	return f, b.Done(errRow, "failing step")
+	return list, it.Err()
 }
 
 // retryStepOp is an edri.v1.RetryStep.

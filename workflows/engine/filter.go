@@ -29,10 +29,13 @@ const (
 	fieldOfLastError = ".last_error"
 	// fieldOfWaitsIn has each queue in which the run or one of its steps waits for a permit.
 	fieldOfWaitsIn = ".waits_in"
+	// fieldOfUnresolved is true for a run with an unresolved failure, and fieldOfGroup is the id of its group.
+	fieldOfUnresolved = ".unresolved"
+	fieldOfGroup      = ".failure_group"
 )
 
 // yielding are the fields whose words an attribute may take.
-var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfWaitsIn}
+var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfUnresolved, fieldOfGroup, fieldOfWaitsIn}
 
 // pausedStatus is the status that commands print for a paused run. A filter finds such a run by
 // this status, and by "running".
@@ -174,6 +177,15 @@ func (s *subject) field(name string) (value, error) {
 		return s.run.status == statusRunning && (s.run.marked(markFailing) || s.run.is(flagBlocked)), nil
 	case fieldOfLastError:
 		return s.lastError()
+	case fieldOfUnresolved:
+		state, err := failureState(s.v, s.run)
+		return state != "", err
+	case fieldOfGroup:
+		u, err := unresolvedOf(s.v, s.run.number)
+		if u.State == "" {
+			return nil, err
+		}
+		return u.Group(), err
 	}
 	d, err := s.details()
 	if err != nil {
@@ -217,6 +229,10 @@ func (c *condition) holds(s *subject) (bool, error) {
 		if c.op.compares(have, want) {
 			return true, nil
 		}
+	}
+	if c.field == fieldOfLastError && s.run.status == statusRunning && s.run.is(flagBlocked) {
+		fault := lastPause(s.v, s.run).fault // both the reason "panic" and the exception find the run
+		return fault != "" && slices.ContainsFunc(c.values, func(want value) bool { return c.op.compares(fault, want) }), nil
 	}
 	return false, nil
 }
@@ -287,13 +303,13 @@ func (o operator) compares(have, want value) bool {
 // there is not.
 func fieldTypes(name string, declared map[string][]attributeType) []attributeType {
 	switch name {
-	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError, fieldOfWaitsIn:
+	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError, fieldOfWaitsIn, fieldOfGroup:
 		return []attributeType{typeString}
 	case fieldOfStarted, fieldOfEnded:
 		return []attributeType{typeTime}
 	case fieldOfVersion:
 		return []attributeType{typeNumber}
-	case fieldOfPaused, fieldOfFailing:
+	case fieldOfPaused, fieldOfFailing, fieldOfUnresolved:
 		return []attributeType{typeBool}
 	}
 	return declared[name]

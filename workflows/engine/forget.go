@@ -145,6 +145,7 @@ func (w *work) unlatest(r *run) error {
 		return nil
 	}
 	w.tx.Delete(textKey(kindOlder, r.id, before))
+	w.tx.Note(noteLatest{before, true})
 	w.tx.Put(nameKey(kindID, r.id), binary.BigEndian.AppendUint64(nil, before))
 	return nil
 }

@@ -44,7 +44,7 @@ func invariants(t failer, v *core.View) {
 	c.pins()
 	c.tableOfTimers()
 	for key := range c.rows {
-		if !c.want[key] && key[0] != kindDefinition && key[0] != kindNewRuns {
+		if !c.want[key] && key[0] != kindDefinition && key[0] != kindNewRuns && key[0] != kindBulk {
 			t.Errorf("a row is left over: %c %x", key[0], key[1:])
 		}
 	}

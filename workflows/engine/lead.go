@@ -165,6 +165,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, n := range notes {
+		d.troubles.index.observe(n)
 		switch n := n.(type) {
 		case noteRun:
 			d.troubles.changed(n)
@@ -187,6 +188,9 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 		d.versions.moves.changed(moveEvery)
 		d.troubles.judging.changed(judgeEvery)
 	}
+	if err := d.troubles.index.refresh(d.node); err != nil {
+		return false, err
+	}
 	if err := d.tick(d.node.Now()); err != nil {
 		return false, err
 	}
@@ -201,7 +205,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if busy, err = d.giveOut(v); busy || err != nil || d.troubles.survey == nil {
 		return busy, err
 	}
-	more, err := d.troubles.look(v)
+	more, err := d.troubles.look(v, d.node.Now())
 	d.ticks.at(d.troubles.judging.next, tick)
 	return more, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
@@ -31,16 +32,17 @@ type Engine struct {
 	// TimeStep, if set before the node leads, gets the durations of steps while it does.
 	TimeStep StepTimer
 
-	logger  *slog.Logger
-	leading atomic.Pointer[dispatcher] // nil while this node does not lead
-	waiting waiting
-	counts  counts
+	logger    *slog.Logger
+	leading   atomic.Pointer[dispatcher] // nil while this node does not lead
+	waiting   waiting
+	counts    counts
+	bulkBegun chan struct{} // wakes RepairInBulk
 }
 
 // New returns an engine whose timers are in t and whose requests are r's, which must tell
 // it of their ends (router.Machine.Tell).
 func New(t *timers.Table, r Requests, logger *slog.Logger) *Engine {
-	return &Engine{Machine: NewMachine(t, r), logger: logger, counts: counts{begun: make(chan struct{}, 1)}}
+	return &Engine{Machine: NewMachine(t, r), logger: logger, counts: counts{begun: make(chan struct{}, 1)}, bulkBegun: make(chan struct{}, 1)}
 }
 
 // StateMachine returns the machine, with the parts that the leader has in it.
@@ -56,6 +58,12 @@ func (e *Engine) observe(index uint64, notes []any) {
 	e.counts.observe(index, notes)
 	if d := e.leading.Load(); d != nil {
 		d.inbox.Put(index, notes)
+	}
+	if slices.Contains(notes, any(noteBulk{})) {
+		select {
+		case e.bulkBegun <- struct{}{}:
+		default:
+		}
 	}
 }
 

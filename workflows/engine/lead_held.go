@@ -50,8 +50,12 @@ func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
 		if !held.Fires {
 			continue
 		}
-		add(troubleAlarm+p.of.Type+": schedule "+held.Schedule, number, func(_ *trouble, run string) string {
-			return fmt.Sprintf("schedule %s does not fire as long as its run %s is paused: edri workflow show %s says why; resume or terminate the run", held.Schedule, run, run)
+		add(troubleAlarm+p.of.Type+": schedule "+held.Schedule, number, 1, func(run string) core.PrivateAlarm {
+			what := "schedule " + held.Schedule + " does not fire as long as its run"
+			return core.PrivateAlarm{
+				Text:   fmt.Sprintf("%s %s is paused: edri workflow show %s says why; resume or terminate the run", what, run, run),
+				Object: core.Workflows, Name: p.of.Type, Public: what + " is paused",
+			}
 		})
 	}
 	return nil

@@ -24,6 +24,8 @@ type Stats struct {
 	// PausedByFailure and PausedByRequest are runs that are paused, FailingSteps steps whose last
 	// attempt has failed and that are tried again; 0 where the node does not lead.
 	PausedByFailure, PausedByRequest, FailingSteps int
+	// Unresolved are the runs that have failed or timed out, and that nobody has dealt with; 0 where the node does not lead.
+	Unresolved int
 }
 
 // Stats returns how runs are. It costs a walk over the runs that are under way.
@@ -54,6 +56,11 @@ func (e *Engine) Stats(v *core.View) (Stats, error) {
 	defer d.mu.Unlock()
 	s.Workers = len(d.sessions)
 	s.PausedByFailure, s.PausedByRequest, s.FailingSteps = d.troubles.count()
+	for _, g := range d.troubles.index.groups {
+		if g.state.Ended() {
+			s.Unresolved += len(g.runs)
+		}
+	}
 	for _, t := range d.tasks {
 		if t.holder == nil && t.ready && !t.paused {
 			s.Ready++

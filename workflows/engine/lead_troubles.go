@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,11 +14,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// A run that waits costs the leader nothing. It keeps in its memory only the runs that are
-// paused and the steps that fail, as they are noted in apply, and looks at these from time to
-// time. Pauses from before it led it looks for once; steps it knows again when they next fail.
-//
-// An alarm is raised for each workflow, and not for each run: new code may pause all of them.
+// A run that waits costs the leader nothing. It keeps in its memory only the runs that are paused or
+// fail, as they are noted in apply, and looks at these from time to time. It searches once for those
+// from before it led.
 const (
 	judgeEvery = 5 * time.Second
 	// A step is an alarm from so many failed attempts on, or when it has failed for so long.
@@ -28,17 +27,19 @@ const (
 	// maxTroublesTold is how many alarms there are at most; one more counts the others.
 	maxTroublesTold = 20
 	// maxSurveyed is how many runs are looked at before others have their turn.
-	maxSurveyed  = 1000
-	troubleAlarm = "workflow " // and its name
+	maxSurveyed = 1000
+	// failureWeight is how many runs one failure counts as in that, since it is read with its error.
+	failureWeight = 10
+	troubleAlarm  = "workflow " // and its name
 )
 
 // troubles are the runs and steps that a person may have to look at.
 type troubles struct {
 	paused  map[uint64]pausedRun
 	failing map[uint64]map[uint64]failingStep // by run and seq
-	// survey is the key in the index from which on runs may have been paused before this leader;
-	// nil: there is none.
-	survey  []byte
+	index   failureIndex
+	// survey has the parts of the index of statuses that this leader has not searched yet; nil: none.
+	survey  []span
 	judging rhythm
 }
 
@@ -52,17 +53,20 @@ type pausedRun struct {
 }
 
 type failingStep struct {
-	of          workflows.Workflow
-	name, error string
-	attempts    uint64
-	since       int64 // when this leader first heard of it
+	attempts uint64
+	since    int64 // when this leader first heard of it
 }
 
 func newTroubles() troubles {
-	return troubles{
+	t := troubles{
 		paused: map[uint64]pausedRun{}, failing: map[uint64]map[uint64]failingStep{},
-		survey: indexPrefix(fieldStatus, statusRunning.String()),
+		index: failureIndex{groups: map[string]*failureGroup{}, groupOf: map[uint64]*failureGroup{}},
 	}
+	for _, s := range mayFail {
+		prefix := indexPrefix(fieldStatus, s.String())
+		t.survey = append(t.survey, span{prefix, after(prefix)})
+	}
+	return t
 }
 
 // changed takes over how a run stands.
@@ -96,17 +100,17 @@ func (t *troubles) step(n noteStep, now int64) {
 	if !known {
 		f.since = now
 	}
-	f.of, f.name, f.error, f.attempts = workflows.Workflow{Type: n.typ, Version: n.version}, n.name, n.error, n.attempt
+	f.attempts = n.attempt
 	steps[n.seq] = f
 }
 
-// look looks for runs that were paused before, and reports whether there are more to look at.
-func (t *troubles) look(v *core.View) (more bool, err error) {
-	it := v.Scan(machineName, t.survey, after(indexPrefix(fieldStatus, statusRunning.String())), false)
+// look searches some runs from before this leader, and reports whether there are more.
+func (t *troubles) look(v *core.View, now int64) (more bool, err error) {
+	it := v.Scan(machineName, t.survey[0].lo, t.survey[0].hi, false)
 	defer it.Close()
 	for n := 0; it.Next(); n++ {
-		if n == maxSurveyed {
-			t.survey = clone(it.Key())
+		if n >= maxSurveyed {
+			t.survey[0].lo = clone(it.Key())
 			return true, nil
 		}
 		r, err := viewRun(v, second(it.Key()))
@@ -116,21 +120,42 @@ func (t *troubles) look(v *core.View) (more bool, err error) {
 		if r.is(flagPaused) {
 			t.changed(noteOf(r))
 		}
+		if r.status.isFailure() || r.is(flagBlocked) || r.marked(markFailing) {
+			n += failureWeight
+			if err := t.adopt(v, r, now); err != nil {
+				return false, err
+			}
+		}
 	}
-	t.survey = nil
-	t.judging.changed(judgeEvery)
-	return false, it.Err()
+	t.survey = t.survey[1:]
+	if len(t.survey) == 0 {
+		t.survey = nil
+		t.judging.changed(judgeEvery)
+	}
+	return t.survey != nil, it.Err()
+}
+
+// adopt takes over a failure from before this leader.
+func (t *troubles) adopt(v *core.View, r *run, now int64) error {
+	if r.marked(markFailing) && !r.is(flagBlocked) {
+		f, err := firstFailing(v, r.number)
+		if err != nil {
+			return err
+		}
+		t.step(noteStep{number: r.number, seq: f.Seq, again: true, attempt: f.Attempts}, now)
+	}
+	return t.index.read(v, r.number)
 }
 
 // trouble is an alarm that is to be.
 type trouble struct {
 	subject string
-	count   int
 	first   uint64 // of the runs
-	tell    func(run string) string
+	runs    int
+	tell    func(run string) core.PrivateAlarm
 }
 
-// judge raises an alarm for each kind of trouble of a workflow.
+// judge raises an alarm for each trouble, those with the most runs first.
 func (d *dispatcher) judge(now int64) error {
 	if !d.troubles.judging.begin(now) {
 		return nil
@@ -139,32 +164,27 @@ func (d *dispatcher) judge(now int64) error {
 		return err
 	}
 	found := map[string]*trouble{}
-	add := func(subject string, number uint64, tell func(t *trouble, run string) string) {
-		t := found[subject]
-		if t == nil {
-			t = &trouble{subject: subject}
-			found[subject] = t
-		}
-		if t.count++; t.first == 0 || number < t.first {
-			t.first, t.tell = number, func(run string) string { return tell(t, run) }
+	add := func(subject string, first uint64, runs int, tell func(run string) core.PrivateAlarm) {
+		if t := found[subject]; t == nil || first < t.first {
+			found[subject] = &trouble{subject, first, runs, tell}
 		}
 	}
-	d.pausedTroubles(add)
-	d.failingTroubles(now, add)
 	d.unattendedTroubles(now, add)
-	if len(found)+len(d.troubles.paused) == 0 {
+	if len(found)+len(d.troubles.paused)+len(d.troubles.index.groups) == 0 {
 		d.node.ClearAlarms(troubleAlarm, nil)
 		return nil
 	}
 	v := d.node.View()
 	defer v.Close()
-	if err := d.heldTroubles(v, now, add); err != nil {
+	if err := errors.Join(d.failureTroubles(v, now, add), d.heldTroubles(v, now, add)); err != nil {
 		return err
 	}
 	if err := d.logPauses(v); err != nil {
 		return err
 	}
-	list := slices.SortedFunc(maps.Values(found), func(a, b *trouble) int { return cmp.Compare(a.subject, b.subject) })
+	list := slices.SortedFunc(maps.Values(found), func(a, b *trouble) int {
+		return cmp.Or(cmp.Compare(b.runs, a.runs), cmp.Compare(a.subject, b.subject))
+	})
 	var told []string
 	for _, t := range list[:min(len(list), maxTroublesTold)] {
 		r, err := viewRun(v, t.first)
@@ -175,44 +195,17 @@ func (d *dispatcher) judge(now int64) error {
 			return err
 		}
 		told = append(told, t.subject)
-		d.node.Alarm(t.subject, t.tell(r.name()))
+		t.tell(r.name()).Raise(d.node, t.subject)
 	}
 	if others := len(list) - maxTroublesTold; others > 0 {
 		told = append(told, troubleAlarm) // no workflow has an empty name
-		d.node.Alarm(troubleAlarm, event.FormatCount(others, "more workflow has", "more workflows have")+" runs that are paused, fail or wait for a worker")
+		d.node.Alarm(troubleAlarm, event.FormatCount(others, "more workflow alarm is", "more workflow alarms are")+" about runs that are paused, fail or wait for a worker")
 	}
 	d.node.ClearAlarms(troubleAlarm, told)
 	return nil
 }
 
-type adder = func(subject string, number uint64, tell func(t *trouble, run string) string)
-
-func (d *dispatcher) pausedTroubles(add adder) {
-	for number, p := range d.troubles.paused {
-		if !p.failed {
-			continue
-		}
-		add(troubleAlarm+p.of.Type+": paused", number, func(t *trouble, run string) string {
-			return fmt.Sprintf("workflow %s: %s paused by a failure, the first is %s; edri workflow show says why",
-				p.of.Type, event.FormatCount(t.count, "of its runs is", "of its runs are"), run)
-		})
-	}
-}
-
-func (d *dispatcher) failingTroubles(now int64, add adder) {
-	for number, steps := range d.troubles.failing {
-		for _, f := range steps {
-			if f.attempts < failedOften && now-f.since < int64(failedLong) {
-				d.troubles.judging.at(f.since+int64(failedLong), judgeEvery)
-				continue
-			}
-			add(troubleAlarm+f.of.Type+": step "+f.name, number, func(t *trouble, run string) string {
-				return fmt.Sprintf("workflow %s: step %s has failed %s in run %s and is being retried (%s affected); last error: %s",
-					f.of.Type, f.name, event.FormatCount(f.attempts, "time"), run, event.FormatCount(t.count, "step"), f.error)
-			})
-		}
-	}
-}
+type adder = func(subject string, first uint64, runs int, tell func(run string) core.PrivateAlarm)
 
 func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 	for of, q := range d.queues {
@@ -229,7 +222,7 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 		if of.rules >= replayrules.AllInputs {
 			subject += ", newer workers"
 		}
-		add(subject, q.tasks[0].number, func(_ *trouble, run string) string {
+		add(subject, q.tasks[0].number, waiting, func(run string) core.PrivateAlarm {
 			why := "no worker has this version: start one, or see edri workflow versions " + of.Type
 			if of.rules >= replayrules.AllInputs {
 				why = "they need a worker built with a newer edri release: start one"
@@ -237,8 +230,8 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 			if workers > 0 {
 				why = "its " + event.FormatCount(workers, "worker is", "workers are") + " full: start another"
 			}
-			return fmt.Sprintf("workflow %s, version %d: %s for a worker, the first is %s; %s",
-				of.Type, of.Version, event.FormatCount(waiting, "run waits", "runs wait"), run, why)
+			what := fmt.Sprintf("workflow %s, version %d: %s for a worker", of.Type, of.Version, event.FormatCount(waiting, "run waits", "runs wait"))
+			return core.PrivateAlarm{Text: what + ", the first is " + run + "; " + why, Object: core.Workflows, Name: of.Type, Public: what + "; " + why}
 		})
 	}
 }

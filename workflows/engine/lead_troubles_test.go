@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -65,11 +67,11 @@ func TestRunsThatAFailureHasPausedAreAnAlarm(t *testing.T) {
 	o.expectAlarm()
 	o.block("o-2")
 	o.block("o-1")
-	o.expectAlarm("workflow order: 2 of its runs are paused by a failure, the first is o-1/")
+	o.expectAlarm("workflow order: 2 runs are paused by a failure. The first is o-1/")
 	equal(t, "stats", o.stats(), "paused 2+1, failing 0, failed 0")
 	o.elect()
 	o.join("w", 10)
-	o.expectAlarm("2 of its runs")
+	o.expectAlarm("2 runs are paused")
 	equal(t, "stats of the next leader", o.stats(), "paused 2+1, failing 0, failed 0")
 	o.must(pauseRun("o-1", false, ""))
 	o.must(terminateRun("o-2", ""))
@@ -89,6 +91,7 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o := setupOffice(t)
 	o.join("w", 10)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	o.raw(core.FeatureCommit(feature.RetryNow, 0))
 	entries := uint64(0)
 	fail := func(attempt int) {
 		o.mustStep("o-1", failRecordOf(1, attempt))
@@ -103,7 +106,10 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o.expectAlarm()
 	equal(t, "stats", o.stats(), "paused 0+0, failing 1, failed 9")
 	fail(failedOften)
-	o.expectAlarm("workflow order: step charge has failed 10 times in run o-1/", `refused: no "card"`)
+	o.expectAlarm("workflow order: 1 run has a failing step. The first is o-1/", `in step charge, with the error: refused: no "card"`)
+	o.elect()
+	o.join("w", 10)
+	o.expectAlarm("1 run has a failing step")
 	o.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge","attempt":11}`))
 	o.expectAlarm()
 	equal(t, "stats at last", o.stats(), "paused 0+0, failing 0, failed 10")
@@ -111,7 +117,7 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o.mustStep("o-1", failRecordOf(2, 1)) // and its next attempt is far away
 	o.expectAlarm()
 	o.pass(failedLong)
-	o.expectAlarm("step charge has failed 1 time in")
+	o.expectAlarm("1 run has a failing step")
 	o.must(terminateRun("o-1", ""))
 	o.expectAlarm()
 }
@@ -139,9 +145,10 @@ func TestThereAreNotTooManyAlarms(t *testing.T) {
 		typ := fmt.Sprint("w", i)
 		o.define(typ, 1)
 		o.begin(&edriv1.StartRun{Id: typ, Type: typ})
-		o.block(typ)
 	}
-	o.expectAlarm("5 more workflows have runs")
+	o.expectAlarm()
+	o.pass(unattendedLong)
+	o.expectAlarm("5 more workflow alarms are")
 	equal(t, "alarms", len(o.alarms), maxTroublesTold+1)
 }
 

@@ -16,9 +16,9 @@ type ConnectedWorker struct {
 	Slots     int // 0: it has not told them
 }
 
-// Workers returns the workers by name, and then by the time of joining. It leaves out the workflows that
+// ConnectedWorkers returns the workers by name, and then by the time of joining. It leaves out the workflows that
 // hides names, their runs, and workers that have no other workflow. Only the leader can answer.
-func (e *Engine) Workers(hides func(workflow string) bool) (list []ConnectedWorker, _ error) {
+func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []ConnectedWorker, _ error) {
 	d, err := e.leader()
 	if err != nil {
 		return nil, err

@@ -157,6 +157,14 @@ func driveEqual(v *core.View, c *condition) (sources []*source, rank int, err er
 			return nil, rankNone, nil
 		}
 		return []*source{{prefix: indexPrefix(fieldStatus, statusRunning.String())}}, rankStatus, nil
+	case fieldOfUnresolved, fieldOfGroup:
+		if slices.Contains(c.values, value(false)) {
+			return nil, rankNone, nil
+		}
+		for _, s := range mayFail {
+			sources = append(sources, &source{prefix: indexPrefix(fieldStatus, s.String())})
+		}
+		return sources, rankStatus, nil
 	case fieldOfStarted, fieldOfEnded, fieldOfVersion, fieldOfError, fieldOfLastError:
 		return nil, rankNone, nil
 	case fieldOfID:

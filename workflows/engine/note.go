@@ -44,6 +44,12 @@ type noteForgotten struct {
 	was    standing
 }
 
+// noteLatest says that an ended run is the last of its id again, or is so no more.
+type noteLatest struct {
+	number uint64
+	is     bool
+}
+
 // noteUpdate says that an update was answered.
 type noteUpdate struct{ number uint64 }
 
@@ -71,8 +77,6 @@ type noteStep struct {
 	again       bool
 	attempt     uint64
 	name, error string
-	typ         string
-	version     uint32
 }
 
 // noteStep notes the news that a record has of a step, if there is any, and keeps the rows of failing steps.
@@ -93,7 +97,7 @@ func (w *work) noteStep(r *run, o *record) error {
 		}
 		n.seq = numberOf(o.data, "seq")
 		if n.again = o.do == doSetTimer; n.again || blocks {
-			n.attempt, n.typ, n.version = attempt, string(r.typ), r.version
+			n.attempt = attempt
 			n.name, n.error = cutText(member(o.data, "name").text()), cutText(errorText(member(o.data, "error").raw))
 		}
 	default:

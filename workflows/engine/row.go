@@ -83,6 +83,7 @@ const (
 	markForgets              // only workers that know replayrules.Forgets can replay its history
 
 	markCancelCarried // the run before it has seen a cancel, and has continued
+	markResolved      // it has failed, and a person has dismissed that, or its parent has the error
 )
 
 // markKept are those that hold for good.

@@ -194,6 +194,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	w.runs = append(w.runs, r)
 	if last != 0 {
 		w.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
+		w.tx.Note(noteLatest{last, false})
 	}
 	w.tx.Put(nameKey(kindID, r.id), binary.BigEndian.AppendUint64(nil, r.number))
 	d := details{timeout: o.timeout, attributes: values, memo: o.memo, scheduled: from.scheduled, priority: uint64(o.priority)}

@@ -53,6 +53,9 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, (*work).deleteQueue)).Since(feature.Queues).Spares().
 			Audits(func(o pauseQueueOp) core.Act { return actOnQueue("deleted", o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Define, o.name) }),
+		core.Op(ops.DismissRun, "dismiss_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).dismiss))).Since(feature.ResolveFailures).NeedsIn(controls),
+		core.Op(ops.StartBulkRepair, "start_bulk_repair", decodeStartBulk, checkBulk, execute(m, (*work).startBulk)).Since(feature.ResolveFailures).Needs(controlsBulk),
+		core.Op(ops.StopBulkRepair, "stop_bulk_repair", decodeStopBulk, checkBulk, execute(m, (*work).stopBulk)).Since(feature.ResolveFailures).Spares().Needs(controlsBulk),
 
 		// Any node's own, see queue_erase.go.
 		core.Op(ops.EraseQueueKeys, "erase_queue_keys", decodeEraseKeys, nil, execute(m, (*work).eraseKeys)).Since(feature.EraseQueueKeys).Spares(),
@@ -62,6 +65,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter),
 		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(feature.WorkflowVersions),
 		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(feature.WorkflowVersions),
+		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", decodeBulkAdvance, nil, execute(m, (*work).advanceBulk)).Since(feature.ResolveFailures),
 		core.Op(ops.SetRunRules, "set_run_rules", decodeSetRules, nil, execute(m, (*work).setRules)).Since(feature.RunKeys),
 	}
 }

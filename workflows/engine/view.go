@@ -37,6 +37,15 @@ type Details struct {
 	Failing          FailingStep // the first; zero: none
 	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
 	PausedBy, CanceledBy string
+	Fault                string // of its code, which has paused it
+}
+
+// ErrorText returns the beginning of the error with which the run ended, or else its fault.
+func (d *Details) ErrorText() string {
+	if len(d.Failure) == 0 {
+		return d.Fault
+	}
+	return cutText(errorText(d.Failure))
 }
 
 // OpenKind is the kind of a run's wait, with the numbers of the schema.
@@ -167,6 +176,9 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 	}
 	out.Result, out.Failure = o.result, o.failure
 	if out.Failing, err = firstFailing(v, number); err != nil {
+		return Details{}, err
+	}
+	if out.Fault, err = faultOf(v, number, d.note); err != nil {
 		return Details{}, err
 	}
 	if open {

@@ -21,6 +21,7 @@ const (
 	opRunStarted       protowire.Number = 41
 	opRunChanged       protowire.Number = 42
 	opRunAdvanced      protowire.Number = 43
+	opBulkStarted      protowire.Number = 193
 )
 
 // CommitResult is a decoded edri.v1.CommitResult. Its byte slices alias the encoded
@@ -49,6 +50,8 @@ type OpResult struct {
 	TimeLeft uint64
 	// Call is of a RequestClaimed.
 	Call string
+	// BulkRepair is the number of a BulkRepairStarted.
+	BulkRepair uint64
 	// Transaction is the encoded KeyTransactionDone, nil where there is none.
 	Transaction []byte
 	// Error is the encoded Error, nil where the operation succeeded.
@@ -102,6 +105,8 @@ func (o *OpResult) decode(b []byte) error {
 			err = o.decodeClaimed(m)
 		} else if m, ok := f.Bytes(opRequestWithdrawn); ok {
 			err = o.decodeVarints(m, &o.Position, nil, nil)
+		} else if m, ok := f.Bytes(opBulkStarted); ok {
+			err = o.decodeVarints(m, &o.BulkRepair, nil, nil)
 		} else if m, ok := f.Bytes(opTransactionDone); ok {
 			o.Transaction = present(m)
 		} else if m, ok := f.Bytes(opError); ok {

@@ -41,7 +41,8 @@ async function exchange(address, body) {
     const response = await request(address, body);
     return { ok: response.ok, html: await response.text(), headers: response.headers };
   } catch {
-    const advice = body ? "The change may have taken effect. Look at the page before you try again." : "Try again when it is back.";
+    const changes = body && !address.startsWith(base + "ask/");
+    const advice = changes ? "The change may have taken effect. Look at the page before you try again." : "Try again when it is back.";
     return { ok: false, html: `<div class="problem bad"><b>The connection is lost.</b><p>${advice}</p></div>`, headers: new Headers() };
   }
 }
@@ -265,9 +266,11 @@ function showDialog(html) {
   one("[autofocus]", dialog)?.focus();
 }
 
-/** @type {(address: string) => Promise<void>} */
+/** The arguments travel in the body, because proxies refuse a long address.
+ * @type {(address: string) => Promise<void>} */
 async function openDialog(address) {
-  const answer = await exchange(address);
+  const { pathname, searchParams } = new URL(address, location.href);
+  const answer = await exchange(base + "ask/" + pathname.split("/").pop(), searchParams);
   if (answer.ok) return showDialog(answer.html);
   dialog.close();
   tell(answer.html);

@@ -23,6 +23,7 @@ from ._link import start_thread
 from ._mismatch import Unsendable
 from ._ops import Append, AppendLater, Delete, Put, Signal, Start, worker_effects
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
+from ._places import stack_of_error
 from ._raised import Classes, as_failure
 from ._transport import logger
 from ._values import Message
@@ -152,13 +153,14 @@ class Attempt:
         self._finish(f'"error":{error},"pause":{pause}'.encode())
 
     def _fail(self, error: BaseException) -> None:
+        stack = describe(stack_of_error(error))
         if isinstance(error, self._raises):
             error = as_failure(error)
         if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
             logger.warning("step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
-        self._finish(b'"error":' + to_json(encode_failure(error)).encode())
+        self._finish(f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}'.encode())
 
     def _finish(self, result: bytes) -> None:
         with self._lock:

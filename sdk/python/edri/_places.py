@@ -9,6 +9,8 @@ from types import FrameType
 
 _SDK = os.path.dirname(__file__) + os.sep
 _STANDARD = os.path.dirname(os.__file__) + os.sep
+_MAX_FRAMES = 8
+_MAX_STACK_LENGTH = 2000
 
 _DEBUGGERS = ("bdb", "pdb", "debugpy", "pydevd")
 # What these packages read does not reach the workflow.
@@ -22,7 +24,7 @@ def place(frames: Iterable[tuple[FrameType, int]]) -> str:
         file = frame.f_code.co_filename
         if file.startswith(_SDK) or (file.startswith("<") and frame.f_code.co_name == "__init__"):
             continue  # dataclasses generate __init__
-        if "site-packages" in file or "dist-packages" in file:
+        if _is_installed(file):
             installed = installed or f"{file}:{line}"
         elif not file.startswith((_STANDARD, "<frozen")):
             return f"{file}:{line}"
@@ -35,6 +37,18 @@ def place_of_frame(frame: FrameType) -> str:
 
 def place_of_error(error: BaseException) -> str:
     return place(reversed(list(traceback.walk_tb(error.__traceback__))))
+
+
+def stack_of_error(error: BaseException) -> str:
+    """Returns the last frames of the application in a traceback, else those of installed packages."""
+    frames = [pair for pair in traceback.walk_tb(error.__traceback__) if place([pair])]
+    own = [pair for pair in frames if not _is_installed(pair[0].f_code.co_filename)]
+    lines = traceback.StackSummary.extract(pair for pair in (own or frames)[-_MAX_FRAMES:]).format()
+    return "".join(lines)[-_MAX_STACK_LENGTH:]
+
+
+def _is_installed(file: str) -> bool:
+    return "site-packages" in file or "dist-packages" in file
 
 
 def with_place(where: str, text: str) -> str:

@@ -6,6 +6,7 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
 import { toJSON } from "./json.js";
 import { type Link, maxLineBytes } from "./link.js";
+import { stackOf } from "./stacks.js";
 import { asFailure } from "./thrown.js";
 import { executing } from "./traces.js";
 import { refusal } from "./unchanged.js";
@@ -142,7 +143,7 @@ export class Attempts {
       const gaveUp = aborted && error instanceof Error && error.name === "AbortError";
       const expected = gaveUp || (error instanceof Failure && !error.type.startsWith("edri.")) || error === reason;
       if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
-      kept.result = failed(gaveUp ? reason : error);
+      kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
       // The code would not compensate a step that has failed.
       const isRefused = hasReturned && error instanceof Failure && error.type === "edri.invalid";
       if (isRefused && mayHaveEffects) kept.result += ',"pause":true';
@@ -174,8 +175,8 @@ function members(message: Message): string {
   return text && "," + text;
 }
 
-function failed(error: unknown): string {
-  return members({ error: encodeFailure(error) });
+function failed(error: unknown, stack?: string): string {
+  return members({ error: encodeFailure(error), stack });
 }
 
 /** A result that cannot be sent is final: another attempt would repeat the work, and fail in the same way. */

@@ -70,6 +70,15 @@ test("a declared error keeps its class and fields, and is not retried", async ()
   }
 });
 
+test("the history has the program's frames of a failed step", async () => {
+  const run = await client.start(catches, "declined");
+  await cluster.result(run);
+  const files: unknown[] = [];
+  for await (const { type, data } of client.history(run))
+    if (type.endsWith("step.failed")) files.push((data as { stack: string }).stack.match(/\w+(?=\.[jt]s:)|node:/g));
+  deepEqual(files, [["thrown"]]);
+});
+
 test("uncaught errors and timeouts fail the run, which can be retried", async () => {
   for (const [run, want] of [
     [await client.start(uncaught), { type: "Declined", message: "2 is missing", details: undefined }],

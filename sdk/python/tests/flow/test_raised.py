@@ -121,6 +121,12 @@ class Raised(unittest.TestCase):
                 self.assertEqual(self.cluster.result(run), [True, str(ERRORS[name]), repr(fields)])
                 self.assertEqual(self.attempts(run), 1)
 
+    def test_the_history_has_the_frames_of_a_failed_step(self):
+        run = self.client.start(catch, "key")
+        self.cluster.result(run)
+        (stack,) = (event.data["stack"] for event in self.client.history(run) if event.type.endswith("step.failed"))
+        self.assertEqual({line.split('"')[1] for line in stack.splitlines() if "File " in line}, {__file__})
+
     def test_another_class_with_the_same_name_is_a_plain_failure(self):
         run = self.client.start(catch, "namesake")
         self.assertEqual((self.cluster.result(run), self.attempts(run)), ([False, "Declined: other", "[None]"], 2))

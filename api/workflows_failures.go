@@ -1,0 +1,60 @@
+package api
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+func init() {
+	unaryAtLeader(edriv1connect.RepairsListFailuresProcedure, (*service).listFailures, filtered)
+}
+
+func (s *service) listFailures(ctx context.Context, f *wire.Frame[edriv1.ListFailuresRequest]) (*edriv1.ListFailuresResponse, error) {
+	m, err := f.Message()
+	if err != nil {
+		return nil, invalid(err)
+	}
+	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
+		return nil, err
+	}
+	if s.cfg.Node.Paused() != nil {
+		return &edriv1.ListFailuresResponse{}, nil // not complete: the leader counts when the cluster resumes
+	}
+	list, err := s.cfg.Workflows.ListFailures(ctx, s.cfg.Node.View, func(workflow string) bool {
+		return (m.Workflow == "" || m.Workflow == workflow) && callerOf(ctx).may(core.Read, core.Workflows, workflow)
+	})
+	if err != nil {
+		return nil, err
+	}
+	v := s.cfg.Node.View()
+	defer v.Close()
+	response := &edriv1.ListFailuresResponse{Complete: list.Complete, RepairsInBulk: v.Feature >= feature.ResolveFailures}
+	for _, g := range list.Groups {
+		u := g.Example
+		response.Groups = append(response.Groups, &edriv1.FailureGroup{
+			Id: g.ID, Workflow: u.Workflow, State: string(u.State), Runs: uint64(g.Runs),
+			ExampleId: u.ID, ExampleNumber: u.Number, Error: u.Error, Step: u.Step, Time: u.Time,
+		})
+	}
+	for _, n := range list.Counts {
+		response.Counts = append(response.Counts, &edriv1.FailureCount{Workflow: n.Workflow, State: string(n.State), Runs: n.Runs, Alarmed: n.Alarmed})
+	}
+	for _, p := range list.Repairs {
+		response.Repairs = append(response.Repairs, &edriv1.BulkRepair{
+			Number: p.Number, Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, State: string(p.State),
+			Started: p.Started.UnixNano(), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
+			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedId: p.RefusedID, RefusedNumber: p.RefusedNumber,
+		})
+	}
+	return response, nil
+}
+
+func failingMessage(f engine.FailingStep) *edriv1.FailingStep {
+	return &edriv1.FailingStep{Seq: f.Seq, Name: f.Name, Attempts: uint32(f.Attempts), Error: f.Error}
+}

@@ -1,0 +1,96 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/workflows"
+)
+
+const repairsListFailures unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = edriv1connect.RepairsListFailuresProcedure
+
+// Failures are the unresolved failures of runs. The failure of an ended run is resolved by a later run
+// with its ID, by DismissRun, or when its parent gets the error.
+type Failures struct {
+	Groups []FailureGroup           // the 100 largest, the largest first
+	Counts []workflows.FailureCount // of all groups
+	// Complete is false while a new leader still counts. The counts are too low then.
+	Complete bool
+	// Repairs are the last 20 bulk repairs of each workflow, the newest first.
+	Repairs []workflows.BulkProgress
+	// RepairsInBulk is true if the cluster's feature level allows StartBulkRepair and DismissRun.
+	RepairsInBulk bool
+}
+
+// FailureGroup has the runs of a workflow with the same state and the same cause.
+type FailureGroup struct {
+	ID       string // the filter `failure_group = "ID"` lists its runs
+	Workflow string
+	State    workflows.FailureState
+	Runs     uint64
+	// Example is the newest run. Its ID is empty if that run has just changed.
+	Example     RunID
+	Error, Step string    // of the example
+	Time        time.Time // when the example failed; zero: its step is being retried
+}
+
+// Failures counts the unresolved failures of a workflow, or with "" of all that the client may read.
+// An older node cannot tell: the error then wraps errors.ErrUnsupported.
+func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error) {
+	var m *edriv1.ListFailuresResponse
+	err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
+		m, err = repairsListFailures.call(ctx, n, &edriv1.ListFailuresRequest{Workflow: workflow})
+		if connect.CodeOf(err) == connect.CodeUnimplemented {
+			return nil
+		}
+		return err
+	})
+	if err == nil && m == nil {
+		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
+	}
+	f := Failures{Complete: m.GetComplete(), RepairsInBulk: m.GetRepairsInBulk()}
+	for _, g := range m.GetGroups() {
+		f.Groups = append(f.Groups, FailureGroup{
+			ID: g.Id, Workflow: g.Workflow, State: workflows.FailureState(g.State), Runs: g.Runs,
+			Example: RunID{ID: g.ExampleId, Number: g.ExampleNumber}, Error: g.Error, Step: g.Step, Time: timeOf(g.Time),
+		})
+	}
+	for _, n := range m.GetCounts() {
+		f.Counts = append(f.Counts, workflows.FailureCount{Workflow: n.Workflow, State: workflows.FailureState(n.State), Runs: n.Runs, Alarmed: n.Alarmed})
+	}
+	for _, p := range m.GetRepairs() {
+		f.Repairs = append(f.Repairs, workflows.BulkProgress{
+			BulkRepair: workflows.BulkRepair{Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss},
+			Number:     p.Number, State: workflows.BulkState(p.State), Started: timeOf(p.Started), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
+			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedID: p.RefusedId, RefusedNumber: p.RefusedNumber,
+		})
+	}
+	return f, err
+}
+
+// DismissRun says that a run which has failed or timed out needs no repair. The run keeps its status, and
+// can still be retried. For any other run the error is check_failed.
+func (c *Client) DismissRun(ctx context.Context, run RunID, note string) error {
+	_, err := c.commitOne(ctx, keyOp(ops.DismissRun, &edriv1.DismissRun{Id: run.ID, Number: run.Number, Note: note}))
+	return err
+}
+
+// StartBulkRepair has the cluster repair runs with the client's rights, and returns at once. It returns the
+// repair's number, by which Failures tells its progress. If the same repair is under way, it returns that one's.
+func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
+	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note}))
+	return r.bulkRepair, err
+}
+
+// StopBulkRepair stops a bulk repair after at most 128 more runs.
+func (c *Client) StopBulkRepair(ctx context.Context, workflow string, number uint64) error {
+	_, err := c.commitOne(ctx, keyOp(ops.StopBulkRepair, &edriv1.StopBulkRepair{Workflow: workflow, Number: number}))
+	return err
+}

@@ -1,0 +1,194 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/shell"
+	"github.com/edri-io/edri/workflows"
+)
+
+type unresolvedJSON struct {
+	Group    string                 `json:"group"`
+	Workflow string                 `json:"workflow"`
+	State    workflows.FailureState `json:"state"`
+	Runs     uint64                 `json:"runs"`
+	Error    string                 `json:"error"`
+	Step     string                 `json:"step,omitempty"`
+	Example  changedJSON            `json:"example"`
+}
+
+func (a *app) workflowFailuresCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "failures [WORKFLOW]",
+		Short: "Count unresolved failures by their causes",
+		Long: `Count unresolved failures by their causes, the largest group first. A failed run counts
+until it is retried, reset or dismissed. The progress of bulk repairs is printed to
+standard error.`,
+		Example: `  edri workflow failures
+  edri workflow ls --filter 'failure_group = "5e0c9a41d27b83f6"'`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			workflow := ""
+			if len(args) > 0 {
+				workflow = args[0]
+			}
+			return a.listUnresolved(ctx, workflow)
+		}),
+	}
+}
+
+func (a *app) listUnresolved(ctx context.Context, workflow string) error {
+	var f client.Failures
+	err := writeList(ctx, a, 0,
+		func(ctx context.Context, c *client.Client) iter.Seq2[client.FailureGroup, error] {
+			return func(yield func(client.FailureGroup, error) bool) {
+				var err error
+				if f, err = explain.ReadFailures(ctx, c, workflow); err != nil {
+					yield(client.FailureGroup{}, err)
+					return
+				}
+				for _, g := range f.Groups {
+					if !yield(g, nil) {
+						return
+					}
+				}
+			}
+		},
+		fmt.Sprintf("%6s  %-9s  %-16s  %-16s  %-20s  %s", "RUNS", "STATE", "WORKFLOW", "GROUP", "EXAMPLE", "ERROR"),
+		func(b []byte, g client.FailureGroup) []byte {
+			return fmt.Appendf(b, "%6d  %-9s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), firstText(g.ID, "-"), runName(g.Example), printable(g.Error))
+		},
+		func(g client.FailureGroup) any {
+			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, changedJSON{ID: g.Example.ID, Number: g.Example.Number}}
+		},
+	)
+	if err == nil {
+		a.writeFailureNotes(f)
+	}
+	return err
+}
+
+// writeFailureNotes says what the groups leave out, and how the newest bulk repair and those under way stand.
+func (a *app) writeFailureNotes(f client.Failures) {
+	var all, listed uint64
+	for _, n := range f.Counts {
+		all += n.Runs
+	}
+	for _, g := range f.Groups {
+		listed += g.Runs
+	}
+	if all > listed {
+		fmt.Fprintln(a.stderr, event.FormatCount(all-listed, "more run is", "more runs are"), "in smaller groups")
+	}
+	if !f.Complete {
+		a.warn([]string{"the counts may be too low: the leader has not counted all runs"})
+	}
+	for i, p := range f.Repairs {
+		if i == 0 || p.State == workflows.BulkRunning {
+			fmt.Fprintln(a.stderr, printable(fmt.Sprintf("bulk repair %d of %s, by %s: %s", p.Number, p.Workflow, p.StartedBy, explain.BulkText(p))))
+		}
+	}
+}
+
+func (a *app) workflowDismissCommand() *cobra.Command {
+	return a.changeCommand(change{
+		use: "dismiss RUN", short: "Mark a failed run as needing no repair", reason: "note", done: "is dismissed",
+		about:   `The run keeps its status, and can still be retried. It no longer counts as unresolved.`,
+		example: `  edri workflow dismiss order-7 --note 'refunded by hand'`,
+		do:      simple((*client.Client).DismissRun), needless: explain.NeedsNoDismissal,
+	})
+}
+
+func (a *app) workflowRetryAllCommand() *cobra.Command {
+	return a.bulkCommand("retry-all", "Retry the unresolved failures of a workflow", workflows.BulkRepair{})
+}
+
+func (a *app) workflowDismissAllCommand() *cobra.Command {
+	return a.bulkCommand("dismiss-all", "Dismiss the failed runs of a workflow", workflows.BulkRepair{Dismiss: true})
+}
+
+func (a *app) bulkCommand(name, short string, b workflows.BulkRepair) *cobra.Command {
+	var note string
+	var detach bool
+	cmd := &cobra.Command{
+		Use:   name + " WORKFLOW",
+		Short: short,
+		Long: short + `.
+
+The cluster does the work with your rights, and goes on if you interrupt the command. It
+takes each run once, and leaves later failures alone. The command prints the progress,
+and fails if a run is left.`,
+		Example: "  edri workflow " + name + " fulfil --group 5e0c9a41d27b83f6",
+		Args:    cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			b.Workflow = args[0]
+			c, err := a.connect(a.timeout)
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			n, err := c.StartBulkRepair(ctx, b, note)
+			if err != nil {
+				return err
+			}
+			return a.followBulk(ctx, c, b.Workflow, n, detach)
+		}),
+	}
+	selectVar(cmd.Flags(), &b.Group, "group", "only the runs of this group from 'edri workflow failures'")
+	cmd.Flags().StringVar(&note, "note", "", "reason to record with each run")
+	cmd.Flags().BoolVar(&detach, "detach", false, "do not wait for the end")
+	return cmd
+}
+
+func (a *app) followBulk(ctx context.Context, c *client.Client, workflow string, number uint64, detach bool) error {
+	fmt.Fprintf(a.stderr, "bulk repair %d has begun; to stop it: %s\n", number, shell.Edri("workflow stop-repair", workflow, fmt.Sprint(number)).String())
+	told := time.Now()
+	p, err := explain.FollowBulk(ctx, c, workflow, number, func(p workflows.BulkProgress) bool {
+		if time.Since(told) >= time.Second {
+			told = time.Now()
+			fmt.Fprintln(a.stderr, explain.BulkText(p))
+		}
+		return !detach
+	})
+	if err != nil {
+		return fmt.Errorf("follow the repair, which goes on: %w", err)
+	}
+	if a.output != outputText {
+		err = a.writeJSON(p)
+	} else {
+		_, err = fmt.Fprintln(a.stdout, printable(explain.BulkText(p)))
+	}
+	switch {
+	case err != nil || detach || p.State == workflows.BulkFinished && p.Refused == 0:
+		return err
+	case p.RefusedID != "":
+		return fmt.Errorf("runs are left; to see why: %s", shell.Edri("workflow show", p.RefusedID).String())
+	}
+	return fmt.Errorf("runs are left: %s", shell.Edri("workflow failures", workflow).String())
+}
+
+func (a *app) workflowStopRepairCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "stop-repair WORKFLOW NUMBER",
+		Short:   "Stop a retry-all or dismiss-all",
+		Long:    "Stop a retry-all or dismiss-all, after at most 128 more runs.",
+		Example: `  edri workflow stop-repair fulfil 1207`,
+		Args:    cobra.ExactArgs(2),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			number, err := strconv.ParseUint(args[1], 10, 64)
+			if err != nil {
+				return usagef("NUMBER %q: give the number that 'edri workflow failures' prints", args[1])
+			}
+			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error { return c.StopBulkRepair(ctx, args[0], number) })
+		}),
+	}
+}

@@ -1,0 +1,62 @@
+package explain
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+// FollowBulk calls tell with the progress of a bulk repair, until the repair has ended or tell returns false.
+// It returns the last progress.
+func FollowBulk(ctx context.Context, c *client.Client, workflow string, number uint64, tell func(workflows.BulkProgress) bool) (p workflows.BulkProgress, _ error) {
+	for wait := 20 * time.Millisecond; ; wait = min(2*wait, 500*time.Millisecond) {
+		select {
+		case <-ctx.Done():
+			return p, context.Cause(ctx)
+		case <-time.After(wait):
+		}
+		f, err := c.Failures(ctx, workflow)
+		if err != nil {
+			return p, err
+		}
+		i := slices.IndexFunc(f.Repairs, func(p workflows.BulkProgress) bool { return p.Number == number })
+		if i < 0 {
+			return p, event.Errorf(event.CodeNotFound, "bulk repair %d has begun, but its progress is not known: the cluster is paused, or you may not read workflow %s", number, workflow)
+		}
+		p = f.Repairs[i]
+		if p.State != workflows.BulkRunning || !tell(p) {
+			return p, nil
+		}
+	}
+}
+
+// BulkText says how far a bulk repair has come.
+func BulkText(p workflows.BulkProgress) string {
+	verb := "Retried"
+	if p.Dismiss {
+		verb = "Dismissed"
+	}
+	text := fmt.Sprintf("%s %s of %s", verb, strings.Fields(event.FormatCount(p.Done(), "run"))[0], event.FormatCount(p.Total, "run"))
+	switch {
+	case p.State == workflows.BulkRunning && p.Total == 0:
+		return "The runs are being counted."
+	case p.State == workflows.BulkRunning:
+		text += " so far"
+	case p.State == workflows.BulkStopped:
+		text += ", until " + p.StoppedBy + " stopped it"
+	case p.State == workflows.BulkDenied:
+		return text + ". It has stopped, because " + p.StartedBy + " lacks a right."
+	case p.Refused == 0:
+		text = verb + " " + event.FormatCount(p.Total, "run")
+	}
+	if p.Refused > 0 {
+		text += ". " + event.FormatCount(p.Refused, "run needs", "runs need") + " your decision or a reset"
+	}
+	return text + "."
+}

@@ -1,0 +1,185 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/workflows"
+)
+
+const (
+	// bulkTurn is how many runs a bulk repair changes before it commits its progress, and the next has its turn.
+	bulkTurn   = 128
+	bulkAtOnce = 16
+	// bulkAgain is the wait after an error that passes.
+	bulkAgain = 250 * time.Millisecond
+)
+
+// Repairer changes runs with the rights of one principal.
+type Repairer interface {
+	Repair(ctx context.Context, u Unresolved, dismiss bool, note string) error
+	Close() error
+}
+
+// bulkRunner does the work of bulk repairs. Each run is an ordinary retry or dismissal by the person who
+// started the repair. A run is changed only for a failure from before that start, so a new leader may
+// repeat a turn.
+type bulkRunner struct {
+	engine *Engine
+	node   Node
+	as     func(principal string) (Repairer, error)
+	runs   map[uint64][]uint64 // of each repair under way, in ascending order
+}
+
+// RepairInBulk works on the bulk repairs until ctx ends. The leader runs it beside Lead.
+func (e *Engine) RepairInBulk(ctx context.Context, node Node, as func(principal string) (Repairer, error)) {
+	r := bulkRunner{engine: e, node: node, as: as, runs: map[uint64][]uint64{}}
+	for ctx.Err() == nil {
+		var again <-chan time.Time
+		more, err := r.round(ctx)
+		if err != nil {
+			e.logger.Debug("a bulk repair waits", "error", err)
+			again = time.After(bulkAgain)
+		} else if more {
+			continue
+		}
+		select {
+		case <-ctx.Done():
+		case <-e.bulkBegun:
+		case <-again:
+		}
+	}
+}
+
+// round gives each repair under way a turn, and reports whether there was one.
+func (r *bulkRunner) round(ctx context.Context) (more bool, err error) {
+	v := r.node.View()
+	list, err := allBulks(v)
+	v.Close()
+	for _, b := range list {
+		if b.State != workflows.BulkRunning {
+			delete(r.runs, b.Number)
+			continue
+		}
+		more, err = true, errors.Join(err, r.turn(ctx, b))
+	}
+	return more, err
+}
+
+func (r *bulkRunner) turn(ctx context.Context, b *bulk) error {
+	runs, known := r.runs[b.Number]
+	if !known {
+		var err error
+		if runs, err = r.engine.runsOfBulk(ctx, b); err != nil {
+			return err
+		}
+		r.runs[b.Number] = runs
+	}
+	next, _ := slices.BinarySearch(runs, b.cursor+1)
+	runs = runs[next:]
+	a := bulkAdvance{workflow: b.Workflow, number: b.Number, from: b.cursor, to: b.cursor, left: uint64(len(runs))}
+	if b.Total > 0 && len(runs) > 0 { // the first turn only counts
+		if err := r.repair(ctx, b, runs[:min(len(runs), bulkTurn)], &a); err != nil {
+			return err
+		}
+	}
+	done := make(chan *event.Error, 1)
+	r.node.Enqueue(ops.AdvanceBulkRepair, a.encode(), func(err *event.Error) { done <- err })
+	select {
+	case err := <-done:
+		if err != nil {
+			return err
+		}
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// repair changes some runs, and adds the outcomes to a report. After an error the turn is repeated.
+func (r *bulkRunner) repair(ctx context.Context, b *bulk, runs []uint64, a *bulkAdvance) error {
+	by, err := r.as(b.StartedBy)
+	if err != nil {
+		return err
+	}
+	defer by.Close()
+	errs := make([]error, len(runs))
+	var group sync.WaitGroup
+	for begin := range bulkAtOnce {
+		group.Go(func() {
+			for i := begin; i < len(runs); i += bulkAtOnce {
+				errs[i] = r.repairRun(ctx, by, b, runs[i])
+			}
+		})
+	}
+	group.Wait()
+	denied := 0
+	for i, err := range errs {
+		if err == nil {
+			continue
+		}
+		switch event.CodeOf(err) {
+		case event.CodeUnavailable, event.CodeNotLeader, event.CodeOverloaded, event.CodeOutcomeUnknown:
+			return err
+		case event.CodeDenied, event.CodeUnauthenticated:
+			denied++
+		}
+		a.refused++
+		a.firstRefused = cmp.Or(a.firstRefused, runs[i])
+	}
+	a.to, a.reached, a.denied = runs[len(runs)-1], uint64(len(runs)), denied == len(runs)
+	a.left -= a.reached
+	return ctx.Err()
+}
+
+// repairRun returns nil also for a run that no longer needs the repair.
+func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk, number uint64) error {
+	u, wanted, err := r.failure(b, number)
+	if !wanted || err != nil {
+		return err
+	}
+	refusal := by.Repair(ctx, u, b.Dismiss, b.note)
+	if refusal == nil || u.State == workflows.FailureRetrying && event.CodeOf(refusal) == event.CodeCheckFailed {
+		return nil // or its attempt is under way
+	}
+	if _, wanted, err := r.failure(b, number); !wanted || err != nil {
+		return err
+	}
+	return refusal
+}
+
+func (r *bulkRunner) failure(b *bulk, number uint64) (u Unresolved, wanted bool, err error) {
+	v := r.node.View()
+	defer v.Close()
+	u, err = unresolvedOf(v, number)
+	return u, b.selects(u.State, u.Group()) && u.Time <= b.Started.UnixNano(), err
+}
+
+func (b *bulk) selects(state workflows.FailureState, group string) bool {
+	return b.Covers(state) && (b.Group == "" || b.Group == group)
+}
+
+// runsOfBulk returns the runs that a repair is to change, in ascending order.
+func (e *Engine) runsOfBulk(ctx context.Context, b *bulk) (runs []uint64, _ error) {
+	complete, err := e.eachFailureGroup(ctx, func(g *failureGroup) {
+		if g.workflow != b.Workflow || !b.selects(g.state, g.id) {
+			return
+		}
+		for _, r := range g.runs {
+			if r.number < b.Number && r.time <= b.Started.UnixNano() {
+				runs = append(runs, r.number)
+			}
+		}
+	})
+	if err == nil && !complete {
+		err = event.Errorf(event.CodeUnavailable, "the leader still counts the failures")
+	}
+	slices.Sort(runs)
+	return runs, err
+}

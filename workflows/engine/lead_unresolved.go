@@ -1,0 +1,220 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+const (
+	maxGroupsListed = 100
+	// notesPatience is how long a reader waits for the dispatcher to take the notes before it.
+	notesPatience = 5 * time.Second
+)
+
+// failureIndex has all unresolved failures in the leader's memory, in about 50 bytes a run. A note only
+// says which run to read again, so the index cannot drift from the rows. It holds no error's text.
+type failureIndex struct {
+	groups  map[string]*failureGroup
+	groupOf map[uint64]*failureGroup // by run
+	stale   []uint64                 // runs to read again
+}
+
+// failureGroup has the runs of a workflow with the same state and the same cause.
+type failureGroup struct {
+	id, workflow     string
+	state            workflows.FailureState
+	cause, errorType digest
+	runs             []failedRun // by number; never empty
+	alarmed          bool
+}
+
+type failedRun struct {
+	number uint64
+	time   int64
+}
+
+func (g *failureGroup) place(number uint64) int {
+	i, _ := slices.BinarySearchFunc(g.runs, number, func(r failedRun, n uint64) int { return cmp.Compare(r.number, n) })
+	return i
+}
+
+// observe remembers the run whose failure a note may have changed.
+func (x *failureIndex) observe(note any) {
+	var number uint64
+	var fails bool
+	switch n := note.(type) {
+	case noteRun:
+		number, fails = n.number, n.blocked || status(n.is).isFailure()
+	case noteStep:
+		number, fails = n.number, n.again
+	case noteLatest:
+		number, fails = n.number, n.is
+	case noteForgotten:
+		number = n.number
+	}
+	if fails || x.groupOf[number] != nil {
+		x.stale = append(x.stale, number)
+	}
+}
+
+// refresh reads the stale runs.
+func (x *failureIndex) refresh(node Node) error {
+	if len(x.stale) == 0 {
+		return nil
+	}
+	v := node.View()
+	defer v.Close()
+	for _, number := range slices.Compact(x.stale) {
+		if err := x.read(v, number); err != nil {
+			return err
+		}
+	}
+	x.stale = nil
+	return nil
+}
+
+func (x *failureIndex) read(v *core.View, number uint64) error {
+	u, err := unresolvedOf(v, number)
+	if u.State == "" || err != nil {
+		x.remove(number)
+		return err
+	}
+	id := u.Group()
+	g := x.groups[id]
+	if g == nil {
+		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.cause(), errorType: digestOf(u.errorType)}
+		x.groups[id] = g
+	}
+	if x.groupOf[number] == g {
+		g.runs[g.place(number)].time = u.Time
+		return nil
+	}
+	x.remove(number)
+	x.groupOf[number] = g
+	g.runs = slices.Insert(g.runs, g.place(number), failedRun{number, u.Time})
+	return nil
+}
+
+func (x *failureIndex) remove(number uint64) {
+	g := x.groupOf[number]
+	if g == nil {
+		return
+	}
+	delete(x.groupOf, number)
+	if i := g.place(number); i < len(g.runs)/2 { // move the shorter side: repairs begin with the oldest runs
+		copy(g.runs[1:], g.runs[:i])
+		g.runs = g.runs[1:]
+	} else {
+		g.runs = slices.Delete(g.runs, i, i+1)
+	}
+	if len(g.runs) == 0 {
+		delete(x.groups, g.id)
+	}
+}
+
+// eachFailureGroup calls f under the dispatcher's lock, after the notes that have come so far. It reports
+// whether the leader has counted all runs.
+func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (complete bool, _ error) {
+	d, err := e.leader()
+	if err != nil {
+		return false, err
+	}
+	taken := make(chan struct{})
+	d.inbox.Add(func() { close(taken) })
+	select {
+	case <-taken:
+	case <-time.After(notesPatience):
+		return false, event.Errorf(event.CodeUnavailable, "the leader is busy or has changed; ask again")
+	case <-ctx.Done():
+		return false, context.Cause(ctx)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, g := range d.troubles.index.groups {
+		f(g)
+	}
+	return d.troubles.survey == nil, nil
+}
+
+// FailureList has the unresolved failures, as edri.v1.ListFailuresResponse does.
+type FailureList struct {
+	Groups   []FailureGroup
+	Counts   []workflows.FailureCount
+	Complete bool
+	Repairs  []workflows.BulkProgress
+}
+
+// FailureGroup counts the runs that fail like an example.
+type FailureGroup struct {
+	ID      string
+	Runs    int
+	Example Unresolved // the newest run
+}
+
+// ListFailures returns the failures of the workflows that shows accepts. Only the leader knows them.
+func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows func(workflow string) bool) (list FailureList, err error) {
+	counts := map[[2]string]workflows.FailureCount{}
+	list.Complete, err = e.eachFailureGroup(ctx, func(g *failureGroup) {
+		if !shows(g.workflow) {
+			return
+		}
+		newest := g.runs[len(g.runs)-1]
+		list.Groups = append(list.Groups, FailureGroup{g.id, len(g.runs), Unresolved{Number: newest.number, Workflow: g.workflow, State: g.state}})
+		key := [2]string{g.workflow, string(g.state)}
+		n := counts[key]
+		n.Workflow, n.State = g.workflow, g.state
+		n.Runs += uint64(len(g.runs))
+		if g.alarmed {
+			n.Alarmed += uint64(len(g.runs))
+		}
+		counts[key] = n
+	})
+	if err != nil {
+		return list, err
+	}
+	for _, n := range counts {
+		list.Counts = append(list.Counts, n)
+	}
+	slices.SortFunc(list.Counts, func(a, b workflows.FailureCount) int {
+		return cmp.Or(cmp.Compare(a.Workflow, b.Workflow), cmp.Compare(a.State, b.State))
+	})
+	slices.SortFunc(list.Groups, func(a, b FailureGroup) int {
+		return cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(b.Example.Number, a.Example.Number))
+	})
+	list.Groups = list.Groups[:min(len(list.Groups), maxGroupsListed)]
+	v := view()
+	defer v.Close()
+	for i, g := range list.Groups {
+		u, err := unresolvedOf(v, g.Example.Number)
+		if err != nil {
+			return list, err
+		}
+		if u.Group() == g.ID { // else the run has just changed, and the group is shown without an example
+			list.Groups[i].Example = u
+		}
+	}
+	list.Repairs, err = listBulks(v, shows)
+	return list, err
+}
+
+// listBulks returns the bulk repairs, the newest first.
+func listBulks(v *core.View, shows func(workflow string) bool) (list []workflows.BulkProgress, _ error) {
+	all, err := allBulks(v)
+	for _, b := range all {
+		if !shows(b.Workflow) {
+			continue
+		}
+		if r, err := viewRun(v, b.RefusedNumber); err == nil { // else there is none, or it is forgotten
+			b.RefusedID = string(r.id)
+		}
+		list = append(list, b.BulkProgress)
+	}
+	slices.SortFunc(list, func(a, b workflows.BulkProgress) int { return cmp.Compare(b.Number, a.Number) })
+	return list, err
+}

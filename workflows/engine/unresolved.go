@@ -1,0 +1,183 @@
+package engine
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/gist"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+)
+
+// maxGistBytes is well below maxErrorNoted, because ids of different lengths move the place where an error is cut.
+const maxGistBytes = 180
+
+// Unresolved is a run's failure that nobody has dealt with. The zero value is none.
+type Unresolved struct {
+	ID       string
+	Number   uint64
+	Workflow string
+	State    workflows.FailureState
+	Error    string // cut after maxErrorNoted bytes
+	Step     string // that fails, in a run that has not ended
+	Time     int64  // by the stamp; 0: its step is being retried
+
+	errorType string // or the reason of the pause
+}
+
+// digest names texts without holding them, so an erasure need not reach it.
+type digest [8]byte
+
+func digestOf(texts ...string) digest {
+	sum := sha256.Sum256([]byte(strings.Join(texts, "\x00")))
+	return digest(sum[:8])
+}
+
+func (d digest) String() string { return hex.EncodeToString(d[:]) }
+
+// cause is the same for errors that differ only in ids and numbers.
+func (u *Unresolved) cause() digest {
+	text := gist.Of(u.Error)
+	return digestOf(u.errorType, text[:min(len(text), maxGistBytes)])
+}
+
+// Group returns the id of the failures with the same workflow, state and cause.
+func (u *Unresolved) Group() string {
+	return digestOf(u.Workflow, string(u.State), u.cause().String()).String()
+}
+
+// mayFail has the statuses of runs with unresolved failures.
+var mayFail = [...]status{statusRunning, statusFailed, statusTimedOut}
+
+func (s status) isFailure() bool { return s == statusFailed || s == statusTimedOut }
+
+// failureState returns how a run fails; empty: it has no unresolved failure.
+func failureState(v *core.View, r *run) (workflows.FailureState, error) {
+	switch {
+	case r.status == statusRunning && r.is(flagBlocked):
+		return workflows.FailurePaused, nil
+	case r.marked(markFailing):
+		return workflows.FailureRetrying, nil
+	case !r.status.isFailure() || r.next != 0 || r.marked(markResolved):
+		return "", nil
+	}
+	last, err := v.Get(machineName, nameKey(kindID, r.id))
+	if len(last) != 8 || second(last) != r.number {
+		return "", err
+	}
+	if r.parent != 0 && r.key.IsZero() { // it may have ended before children got markResolved
+		parent, err := ifKnown(viewRun(v, r.parent))
+		if parent == nil || parent.ended == 0 || parent.ended >= r.ended {
+			return "", err
+		}
+	}
+	if r.status == statusTimedOut {
+		return workflows.FailureTimedOut, nil
+	}
+	return workflows.FailureFailed, nil
+}
+
+// unresolvedOf returns the failure of a run, which may be forgotten.
+func unresolvedOf(v *core.View, number uint64) (Unresolved, error) {
+	r, err := ifKnown(viewRun(v, number))
+	if r == nil {
+		return Unresolved{}, err
+	}
+	state, err := failureState(v, r)
+	if state == "" {
+		return Unresolved{}, err
+	}
+	u := Unresolved{ID: string(r.id), Number: number, Workflow: string(r.typ), State: state, Time: r.ended}
+	if r.status != statusRunning {
+		o, err := outcomeOf(v, number)
+		if len(o.failure) > 0 {
+			u.errorType, u.Error = textIn(o.failure, "type"), cutText(errorText(o.failure))
+		}
+		return u, err
+	}
+	if state == workflows.FailurePaused {
+		p := lastPause(v, r)
+		u.Time, u.errorType, u.Error = p.stamp, p.reason, cmp.Or(p.fault, p.reason)
+		if p.reason != pausedByStep || !r.marked(markFailing) {
+			return u, nil
+		}
+	}
+	f, err := firstFailing(v, number)
+	u.Step, u.Error = f.Name, f.Error
+	u.errorType, _, _ = strings.Cut(f.Error, ": ")
+	return u, err
+}
+
+// pauseEvent is what a history says about a pause.
+type pauseEvent struct {
+	stamp  int64
+	reason string
+	fault  string // of the code, such as an exception; empty: the reason says all
+}
+
+// lastPause reads why a failure has paused a run. A damaged journal has its own alarm, and must not
+// stop the leader here.
+func lastPause(v *core.View, r *run) pauseEvent {
+	unread := pauseEvent{reason: "its history cannot be read"}
+	records := v.Journal().Read(log.Query{
+		Stream: workflows.HistoryStream(string(r.id)), Types: []string{workflows.HistoryPrefix + workflows.KindPaused}, From: r.pin, Reverse: true,
+	})
+	defer records.Close()
+	if !records.Next() {
+		return unread
+	}
+	e, err := event.DecodeEvent(records.Record().Event)
+	if err != nil {
+		return unread
+	}
+	p := pauseEvent{stamp: records.Record().Stamp, reason: textIn(e.Data, "reason")}
+	details := member(e.Data, "details")
+	if details.kind != '{' {
+		return p
+	}
+	text := cmp.Or(textIn(details.raw, "text"), textIn(details.raw, "reason"))
+	if asked := textIn(details.raw, "asked"); asked != "" {
+		text = "the code asks for " + asked + ", but the history has " + textIn(details.raw, "recorded")
+	}
+	p.fault = cutText(gist.Fault(p.reason, text))
+	return p
+}
+
+// faultOf returns the fault of its code that has paused a run, or "".
+func faultOf(v *core.View, number uint64, note []byte) (string, error) {
+	if len(note) == 0 || string(note) == pausedByStep {
+		return "", nil
+	}
+	r, err := ifKnown(viewRun(v, number))
+	if r == nil || r.status != statusRunning || !r.is(flagBlocked) {
+		return "", err
+	}
+	return lastPause(v, r).fault, nil
+}
+
+// dismiss executes dismiss_run. The history has ended, so the run's note names the person.
+func (w *work) dismiss(o noteOp) ([]byte, error) {
+	r, err := w.find(o.target)
+	if err != nil {
+		return nil, err
+	}
+	if !r.status.isFailure() {
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.name(), r.status)
+	}
+	if r.marked(markResolved) {
+		return changed(r), nil
+	}
+	r.marks |= markResolved
+	r.dirty = true
+	note := "dismissed by " + w.principal()
+	if len(o.note) > 0 {
+		note += ": " + string(o.note)
+	}
+	return changed(r), w.setNote(r, []byte(note))
+}
+
+func (w *work) principal() string { return cmp.Or(w.tx.Principal(), "anonymous") }

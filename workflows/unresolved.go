@@ -1,0 +1,93 @@
+package workflows
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// FailureState says how a run with an unresolved failure stands.
+type FailureState string
+
+// The states of unresolved failures.
+const (
+	FailureFailed   FailureState = "failed"
+	FailureTimedOut FailureState = "timed_out"
+	FailurePaused   FailureState = "paused"   // by its code, or by a step without attempts left
+	FailureRetrying FailureState = "retrying" // a step has failed, and gets another attempt
+)
+
+// FailureStates returns all states.
+func FailureStates() []FailureState {
+	return []FailureState{FailurePaused, FailureRetrying, FailureFailed, FailureTimedOut}
+}
+
+// Describe says for people that some runs are in the state.
+func (s FailureState) Describe(runs uint64) string {
+	switch s {
+	case FailurePaused:
+		return event.FormatCount(runs, "run is", "runs are") + " paused by a failure"
+	case FailureRetrying:
+		return event.FormatCount(runs, "run has", "runs have") + " a failing step"
+	case FailureTimedOut:
+		return event.FormatCount(runs, "run has", "runs have") + " timed out"
+	}
+	return event.FormatCount(runs, "run has", "runs have") + " failed"
+}
+
+// Ended reports whether the run has ended, so that its failure can be dismissed.
+func (s FailureState) Ended() bool { return s == FailureFailed || s == FailureTimedOut }
+
+// FailureCount counts the unresolved failures of a workflow in one state.
+type FailureCount struct {
+	Workflow string
+	State    FailureState
+	Runs     uint64
+	Alarmed  uint64 // how many of them an alarm reports
+}
+
+// BulkRepair asks the leader to retry or dismiss the unresolved failures that a workflow has now.
+type BulkRepair struct {
+	Workflow string `json:"workflow"`
+	Group    string `json:"group,omitempty"` // the id of a failure group; empty: all groups
+	Dismiss  bool   `json:"dismiss"`
+}
+
+// Covers reports whether the repair can change a run in a state.
+func (b BulkRepair) Covers(s FailureState) bool {
+	if b.Dismiss {
+		return s.Ended()
+	}
+	return s != "" && s != FailureTimedOut
+}
+
+// BulkState says whether a bulk repair goes on.
+type BulkState string
+
+// The states of a bulk repair.
+const (
+	BulkRunning  BulkState = "running"
+	BulkFinished BulkState = "finished"
+	BulkStopped  BulkState = "stopped"
+	BulkDenied   BulkState = "denied" // the person who started it lacks a right
+)
+
+// BulkProgress says how far a bulk repair has come.
+type BulkProgress struct {
+	BulkRepair
+	Number    uint64    `json:"number,string"`
+	State     BulkState `json:"state"`
+	Started   time.Time `json:"started"`
+	StartedBy string    `json:"started_by"`
+	StoppedBy string    `json:"stopped_by,omitempty"`
+	// Total counts its runs, Left those that it has not reached, and Refused those that need a person.
+	Total   uint64 `json:"total"`
+	Left    uint64 `json:"left"`
+	Refused uint64 `json:"refused"`
+	// RefusedID and RefusedNumber name the first run that refused. The id is empty if that run is forgotten.
+	RefusedID     string `json:"refused_id,omitempty"`
+	RefusedNumber uint64 `json:"refused_number,omitempty,string"`
+}
+
+// Done counts the runs that were repaired, or that no longer needed it.
+func (p BulkProgress) Done() uint64 { return p.Total - p.Left - p.Refused }
