@@ -52,7 +52,7 @@ func (s *service) resume(ctx context.Context, _ *wire.Frame[edriv1.ResumeRequest
 }
 
 // silence is how long ago a member answered, -1 for never.
-func silence(at time.Time) int64 {
+func silenceOf(at time.Time) int64 {
 	if at.IsZero() {
 		return -1
 	}

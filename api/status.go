@@ -50,7 +50,7 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 		response.Members = append(response.Members, &edriv1.Member{
 			ServerId: m.ServerID, RaftAddress: m.RaftAddress, ApiUrl: m.APIURL, Voter: m.Voter, Leader: m.Leader,
 			Pulse:      wirePulse(m.Pulse),
-			MatchIndex: m.Match, SilentMilliseconds: silence(m.LastContact),
+			MatchIndex: m.Match, SilentMilliseconds: silenceOf(m.LastContact),
 		})
 	}
 	addChanges(response, status)

@@ -3,8 +3,6 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
