@@ -52,7 +52,7 @@ DISK  := $(or $(TMPDIR),/tmp)
 # The slowest packages start first. One more runs than there are processors, since tests often wait.
 # go vet is left to make lint, which runs all of its checks.
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
-# EDRI_POISON has borrowed memory overwritten, see internal/poison.
+# EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
 .PHONY: test
 test: export GOGC ?= 400
 test: export RAPID_SEED ?= 1

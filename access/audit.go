@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
 
 // Types of the events that changes of the rights leave in event.AuditStream.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Limit is how much all callers with a role together may ask of a node in a second; 0: no limit.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/redact"
+	"github.com/edri-io/edri/internal/base/redact"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // Proposer commits an operation and waits for its result; see consensus.Node.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // The ready-made roles. Each cluster has them, and nobody changes them, but see later.

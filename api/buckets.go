@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/managers/kv"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/cehttp"
+	"github.com/edri-io/edri/internal/format/cehttp"
 )
 
 // Media types of the CloudEvents HTTP binding.

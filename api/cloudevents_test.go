@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/cehttp"
+	"github.com/edri-io/edri/internal/format/cehttp"
 )
 
 const ceEvent = `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"order/1","data":{"total":7}}`

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/router"
 )
 

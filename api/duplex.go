@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/base/abort"
 )
 
 const (

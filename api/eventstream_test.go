@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 )
 
 // following is an open GET /v1/events?follow=true.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/edri-io/edri/internal/wake"
+	"github.com/edri-io/edri/internal/node/wake"
 )
 
 // progressInterval is how often a tail without matches says how far it looked,

@@ -3,7 +3,7 @@ package api
 import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // getManyRequest is a decoded edri.v1.GetManyKeysRequest. Its keys alias its bytes.

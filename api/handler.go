@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wake"
+	"github.com/edri-io/edri/internal/node/wake"
 )
 
 // Frames that several files use.

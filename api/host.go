@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/host"
+	"github.com/edri-io/edri/internal/worker/host"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/edri-io/edri/internal/linger"
-	"github.com/edri-io/edri/internal/silence"
+	"github.com/edri-io/edri/internal/base/linger"
+	"github.com/edri-io/edri/internal/base/silence"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
 // Wrong tokens and certificates of one address. Right ones are served all the time, since many

@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/edri-io/edri/internal/silence"
+	"github.com/edri-io/edri/internal/base/silence"
 )
 
 // origin is how a request has reached the node.

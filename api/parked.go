@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edri-io/edri/internal/wake"
+	"github.com/edri-io/edri/internal/node/wake"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 )
 
 func (f *fixture) parked() int {

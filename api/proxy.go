@@ -15,8 +15,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/abort"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // proxiedHeader marks a call that another node passed on: it goes no further.

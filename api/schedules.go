@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // Bounds of one Preview.

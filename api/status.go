@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/shell"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 func init() {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 type traceKey struct{}

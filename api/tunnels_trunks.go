@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/base/abort"
 )
 
 const (

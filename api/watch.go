@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wake"
+	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/managers/kv"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	intwire "github.com/edri-io/edri/internal/wire"
+	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"

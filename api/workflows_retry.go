@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/workflows"
 )
 

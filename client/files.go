@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // The messages that carry a piece are frames, which saves a copy and its garbage.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 )
 

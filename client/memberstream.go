@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/internal/worker/hosted"
 )
 
 const (

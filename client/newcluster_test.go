@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"

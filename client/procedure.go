@@ -7,7 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/base/abort"
 )
 
 // A procedure is a constant: its value is the name, and its type has the kind and the messages. The

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // Producer writes under a name, and the cluster remembers its progress until DeleteProducer. It is

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/base/pki"
 )
 
 const secret = "edri_n0b0dymayseethis"

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/internal/redact"
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/redact"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 // tokenLook is how long a changed file may go unnoticed.

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // pulse is a node's report on itself, for which each other node asks every second.

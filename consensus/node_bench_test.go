@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 )
 
 // BenchmarkCluster appends 256-byte events on three nodes of one process, over

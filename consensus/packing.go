@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/machines"
+	"github.com/edri-io/edri/internal/node/machines"
 )
 
 // schedule makes every node run schedules, and one have a wrong clock.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wake"
+	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // forward sends commits to the leader, in order with those sent before. The leader answers

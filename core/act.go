@@ -2,8 +2,8 @@ package core
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
 
 // actTypePrefix and Act.Done are the type of an act's audit event.

@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // Apply executes the commits of one committed entry, in order, and returns an

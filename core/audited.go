@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
 
 // Types of the events that the cluster's own operations leave in the audit stream. An erasure is

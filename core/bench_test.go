@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 const entryCommits = 64

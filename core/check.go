@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // CommitInfo is the result of CheckCommit.

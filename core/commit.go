@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Field numbers of edri.v1.Commit.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/origin"
 )
 
 // Older workers and nodes count the ids of their events, so two sites give one source and id to different

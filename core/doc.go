@@ -65,7 +65,7 @@
 // proposed (Admit, admit.go). It proposes operations of its own with consensus.Node.Propose or
 // Enqueue.
 //
-// A new operation is a number in internal/ops, a message in edri.v1.Op if clients may send it,
+// A new operation is a number in internal/format/ops, a message in edri.v1.Op if clients may send it,
 // and a row in a table. Tests hold the tables to the schema (tables_test.go).
 //
 // # Idempotence

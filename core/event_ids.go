@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // beforeIDsKey is the key of LastBeforeIDs in the table meta. There is no row for 0.

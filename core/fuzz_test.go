@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // sampleCommit is a commit of one append, as generated code writes it.

@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/machines"
+	"github.com/edri-io/edri/internal/node/machines"
 )
 
 // Golden entries hold apply to released versions. Each file testdata/entries-VERSION.gz has
@@ -27,7 +27,7 @@ import (
 //
 // When this test fails, entries that exist have got another effect. To change an effect on
 // purpose, keep the old one while tx.Feature() (in this package: c.meta.Feature) is below
-// a new name of the open level (internal/feature), and test the new one in your package. No
+// a new name of the open level (internal/format/feature), and test the new one in your package. No
 // release has reached that level, so this test then passes again. Never change a golden file.
 //
 // A failure names the test of the release that made the entries. That test is most likely still

@@ -2,7 +2,7 @@ package core
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // Cluster returns the cluster's id, which a restore keeps.

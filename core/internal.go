@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The cluster's own operations are written by the leader as commits without a

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Deleted data is in the state too: in the results that sessions keep, in rows of state machines, and

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Below feature.LongNames, Tx.Append refuses long names. The functions here find them earlier,

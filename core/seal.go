@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The node where a commit enters checks whether its caller may execute it. The

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The replicated settings. Nodes agree on them by commits; the configuration of

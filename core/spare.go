@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // Stores reports whether a sealed commit adds to the cluster's stored data. Sessions may be

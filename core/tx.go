@@ -2,7 +2,7 @@ package core
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/offheap"
+	"github.com/edri-io/edri/internal/base/offheap"
 )
 
 const (

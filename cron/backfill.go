@@ -6,9 +6,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxBackfills is how many backfills of a schedule may be under way.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/inbox"
+	"github.com/edri-io/edri/internal/base/inbox"
 	"github.com/edri-io/edri/timers"
 )
 

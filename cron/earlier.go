@@ -3,7 +3,7 @@ package cron
 import (
 	"github.com/edri-io/edri/core"
 
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxEarlier is how many changes of a schedule may follow each other while a time that had

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/timers"
 )

@@ -9,8 +9,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/inbox"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/base/inbox"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/timers"
 )
 

@@ -1,6 +1,6 @@
 package cron
 
-import "github.com/edri-io/edri/internal/zones"
+import "github.com/edri-io/edri/internal/base/zones"
 
 // refresh works out the next times anew if a zone has other rules than before.
 func (l *leader) refresh() error {

@@ -2,8 +2,8 @@ package cron
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // Nodes of level 1 cannot read some expressions: such a schedule would not fire while one of

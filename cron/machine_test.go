@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/timers"
 )

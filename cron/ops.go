@@ -1,6 +1,6 @@
 package cron
 
-import "github.com/edri-io/edri/internal/wire"
+import "github.com/edri-io/edri/internal/format/wire"
 
 // createOp is an edri.v1.CreateSchedule. Here and below, bytes alias the message.
 type createOp struct {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/zones"
+	"github.com/edri-io/edri/internal/base/zones"
 )
 
 // maxCandidates is how many times in a row may be excluded, which takes 20 ms. Days are

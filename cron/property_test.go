@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/inbox"
+	"github.com/edri-io/edri/internal/base/inbox"
 )
 
 // The invariants of the package doc hold whatever clients and leaders do, right ones or

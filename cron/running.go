@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxBuffered is how many fires of a schedule may wait for the end of another.

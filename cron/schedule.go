@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxSchedules is how many schedules there may be.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // overlap is the policy for a schedule that fires while the run of an earlier fire has not

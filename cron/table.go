@@ -4,8 +4,8 @@ import (
 	"bytes"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // StateMachine returns the machine with its table of operations.

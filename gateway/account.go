@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/gateway/internal/accounts"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
 // hostOnly begins the name of a cookie that browsers take only over HTTPS, and only from the host itself.

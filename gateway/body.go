@@ -17,7 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 const (

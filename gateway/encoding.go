@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 // maxAccents is how many bytes in a row can be accented letters or signs of a Western text. Other

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/internal/zones"
+	"github.com/edri-io/edri/internal/base/zones"
 )
 
 // formatFunctions show values in pages. The value comes last, so that a pipeline can pass it on.

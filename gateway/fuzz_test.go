@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema/check"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 const (

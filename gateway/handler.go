@@ -17,10 +17,10 @@ import (
 	"github.com/edri-io/edri/gateway/internal/accounts"
 	"github.com/edri-io/edri/gateway/internal/spool"
 	"github.com/edri-io/edri/gateway/live"
-	"github.com/edri-io/edri/internal/linger"
-	"github.com/edri-io/edri/internal/remote"
-	"github.com/edri-io/edri/internal/secrets"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/linger"
+	"github.com/edri-io/edri/internal/base/remote"
+	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // Limits of a request.

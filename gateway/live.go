@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/live"
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 )
 
 // scriptPath is the URL of the script that updates live blocks.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
 var (

@@ -10,8 +10,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/connlimit"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/schema/check"
 )
 

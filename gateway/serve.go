@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/connlimit"
-	"github.com/edri-io/edri/internal/oslimit"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/internal/base/pki"
 )
 
 // stopTime is how long a stopping gateway waits for its requests.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/oslimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
 // assets are a folder whose files are served as they are.

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/edri-io/edri/internal/remote"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/remote"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // traced is the answer to a request that has a span.

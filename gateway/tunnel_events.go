@@ -15,7 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 	"github.com/edri-io/edri/schema"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/webhook"
+	"github.com/edri-io/edri/internal/format/webhook"
 )
 
 const (

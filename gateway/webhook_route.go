@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/secrets"
-	"github.com/edri-io/edri/internal/webhook"
+	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/format/webhook"
 )
 
 // maxRemember is the longest time for which a cluster keeps an idempotency key.

@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
-	"github.com/edri-io/edri/internal/webhook"
+	"github.com/edri-io/edri/internal/format/webhook"
 	"github.com/edri-io/edri/server/servertest"
 )
 

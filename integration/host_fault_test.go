@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/internal/tap"
+	"github.com/edri-io/edri/internal/base/tap"
 	"github.com/edri-io/edri/workflows"
 )
 

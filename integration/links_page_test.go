@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/guide"
-	"github.com/edri-io/edri/internal/linkfields"
+	"github.com/edri-io/edri/internal/ui/linkfields"
 )
 
 const (

@@ -25,7 +25,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/base/abort"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )

@@ -2,7 +2,7 @@ package log
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/poison"
+	"github.com/edri-io/edri/internal/base/poison"
 )
 
 // Reader goes through the records that a query selects, in order. Between calls

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/edri-io/edri/internal/offheap"
+	"github.com/edri-io/edri/internal/base/offheap"
 )
 
 // A summary is a Bloom filter of the names and types in a sealed segment. A query skips the segments

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/internal/procgroup"
+	"github.com/edri-io/edri/internal/base/procgroup"
 )
 
 // drainTime is how long the output of a process that has ended is read at most: one of

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/edri-io/edri/internal/pace"
+	"github.com/edri-io/edri/internal/base/pace"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/edri-io/edri/internal/procgroup"
+	"github.com/edri-io/edri/internal/base/procgroup"
 )
 
 // watch holds the process to its times, and ends it when it is to end.

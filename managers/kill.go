@@ -5,7 +5,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/edri-io/edri/internal/procgroup"
+	"github.com/edri-io/edri/internal/base/procgroup"
 )
 
 // living has the worker processes of this program, each at the head of a group. If the

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Waits before a process is started again. The first holds after one that has answered

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/checking"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // run is a manager while it runs on a cluster.

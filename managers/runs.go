@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // RunChange starts a run of a workflow, or signals one. If it does both, a run with the ID that is under way gets

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // An SDK speaks the worker protocol on its socket to a host (docs/host-protocol.md). Each of its subscriptions

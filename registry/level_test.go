@@ -3,8 +3,8 @@ package registry
 import (
 	"testing"
 
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 func TestAChangeWaitsUntilAllNodesCanDecodeItsTypes(t *testing.T) {

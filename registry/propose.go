@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // Proposer commits an operation and waits for its result; see consensus.Node.

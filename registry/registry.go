@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 const machineName = "registry"

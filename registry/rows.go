@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // afterAnOlderMember returns the only member of a subscription whose ids are still counted.

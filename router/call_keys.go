@@ -6,10 +6,10 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The calls of requests with idempotency keys. A caller's key begins a call. A link's key stands for one

@@ -9,9 +9,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 func newCallStage(t *testing.T, links ...string) *stage {

@@ -3,7 +3,7 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // The pending and done events of a generation are one table, by position. Only this file and events_scan.go

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // fail executes fail: it counts attempts that ended without a settlement. It skips events

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // parkAll gives up the events from one position to another.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/format/forward"
 )
 
 func TestAProgramMayHaveTheNameOfALinksSubscription(t *testing.T) {

@@ -2,7 +2,7 @@ package router
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 func (r *Router) admits(op uint32) bool {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // answerType is the type of a response that says that its request was given up.

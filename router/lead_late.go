@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // A cluster that has claimed a request may answer it after its deadline. So the request stays in the link's

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/log"
 )
 

@@ -2,7 +2,7 @@ package router
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // sweep has some of the rows deleted that deleted subscriptions and earlier generations

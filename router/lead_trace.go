@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // traceDelivery records the time from the commit of an event to a hand-out, if the event has a trace.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/pointer"
+	"github.com/edri-io/edri/internal/base/pointer"
 	"github.com/edri-io/edri/log"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/pointer"
+	"github.com/edri-io/edri/internal/base/pointer"
 )
 
 func ordered() *edriv1.SubscriptionConfig {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // idForm says what follows the subscription's name in an effect id. The numbers stand in rows.

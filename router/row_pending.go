@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The row of an event of a generation begins with its state.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // States of a request, with the numbers of edri.v1.RequestOutcome.State.

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // stage is a hall with a leader's dispatcher, which does a step when the test says so.

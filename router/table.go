@@ -3,9 +3,9 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // StateMachine returns the machine with its table of operations.

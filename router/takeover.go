@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Taken is a delivery that another state machine has taken over. That machine keeps it in a row:

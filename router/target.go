@@ -10,8 +10,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/secrets"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A subscription with a target is delivered like any other: each node joins it as a member (package

@@ -3,7 +3,7 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // DeadLetter is an event that was given up.

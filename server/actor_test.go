@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/poison"
+	"github.com/edri-io/edri/internal/base/poison"
 	"github.com/edri-io/edri/managers"
 )
 

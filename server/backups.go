@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/pace"
+	"github.com/edri-io/edri/internal/base/pace"
 	"github.com/edri-io/edri/store"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/internal/connlimit"
-	"github.com/edri-io/edri/internal/oslimit"
+	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/console"
+	"github.com/edri-io/edri/internal/ui/console"
 )
 
 // consoleGiveUp ends a download while the cluster is unavailable. Pages have shorter limits of their own.

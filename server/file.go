@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 // file is the content of the YAML file.

@@ -1,6 +1,6 @@
 package server
 
-import "github.com/edri-io/edri/internal/remote"
+import "github.com/edri-io/edri/internal/base/remote"
 
 func (g *Gateway) check() *problem {
 	if g.Site == "" {

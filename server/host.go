@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/host"
+	"github.com/edri-io/edri/internal/worker/host"
 )
 
 // serveWorker is the host of one worker in another language. It calls the cluster with the rights of the

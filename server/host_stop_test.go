@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/host"
+	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/host"
-	"github.com/edri-io/edri/internal/silence"
+	"github.com/edri-io/edri/internal/base/silence"
+	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/router/connector"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/linkfields"
+	"github.com/edri-io/edri/internal/ui/linkfields"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api"
-	"github.com/edri-io/edri/internal/oslimit"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/internal/base/pki"
 )
 
 // handed is a listener for connections that somebody else has accepted.

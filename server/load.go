@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/pki"
-	"github.com/edri-io/edri/internal/spelling"
+	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/base/spelling"
 )
 
 // Sources are the places from which settings are read.

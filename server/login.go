@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/edri-io/edri/internal/secrets"
+	"github.com/edri-io/edri/internal/base/secrets"
 	"github.com/edri-io/edri/server/login"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/secrets"
+	"github.com/edri-io/edri/internal/base/secrets"
 )
 
 // Links and pushes act for their makers: the principals who defined them last. They have the

@@ -22,7 +22,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )

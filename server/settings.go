@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
 // Setting is the one definition of a setting: flags, environment, YAML file,

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/internal/silence"
+	"github.com/edri-io/edri/internal/base/silence"
 )
 
 // neverAnswersPings makes one request by HTTP/2, with a header of this name. The channel closes with the connection.

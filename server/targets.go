@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/push"
 	"github.com/edri-io/edri/router"

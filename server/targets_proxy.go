@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edri-io/edri/internal/remote"
-	"github.com/edri-io/edri/internal/secrets"
+	"github.com/edri-io/edri/internal/base/remote"
+	"github.com/edri-io/edri/internal/base/secrets"
 )
 
 // PushProxy is the HTTP proxy through which a node pushes.

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -1,6 +1,6 @@
 package store
 
-import "github.com/edri-io/edri/internal/poison"
+import "github.com/edri-io/edri/internal/base/poison"
 
 // applyState is owned by the apply goroutine. Nothing in it is locked.
 type applyState struct {

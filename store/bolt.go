@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/base/fault"
 )
 
 // boltLockWait is how long OpenBolt waits for another process that has the

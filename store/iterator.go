@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/edri-io/edri/internal/poison"
+	"github.com/edri-io/edri/internal/base/poison"
 )
 
 // Iterator goes through the rows of one table in order, merging all layers. It

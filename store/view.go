@@ -3,7 +3,7 @@ package store
 import (
 	"sync/atomic"
 
-	"github.com/edri-io/edri/internal/poison"
+	"github.com/edri-io/edri/internal/base/poison"
 )
 
 // layers are the layers that every read goes through, below apply's own changes. The

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/base/fault"
 )
 
 const secretRows = 600

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // partialSuccess returns the rejection or the warning in an ExportTraceServiceResponse, or nil.

@@ -15,8 +15,8 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/edri-io/edri/internal/checking"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // warnEvery limits the warnings about a collector that fails.

@@ -21,7 +21,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/integration/collector"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/traces"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Nothing can stop a function that ignores its context. If nobody waits for its result any more, it is abandoned,

@@ -1,6 +1,6 @@
 package workflows
 
-import "github.com/edri-io/edri/internal/replayrules"
+import "github.com/edri-io/edri/internal/format/replayrules"
 
 // arrivals keeps the order between the timers of a call and its other inputs. Without it, a signal that came
 // after its timeout would win if no worker ran in between.

@@ -3,7 +3,7 @@ package workflows
 import (
 	"slices"
 
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // By rules 2 the code sees with the result of a step every signal that was acknowledged before

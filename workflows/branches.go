@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // A function that fails or is canceled may leave branches: coroutines of Go, and handlers of updates. They

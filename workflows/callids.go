@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // recordIDsAfter is how long steps that began without a commit may run before their hashes get a commit of their own.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // findShifted gives a call the hash that the history records for it under a higher number. The code's reaction to a

@@ -3,7 +3,7 @@ package workflows
 import (
 	"fmt"
 
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Version lets you change a workflow's code while runs are in progress. It returns the branch that

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/edri-io/edri/internal/checking"
+	"github.com/edri-io/edri/internal/base/checking"
 )
 
 // CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets. Its value is

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // Child is a run that this run started.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Cluster is the part of a cluster that workers of workflows need. Package client implements it.
@@ -61,7 +61,7 @@ type Worker struct {
 	// Held lists the runs that the worker still has from its previous session.
 	Held []Held
 	// Rules is the newest version of the calling rules that the worker supports (see
-	// internal/replayrules); 0 means 1.
+	// internal/format/replayrules); 0 means 1.
 	Rules uint32
 	// Epoch is the cluster epoch to which the definitions and the held runs belong; zero: any.
 	Epoch event.Epoch

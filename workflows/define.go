@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Function is one version of a workflow's code: a Go function from In to Out. Both are

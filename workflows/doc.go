@@ -65,7 +65,7 @@
 //
 // A worker gives the code all inputs that have arrived for its run, and the code runs until it
 // waits. The inputs, and the operations that the code asked for, are the records of one advance:
-// one commit, all of it or nothing. Package internal/replayrules has the rules by which the code is
+// one commit, all of it or nothing. Package internal/format/replayrules has the rules by which the code is
 // called, and ask.go explains how no signal is missed.
 //
 //	       entries (signals, timers, responses …)
@@ -88,7 +88,7 @@
 // callinputs.go compares the inputs of the operations, and undecoded.go finds values that new code
 // cannot decode. arrival.go keeps timers in order with the other inputs of a call.
 //
-// The code may also be in another language, behind a socket: see foreign.go and package internal/host.
+// The code may also be in another language, behind a socket: see foreign.go and package internal/worker/host.
 //
 // # The cost of a crash
 //

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // NewError returns an error that keeps its type and details when it is recorded. Details are kept

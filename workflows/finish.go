@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/edri-io/edri/internal/lossless"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // continued is the error with which a function goes on as a new run.

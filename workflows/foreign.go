@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Foreign code is a workflow's code in another language, behind a socket (docs/host-protocol.md). Its

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // do makes the call that Go code would have made. replay is as in the turn that the command answers,

@@ -3,7 +3,7 @@ package workflows
 import (
 	"slices"
 
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // isOptional reports whether a replay of foreign code need not ask for a mark. An older SDK knows none of a newer

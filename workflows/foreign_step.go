@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -3,7 +3,7 @@ package workflows
 import (
 	"fmt"
 
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Future is the result of an operation that may not have finished yet.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // queryHandler answers a query.

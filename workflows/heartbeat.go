@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // These limits are the cluster's. They are checked here already, where the code can be told: an

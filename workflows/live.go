@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // live is a run in a worker's memory. Its messages are posted; one goroutine at a time takes

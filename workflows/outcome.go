@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // upgradePause is how long a run that needs a higher feature level waits before it is assigned

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // A step with a queue asks for a permit before each attempt. A replay follows the history and not the step's

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // query answers a query, of a run in memory or of a copy.

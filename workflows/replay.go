@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // A history is a sequence of inputs, each followed by the operations that the code asked for:

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/checking"
+	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/managers"
 )
 

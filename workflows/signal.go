@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Channel receives the signals with one name. Signals are kept in order until the code receives

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -5,8 +5,8 @@ import (
 	"log/slog"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // A run may wait for a month and move between workers, but a span is exported only when it ends. So a run has a

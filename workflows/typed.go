@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // SignalOf declares a signal's name and input type. The workflow's code and the senders share it.

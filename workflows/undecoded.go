@@ -2,7 +2,7 @@ package workflows
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Code that cannot decode a new value gets an error, and may catch it. But if earlier code has decoded

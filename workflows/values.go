@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/edri-io/edri/internal/lossless"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // encodeWhole is encode, and refuses a value of which a part would not arrive.

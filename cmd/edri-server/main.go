@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/redact"
+	"github.com/edri-io/edri/internal/base/redact"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/traces"

@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 )
 
 func TestTheStartEndsWhenTheNodeIsReadyOrWaitsForItsPeers(t *testing.T) {

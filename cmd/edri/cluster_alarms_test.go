@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func TestTheCheckPassesOnlyIfItSeesNoAlarm(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // writeMembers writes the cluster's members and the changes of them that are under way.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // pulseInfo is how a member is, as JSON.

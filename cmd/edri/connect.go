@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/redact"
+	"github.com/edri-io/edri/internal/base/redact"
 )
 
 // The settings that say where the cluster is and who calls. All but the token are flags too.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/edri-io/edri/internal/connlimit"
-	"github.com/edri-io/edri/internal/console"
-	"github.com/edri-io/edri/internal/explain"
-	"github.com/edri-io/edri/internal/oslimit"
+	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/internal/ui/console"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) consoleCommand() *cobra.Command {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // Short names for what nearly every command uses.

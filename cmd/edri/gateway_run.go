@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 	"github.com/edri-io/edri/server"
 )
 

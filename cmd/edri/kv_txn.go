@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 func (a *app) kvTxnCommand() *cobra.Command {

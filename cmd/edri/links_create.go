@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/linkfields"
+	"github.com/edri-io/edri/internal/ui/linkfields"
 )
 
 func (a *app) linksCreateCommand() *cobra.Command {

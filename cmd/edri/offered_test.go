@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func TestAdviceNamesItsRunAndNothingElse(t *testing.T) {

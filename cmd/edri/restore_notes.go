@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/edri-io/edri/internal/shell"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/server"
 )
 

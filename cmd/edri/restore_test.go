@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/workflows"
 )

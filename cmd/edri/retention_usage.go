@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // shownShares of each kind are printed as text.

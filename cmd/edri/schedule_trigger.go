@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) scheduleTriggerCommand() *cobra.Command {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // subscriptionJSON is a subscription as JSON: its name and filter, its fields, and where it

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) subscriptionsShowCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mattn/go-isatty"
 
-	"github.com/edri-io/edri/internal/redact"
+	"github.com/edri-io/edri/internal/base/redact"
 )
 
 // onTerminal reports whether w is a terminal.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 // maxInput is more than any commit may have.

@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/procgroup"
+	"github.com/edri-io/edri/internal/base/procgroup"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/shell"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 func (a *app) whoAmICommand() *cobra.Command {

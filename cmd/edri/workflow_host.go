@@ -16,10 +16,10 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/connlimit"
-	"github.com/edri-io/edri/internal/host"
-	"github.com/edri-io/edri/internal/oslimit"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/server"
 )
 

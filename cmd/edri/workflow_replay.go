@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/internal/testnode"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/checking"
+	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/workflows"
 )
 

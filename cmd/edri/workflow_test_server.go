@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/internal/testnode"
-	"github.com/edri-io/edri/internal/checking"
+	"github.com/edri-io/edri/internal/base/checking"
 )
 
 func (a *app) workflowTestServerCommand() *cobra.Command {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edri-io/edri/internal/oslimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
 // dial opens a connection to the raft port of a server. The caller tracks it.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
 // greetings are the accepted connections that have not shown yet that a node is at the other end.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edri-io/edri/internal/oslimit"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/internal/base/pki"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 )
 
 func openPort(t *testing.T, cfg Config) *Port {

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 )
 
 const (

@@ -2,7 +2,7 @@ package live
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 )
 
 // ID is a place in the history of a cluster: everything up to the position. As text it is

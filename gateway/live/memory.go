@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 )
 
 // entry is an event in memory, or a reset, which says that events before it may be missing.

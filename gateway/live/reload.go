@@ -1,6 +1,6 @@
 package live
 
-import "github.com/edri-io/edri/internal/sse"
+import "github.com/edri-io/edri/internal/format/sse"
 
 // Reload has browsers load their pages again, since these have changed. Only connections of HTTP/1.1
 // without TLS hear of it.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/internal/sse"
+	"github.com/edri-io/edri/internal/format/sse"
 )
 
 // host is a room with its way to bring viewers up to date: a feed or a page.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/internal/console"
+	"github.com/edri-io/edri/internal/ui/console"
 )
 
 const (

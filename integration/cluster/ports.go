@@ -1,6 +1,6 @@
 package cluster
 
-import "github.com/edri-io/edri/internal/freeport"
+import "github.com/edri-io/edri/internal/base/freeport"
 
 // FreeAddresses returns n distinct addresses of the loopback interface on which
 // nobody listens.

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server"
 )
 

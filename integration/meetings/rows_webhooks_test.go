@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/gateway"
-	"github.com/edri-io/edri/internal/webhook"
+	"github.com/edri-io/edri/internal/format/webhook"
 )
 
 // In webhooks, each piece comes as a signed webhook. With each new piece, the sender repeats all

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Feature levels have their names in internal/feature, and replay rules in internal/replayrules.
+// Feature levels have their names in internal/format/feature, and replay rules in internal/format/replayrules.
 // Other code writes no number for them but 0, which means "not given". Tests may use numbers.
 
 var (
@@ -30,7 +30,7 @@ func TestLevelsAndRulesAreNamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, at := range bareLevels(syntax) {
-			t.Errorf("%s: a bare number; use a name of internal/feature or internal/replayrules", fset.Position(at))
+			t.Errorf("%s: a bare number; use a name of internal/format/feature or internal/format/replayrules", fset.Position(at))
 		}
 	}
 }

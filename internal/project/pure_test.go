@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/machines"
+	"github.com/edri-io/edri/internal/node/machines"
 )
 
 // Apply decides from the entry and the replicated state alone, or nodes come to different

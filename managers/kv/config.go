@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The bounds of a bucket's config and content. Entries depend on the defaults: they never

@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // leftovers implements core.StateMachine.Leftovers: the rows of deleted buckets, until timers have

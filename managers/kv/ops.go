@@ -2,7 +2,7 @@ package kv
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // bucketOp is an edri.v1.CreateBucket or UpdateBucket. Here and below, bytes alias the

@@ -3,7 +3,7 @@ package kv
 import (
 	"fmt"
 
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxTransaction is how many conditions and operations a transaction has at most.

@@ -1,6 +1,6 @@
 package kv
 
-import "github.com/edri-io/edri/internal/wire"
+import "github.com/edri-io/edri/internal/format/wire"
 
 // Field numbers of edri.v1.OpResult.
 const (

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
 	"github.com/edri-io/edri/timers"
 )

@@ -2,7 +2,7 @@ package kv
 
 import (
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // StateMachine returns the machine with its table of operations.

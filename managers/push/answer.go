@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/cehttp"
+	"github.com/edri-io/edri/internal/format/cehttp"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/oslimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
 const (

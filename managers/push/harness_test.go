@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/edri-io/edri/internal/webhook"
+	"github.com/edri-io/edri/internal/format/webhook"
 )
 
 // minHidden is the length from which a word of a header counts as a credential.

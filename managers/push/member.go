@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
-	"github.com/edri-io/edri/internal/webhook"
+	"github.com/edri-io/edri/internal/format/webhook"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/cehttp"
+	"github.com/edri-io/edri/internal/format/cehttp"
 )
 
 func answers(status int, body string, headers ...string) http.HandlerFunc {

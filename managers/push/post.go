@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/cehttp"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/cehttp"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/managers"
 )
 

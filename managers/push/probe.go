@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 )
 

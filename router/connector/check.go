@@ -12,9 +12,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/redact"
-	"github.com/edri-io/edri/internal/secrets"
+	"github.com/edri-io/edri/internal/base/redact"
+	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/router/links"
 )
 

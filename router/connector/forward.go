@@ -10,10 +10,10 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/hosted"
-	"github.com/edri-io/edri/internal/origin"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router"
 )

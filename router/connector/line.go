@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/secrets"
-	"github.com/edri-io/edri/internal/silence"
+	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/router/links"
 )
 

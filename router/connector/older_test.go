@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 func TestACallToAnOlderClusterIsAnAlarm(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/router/links"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/abort"
-	"github.com/edri-io/edri/internal/pace"
+	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/pace"
 )
 
 // The events are compressed already.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/router/links"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/internal/silence"
+	"github.com/edri-io/edri/internal/base/silence"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // inSpans begins a span for each event of a batch that has a trace, from its commit in the other cluster.

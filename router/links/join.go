@@ -3,8 +3,8 @@ package links
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/origin"
 )
 
 // Join binds a link to the present epochs of both sides. The accepting side commits it first.

@@ -5,10 +5,10 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/jsonwrite"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/origin"
 )
 
 // The events that tell of copies which never arrive. They stand in the stream links/NAME.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/format/frames"
 )
 
 // Session is a stream from a client, or the far side of another node's Trunk. One goroutine calls Handle,

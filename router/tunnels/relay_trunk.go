@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/format/frames"
 )
 
 // Trunk is this node's stream to another node. It announces the ends of this node's clients, and brings

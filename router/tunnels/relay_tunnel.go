@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/format/frames"
 )
 
 // tunnel is a tunnel in a node's memory.

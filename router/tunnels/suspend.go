@@ -3,7 +3,7 @@ package tunnels
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 const draft7URL = `$schema: "http://json-schema.org/draft-07/schema#"`

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // MaxTypeBytes is the size of the largest encoded type, the schemas that it refers to included.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/server"
 )
 

@@ -2,7 +2,7 @@ package engine
 
 import (
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // firstLarge is the first float64 that stands for more than one whole number.

@@ -3,7 +3,7 @@ package engine
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // Ender is a state machine that is told of the ends of runs, to go on where one of its own

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/router"
 )
 

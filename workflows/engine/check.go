@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 const (

@@ -3,7 +3,7 @@ package engine
 import (
 	"fmt"
 
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // After a reset or a retry, the code may start a child whose id belongs to a child of the earlier run. If

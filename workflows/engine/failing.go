@@ -5,8 +5,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // FailingStep is a step whose last attempt has failed, and that is retried or blocks its run. Lists

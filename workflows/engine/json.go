@@ -1,6 +1,6 @@
 package engine
 
-import "github.com/edri-io/edri/internal/jsonwrite"
+import "github.com/edri-io/edri/internal/format/jsonwrite"
 
 // failure is a workflows.Error.
 func failure(typ, message string) []byte {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/inbox"
+	"github.com/edri-io/edri/internal/base/inbox"
 	"github.com/edri-io/edri/timers"
 )
 

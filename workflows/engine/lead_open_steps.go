@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
 

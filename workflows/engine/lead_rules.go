@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // A run's first steps begin before its first advance says its rules. A worker of an earlier release gives them

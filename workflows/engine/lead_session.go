@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -3,7 +3,7 @@ package engine
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A run may wait for an event from an earlier position on (AwaitRunEvent.after). Apply does

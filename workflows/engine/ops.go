@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Policies of a start, with their numbers in the schema.

@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // advanceOp is an edri.v1.AdvanceRun.

@@ -1,8 +1,8 @@
 package engine
 
 import (
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The commands that the records of an advance carry.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows"
 )
 

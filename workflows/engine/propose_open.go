@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {

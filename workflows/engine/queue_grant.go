@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A claim goes through these states. Operations only change claims and limits. At the end of each, dispense

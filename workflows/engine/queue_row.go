@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A queue's other rows begin with its id, so that a queue that is made again inherits nothing.

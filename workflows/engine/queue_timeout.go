@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -1,6 +1,6 @@
 package engine
 
-import "github.com/edri-io/edri/internal/wire"
+import "github.com/edri-io/edri/internal/format/wire"
 
 // The results of operations, fields of edri.v1.OpResult.
 

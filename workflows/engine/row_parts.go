@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // details are the fields of a run that seldom change:

@@ -6,10 +6,10 @@ import (
 	"encoding/binary"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/jsonwrite"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Workers make the ids of a run's calls from the run's key (package ids). They read it in the

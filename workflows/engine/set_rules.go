@@ -1,6 +1,6 @@
 package engine
 
-import "github.com/edri-io/edri/internal/wire"
+import "github.com/edri-io/edri/internal/format/wire"
 
 // setRulesOp is the leader's operation that sets the rules of runs that have none yet.
 type setRulesOp struct {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // A reset leaves spawned runs alone, so their ids may be taken when the code spawns them again. The new run

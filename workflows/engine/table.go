@@ -2,9 +2,9 @@ package engine
 
 import (
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -3,7 +3,7 @@ package engine
 import (
 	"cmp"
 
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // trace is the trace of a start or an advance. Apply only copies it into the first event of a history, where

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/gist"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )

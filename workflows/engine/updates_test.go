@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 
-	"github.com/edri-io/edri/internal/jsonwrite"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -3,8 +3,8 @@ package wire
 import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	intwire "github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -3,7 +3,7 @@ package wire
 import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	intwire "github.com/edri-io/edri/internal/wire"
+	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -3,7 +3,7 @@ package workflowstest
 import (
 	"encoding/json"
 
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/workflows/engine"
 )
 

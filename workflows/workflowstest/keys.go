@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/workflows/wire"

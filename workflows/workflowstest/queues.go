@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	"github.com/edri-io/edri/workflows/wire"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows"
 )
 

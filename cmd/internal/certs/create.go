@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/base/pki"
 )
 
 // The folders that Create makes beside those of the nodes.

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/edri-io/edri/internal/spelling"
+	"github.com/edri-io/edri/internal/base/spelling"
 )
 
 // maxSuggestions is the longest list that still helps. Beyond it, --help is the better answer.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/internal/tap"
+	"github.com/edri-io/edri/internal/base/tap"
 )
 
 // silence is how long no message must pass before a play counts as over.

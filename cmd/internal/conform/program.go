@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/edri-io/edri/internal/procgroup"
+	"github.com/edri-io/edri/internal/base/procgroup"
 )
 
 // program is one life of the program under test.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/internal/testnode"
-	"github.com/edri-io/edri/internal/checking"
-	"github.com/edri-io/edri/internal/tap"
+	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/tap"
 )
 
 // bucket has the keys that the step store puts.

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/internal/freeport"
-	"github.com/edri-io/edri/internal/virtual"
+	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/node/virtual"
 	"github.com/edri-io/edri/server"
 )
 
 // Config says how a node starts.
 type Config struct {
-	// Values adds values to the context of the host's runners: see package internal/checking.
+	// Values adds values to the context of the host's runners: see package internal/base/checking.
 	Values func(context.Context) context.Context
 	// Advertise is the address that the node tells its clients, such as a proxy's; default: its own.
 	Advertise string

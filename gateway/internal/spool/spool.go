@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/edri-io/edri/internal/oslimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
 // The reserve is at least this size, or a tenth of the disk if that is less. That is twice a node's

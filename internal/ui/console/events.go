@@ -1,0 +1,242 @@
+package console
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
+)
+
+// consoleSource is the default source of the events that a person appends.
+const consoleSource = "/edri/console"
+
+func init() {
+	addPage(page{Path: "events", Template: "events", Section: "events", Load: loadEvents})
+	addDownload("events", downloadEvents)
+	addAction(action{
+		Name: "events.append", Label: "Append", Main: true,
+		Needs: func(url.Values) []core.Right { return rights(core.Append, core.Streams, "") },
+		Ask:   askAppend, Command: appendCommand, Do: doAppend,
+	})
+}
+
+// eventFilter is a field of the search. Its name is also a parameter of GET /v1/events, and a flag of
+// 'edri events query'.
+type eventFilter struct {
+	Name, Label, Example string
+	prefix               bool // a * at the end selects by prefix
+	isTime               bool
+	Value                string
+}
+
+var eventFilters = []eventFilter{
+	{Name: "type", Label: "Type", Example: "order.*", prefix: true},
+	{Name: "stream", Label: "Stream", Example: "order/*", prefix: true},
+	{Name: "subject", Label: "Subject"},
+	{Name: "source", Label: "Source"},
+	{Name: "correlation", Label: "Correlation"},
+	{Name: "actor", Label: "Actor"},
+	{Name: "event_id", Label: "Id"},
+	{Name: "since", isTime: true},
+	{Name: "until", isTime: true},
+}
+
+// hideOwn is the API's parameter that leaves out edri's own events.
+const hideOwn = "hide_own"
+
+// selection is the search of the page, in the API's parameters. Unless the reader chooses, it hides
+// edri's own events. But a search by a name finds all events with that name.
+func (v *visit) selection() url.Values {
+	s := url.Values{}
+	named := false
+	for _, f := range eventFilters {
+		name, value := f.Name, v.query.Get(f.Name)
+		if begin, cut := strings.CutSuffix(value, "*"); cut && f.prefix {
+			name, value = name+"_prefix", begin
+		}
+		setPairs(s, []any{name, value})
+		named = named || value != "" && !f.isTime
+	}
+	if own := v.query.Get("own"); own == "hide" || own == "" && !named {
+		s.Set(hideOwn, "true")
+	}
+	return s
+}
+
+func queryOf(s url.Values) (q client.Query, err error) {
+	q = client.Query{
+		Type: s.Get("type"), TypePrefix: s.Get("type_prefix"), Stream: s.Get("stream"), StreamPrefix: s.Get("stream_prefix"),
+		Subject: s.Get("subject"), Source: s.Get("source"), Correlation: s.Get("correlation"), Actor: s.Get("actor"),
+		EventID: s.Get("event_id"), HideOwn: s.Has(hideOwn),
+	}
+	if q.Since, err = commitTime(s.Get("since")); err == nil {
+		q.Until, err = commitTime(s.Get("until"))
+	}
+	return q, err
+}
+
+// commitTime reads a time or an age, and moves it into the range of commit times.
+func commitTime(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	t, err := event.ParsePast(text, time.Now())
+	return time.Unix(0, int64(min(max(t.Sub(time.Unix(0, 0)), 1), math.MaxInt64))), err
+}
+
+func parsePosition(text string) (event.Position, error) {
+	n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64)
+	if err != nil || n == 0 {
+		return 0, event.Errorf(event.CodeInvalid, "%q is not a position: 1, 2, 3 and so on", short(40, text))
+	}
+	return event.Position(n), nil
+}
+
+type eventsPage struct {
+	foundEvents
+	Filters  []eventFilter
+	Filtered bool
+	HidesOwn bool
+	Cursor   string // the parameter that takes Next
+	// Err is shown under the search, so that the user can correct it.
+	Err                     error
+	Command, Curl, Download string
+}
+
+func loadEvents(v *visit) (any, error) {
+	s := v.selection()
+	p := eventsPage{Cursor: "to"}
+	if v.OldestFirst() {
+		p.Cursor = "from"
+	}
+	p.foundEvents, p.Err = v.readPage(s, v.query.Get(p.Cursor))
+	if event.CodeOf(p.Err) == event.CodeInvalid && s.Has(hideOwn) { // a node of an earlier release cannot hide them
+		s.Del(hideOwn)
+		p.foundEvents, p.Err = v.readPage(s, v.query.Get(p.Cursor))
+	}
+	switch event.CodeOf(p.Err) {
+	case event.CodeUnavailable, event.CodeNotLeader:
+		return nil, p.Err
+	}
+	p.describe(v.query, s)
+	return p, nil
+}
+
+// readPage reads the page of a selection that begins at a position; empty: the first page.
+func (v *visit) readPage(s url.Values, cursor string) (foundEvents, error) {
+	q, err := queryOf(s)
+	q.Reverse = !v.OldestFirst()
+	span := event.Position(firstSpan)
+	if err == nil && cursor != "" {
+		*nearEnd(&q), err = parsePosition(cursor)
+		v.Still = lacksIndex(q)
+		span = nextSpan
+	}
+	if err != nil {
+		return foundEvents{}, err
+	}
+	return v.searchEvents(q, pageSize, span)
+}
+
+// describe fills the form, and writes the selection as commands and as a download.
+func (p *eventsPage) describe(query, s url.Values) {
+	c, download := shell.Edri("events query"), url.Values{"own": {"show"}}
+	for _, f := range eventFilters {
+		f.Value = query.Get(f.Name)
+		p.Filtered = p.Filtered || f.Value != ""
+		if !f.isTime {
+			p.Filters = append(p.Filters, f)
+		}
+		setPairs(download, []any{f.Name, f.Value})
+		for _, name := range []string{f.Name, f.Name + "_prefix"} {
+			if s.Has(name) {
+				c = c.Flag(strings.ReplaceAll(name, "_", "-"), s.Get(name))
+			}
+		}
+	}
+	p.HidesOwn = s.Has(hideOwn)
+	if p.HidesOwn {
+		download.Set("own", "hide")
+	}
+	p.Curl = `curl -sS "$EDRI_URL` + address("/v1/events", s) + `"`
+	p.Command, p.Download = c.Switch("hide-own", p.HidesOwn).String(), address(Base+"download/events", download)
+}
+
+// downloadEvents writes all events of the search, oldest first, as 'edri events import' reads them.
+func downloadEvents(v *visit, w http.ResponseWriter) error {
+	q, err := queryOf(v.selection())
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("Content-Disposition", `attachment; filename="events.ndjson"`)
+	out := bufio.NewWriterSize(w, 64<<10)
+	for e, err := range v.client.Read(v.ctx, q) {
+		if err == nil {
+			_, err = out.Write(append(e.AppendJSON(out.AvailableBuffer()), '\n'))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}
+
+func askAppend(_ *visit, a url.Values) (dialog, error) {
+	exactly := func(name string) string {
+		if strings.HasSuffix(a.Get(name), "*") {
+			return ""
+		}
+		return a.Get(name)
+	}
+	return dialog{
+		Title: "Append an event", Text: "Subscriptions get the event at once. It cannot be taken back.",
+		Fields: []field{
+			{Name: "type", Label: "Type", Value: exactly("type"), Required: true},
+			{Name: "stream", Label: "Stream", Value: exactly("stream"), Required: true},
+			{Name: "data", Label: "Data", Hint: "JSON, or nothing", Lines: 5},
+			{Name: "subject", Label: "Subject"},
+			{Name: "correlation", Label: "Correlation"},
+			{Name: "source", Label: "Source", Value: consoleSource, Required: true},
+		},
+	}, nil
+}
+
+func appendCommand(a url.Values) string {
+	c := shell.Edri("events append")
+	for _, name := range []string{"type", "stream", "subject", "correlation", "source", "data"} {
+		if value := a.Get(name); len(value) > maxCommandData {
+			c = c.Flag(name+"-file", "FILE")
+		} else if value != "" {
+			c = c.Flag(name, value)
+		}
+	}
+	return c.String()
+}
+
+func doAppend(v *visit, a url.Values) (outcome, error) {
+	// With the click's id, the cluster also knows a repeat that reaches another node.
+	e := event.Event{ID: v.once, Type: a.Get("type"), Subject: a.Get("subject"), Source: cmp.Or(a.Get("source"), consoleSource)}
+	if data := strings.TrimSpace(a.Get("data")); data != "" {
+		if err := json.Unmarshal([]byte(data), new(json.RawMessage)); err != nil {
+			return outcome{}, event.Errorf(event.CodeInvalid, "the data is not JSON: %v", err)
+		}
+		e.Data, e.DataContentType = []byte(data), "application/json"
+	}
+	if id := a.Get("correlation"); id != "" {
+		e.Extensions = map[string]event.Value{event.AttrCorrelation: event.String(id)}
+	}
+	done, err := v.client.Append(v.ctx, a.Get("stream"), event.ExpectAny, e)
+	return outcome{Text: fmt.Sprintf("Appended %s at position %s.", e.Type, number(done.Position))}, err
+}

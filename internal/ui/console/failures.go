@@ -1,0 +1,177 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+// The page shows the bulk repairs under way, and the last few others of the day.
+const (
+	endedRepairsShown = 3
+	endedRepairsAge   = 24 * time.Hour
+)
+
+func init() {
+	addPage(page{Path: "failures", Template: "runs_failures", Section: "runs", Load: loadFailures})
+}
+
+var failureTitles = map[workflows.FailureState]string{
+	workflows.FailurePaused: "Paused by a failure", workflows.FailureRetrying: "Steps that are being retried",
+	workflows.FailureFailed: "Failed runs", workflows.FailureTimedOut: "Runs that timed out",
+}
+
+type failuresPage struct {
+	runsHead
+	Workflow string // empty: all
+	Complete bool
+	Repairs  []repairRow
+	Kinds    []failureKind
+	Totals   []failureTotal
+}
+
+// failureKind has the groups of the runs in one state.
+type failureKind struct {
+	Title, Tone  string
+	Runs, Hidden uint64 // Hidden are in groups that are too small to be listed
+	Groups       []failureRow
+}
+
+type failureRow struct {
+	client.FailureGroup
+	Filter  string
+	Retry   string // the action that retries the runs; empty: none
+	Dismiss bool
+	Args    []any
+}
+
+// failureTotal sums a workflow that has several groups, or groups that are not listed.
+type failureTotal struct {
+	Workflow, Filter       string
+	Runs, Retryable, Ended uint64
+}
+
+type repairRow struct {
+	workflows.BulkProgress
+	Text    string
+	Pill    status
+	Reached uint64
+}
+
+func loadFailures(v *visit) (_ any, err error) {
+	p := failuresPage{Workflow: v.query.Get("type")}
+	v.Title = "Failures"
+	if p.runsHead, err = loadRunsHead(v, "failures"); err != nil {
+		return nil, err
+	}
+	f, err := explain.ReadFailures(v.ctx, v.client, p.Workflow)
+	if err != nil {
+		return nil, err
+	}
+	p.Complete, p.Repairs = f.Complete, repairRows(f.Repairs)
+	for _, state := range workflows.FailureStates() {
+		if kind := newFailureKind(f, state); kind.Runs > 0 {
+			p.Kinds = append(p.Kinds, kind)
+		}
+	}
+	if f.RepairsInBulk {
+		p.Totals = failureTotals(f)
+	}
+	return p, nil
+}
+
+func newFailureKind(f client.Failures, state workflows.FailureState) failureKind {
+	kind := failureKind{Title: failureTitles[state], Tone: "bad"}
+	if state == workflows.FailureRetrying {
+		kind.Tone = "warn"
+	}
+	var listed, all uint64
+	for _, g := range f.Groups {
+		if g.State == state {
+			kind.Groups = append(kind.Groups, newFailureRow(g, f.RepairsInBulk))
+			listed += g.Runs
+		}
+	}
+	for _, n := range f.Counts {
+		if n.State == state {
+			all += n.Runs
+		}
+	}
+	kind.Runs = cmp.Or(all, listed)
+	kind.Hidden = kind.Runs - listed
+	return kind
+}
+
+func newFailureRow(g client.FailureGroup, inBulk bool) failureRow {
+	row := failureRow{FailureGroup: g, Filter: explain.GroupFilter(g), Dismiss: inBulk && g.State.Ended(), Args: []any{"type", g.Workflow, "group", g.ID}}
+	if !inBulk {
+		row.Args = []any{"type", g.Workflow, "filter", row.Filter}
+	}
+	switch g.State {
+	case workflows.FailureRetrying:
+		row.Retry = "runs.retry-now"
+	case workflows.FailurePaused, workflows.FailureFailed:
+		row.Retry = "runs.retry"
+	}
+	return row
+}
+
+func failureTotals(f client.Failures) (totals []failureTotal) {
+	for _, n := range f.Counts {
+		if len(totals) == 0 || totals[len(totals)-1].Workflow != n.Workflow {
+			totals = append(totals, failureTotal{Workflow: n.Workflow, Filter: "unresolved = true and type = " + explain.FilterText(n.Workflow)})
+		}
+		t := &totals[len(totals)-1]
+		t.Runs += n.Runs
+		if n.State.Ended() {
+			t.Ended += n.Runs
+		}
+		if n.State != workflows.FailureTimedOut {
+			t.Retryable += n.Runs
+		}
+	}
+	return slices.DeleteFunc(totals, func(t failureTotal) bool {
+		_, found := onlyGroup(f, t.Workflow)
+		return found
+	})
+}
+
+// onlyGroup returns the group that has all failures of a workflow.
+func onlyGroup(f client.Failures, workflow string) (client.FailureGroup, bool) {
+	var runs uint64
+	for _, n := range f.Counts {
+		if n.Workflow == workflow {
+			runs += n.Runs
+		}
+	}
+	for _, g := range f.Groups {
+		if g.Workflow == workflow {
+			return g, g.Runs == runs
+		}
+	}
+	return client.FailureGroup{}, false
+}
+
+func repairRows(repairs []workflows.BulkProgress) (rows []repairRow) {
+	ended := 0
+	for _, p := range repairs {
+		row := repairRow{p, explain.BulkText(p), status{string(p.State), "warn"}, p.Total - p.Left}
+		if p.State == workflows.BulkRunning {
+			row.Pill.Tone = "busy"
+			rows = append(rows, row)
+			continue
+		}
+		if p.Done() == p.Total {
+			row.Pill.Tone = "good"
+		}
+		if ended < endedRepairsShown && time.Since(p.Started) < endedRepairsAge {
+			ended++
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}

@@ -1,0 +1,137 @@
+package console_test
+
+import (
+	"context"
+	"fmt"
+	"html"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/ui/console"
+	"github.com/edri-io/edri/workflows"
+)
+
+// payWith runs a worker of the workflow pay, which has one step, and starts the runs order-0 and so on.
+func (h *harness) payWith(runs int, charge func(context.Context, int) (int, error)) {
+	pay := workflows.Define("pay", 1, workflows.NewStep("charge", charge, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Hour, Max: time.Hour}}).Do)
+	runner, err := workflows.NewRunner(workflows.Config{Logger: slog.New(slog.DiscardHandler)}, pay)
+	h.must(err)
+	var worker, starts sync.WaitGroup
+	worker.Go(func() { _ = runner.Run(h.t.Context(), h.client) })
+	h.t.Cleanup(worker.Wait)
+	for i := range runs {
+		starts.Go(func() {
+			if _, err := pay.Start(h.t.Context(), h.client, i, workflows.StartOptions{ID: fmt.Sprint("order-", i)}); err != nil {
+				h.t.Error(err)
+			}
+		})
+	}
+	starts.Wait()
+}
+
+// pressOnFailures opens the dialog of an action's first button, and confirms it.
+func (h *harness) pressOnFailures(action, title string) {
+	h.t.Helper()
+	for _, m := range buttonPattern.FindAllStringSubmatch(h.get("failures").Body, -1) {
+		if m[1] != action {
+			continue
+		}
+		form, err := url.ParseQuery(html.UnescapeString(m[2]))
+		h.must(err)
+		h.expect(h.send(http.MethodPost, "ask/"+action, form), http.StatusOK, title)
+		form.Set("once", title)
+		h.expect(h.send(http.MethodPost, "do/"+action, form), http.StatusOK)
+		return
+	}
+	h.t.Fatalf("the page does not offer %s", action)
+}
+
+func TestAnIncidentIsSeenAndRepaired(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	oncall, operator := h.as("oncall"), h.token("operator")
+	var mended atomic.Bool
+	h.payWith(230, func(_ context.Context, i int) (int, error) {
+		if mended.Load() && i >= 14 {
+			return i, nil
+		}
+		return 0, workflows.Final(workflows.NewError("bank", fmt.Sprint("no answer for order ", i), nil))
+	})
+	oncall.await("failures", "230 bank: no answer")
+	oncall.await("", "runs have failed")
+	if f, err := h.connect(operator).Failures(t.Context(), ""); err != nil || len(f.Groups)+len(f.Counts) > 0 {
+		t.Errorf("a role that reads no workflows gets %+v, %v", f, err)
+	}
+
+	mended.Store(true)
+	oncall.pressOnFailures("runs.retry", "230 runs of pay")
+	h.await("failures", "Retried 230 runs. pay · by token/oncall") // at another console
+	h.await("failures", "Failed runs 14 unresolved")
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, h.node+"/metrics", nil)
+	h.must(err)
+	request.Header.Set("Authorization", "Bearer "+operator)
+	response, err := http.DefaultClient.Do(request)
+	h.must(err)
+	defer response.Body.Close()
+	metrics, err := io.ReadAll(response.Body)
+	h.must(err)
+	for _, line := range []string{"edri_workflow_unresolved_failures 14\n", "edri_workflow_runs_failed_total 244\n"} {
+		if !strings.Contains(string(metrics), line) {
+			t.Errorf("the metrics lack %q", line)
+		}
+	}
+
+	oncall.pressOnFailures("runs.dismiss", "14 runs of pay")
+	h.await("failures", "Nothing fails")
+	h.await("run?id=order-0", "ismissed by token/oncall")
+}
+
+func findPostcode(context.Context, int) (int, error) { panic("no postcode") }
+
+func TestAFailingStepIsInTheStoryAndShowsItsStack(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	h.payWith(1, findPostcode)
+	h.await("run?id=order-0", "Stack github.com/edri-io/edri/internal/console_test.findPostcode")
+	h.await(fmt.Sprint("event?position=", h.run("order-0").History[0].Since), "step charge retrying after 1 attempt: edri.panic: no postcode")
+}
+
+// withoutRepairs is the transport to a node that lacks the service Repairs.
+type withoutRepairs struct{ *http.Transport }
+
+func (t withoutRepairs) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.Contains(r.URL.Path, ".Repairs/") {
+		return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody, Request: r}, nil
+	}
+	return t.Transport.RoundTrip(r)
+}
+
+func TestFailuresOfAnOlderNodeAreListedAndRetried(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	defer transport.CloseIdleConnections()
+	c, err := client.New(client.Config{Servers: []string{h.node}, HTTPClient: &http.Client{Transport: withoutRepairs{transport}}})
+	h.must(err)
+	defer c.Close()
+	h.handler = console.New(console.Config{Client: c})
+	var attempts atomic.Int32
+	h.payWith(2, func(context.Context, int) (int, error) {
+		if attempts.Add(1) > 2 {
+			return 0, nil
+		}
+		return 0, workflows.Final(workflows.NewError("bank", "down", nil))
+	})
+	h.await("failures", "2 bank: down")
+	h.pressOnFailures("runs.retry", "2 matching runs")
+	h.await("failures", "Nothing fails")
+}

@@ -1,0 +1,58 @@
+package console
+
+import (
+	"math"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/shell"
+)
+
+func TestFiguresAreShort(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][2]string{
+		{number(0), "0"}, {number(-123), "-123"}, {number(-1234), "-1,234"}, {number(uint64(math.MaxUint64)), "18,446,744,073,709,551,615"},
+		{byteSize(1023), "1,023 B"}, {byteSize(uint64(1536)), "1.5 KiB"}, {byteSize(71 << 30), "71 GiB"},
+		{duration(0), "0 ms"}, {duration(40 * time.Microsecond), "0.04 ms"}, {duration(6200 * time.Millisecond), "6.2 s"},
+		{duration(-13*time.Minute - 40*time.Second), "−13 min"}, {duration(400 * 24 * time.Hour), "400 d"},
+		{plural(1, "run"), "1 run"}, {plural(1200, "run"), "1,200 runs"}, {short(2, "äöü"), "äö…"}, {short(3, "äöü"), "äöü"},
+	} {
+		if c[0] != c[1] {
+			t.Errorf("got %q, want %q", c[0], c[1])
+		}
+	}
+	if got := ago(time.Now().Add(-36 * time.Hour)); !strings.Contains(string(got), ` UTC">1 d ago<`) {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestAShellReadsTheWordsOfACommandUnchanged(t *testing.T) {
+	t.Parallel()
+	for _, word := range []string{"", "--data", "a b", "it's", "$HOME `id` *", "two\nlines\r\t1", `back\n`, "\u202eabc'\\", "\xff1", "שלום"} {
+		line := shell.Words("printf", "[%s]", word)
+		if out, err := exec.Command("bash", "-c", visible(line)).Output(); err != nil || string(out) != "["+word+"]" {
+			t.Errorf("%s prints %q, %v; want %q", line, out, err, word)
+		}
+	}
+}
+
+func TestAChartShowsRatesOfAnHour(t *testing.T) {
+	t.Parallel()
+	var samples []client.RateSample
+	for i := range 360 {
+		samples = append(samples, client.RateSample{End: time.Unix(int64(10*i), 0), Interval: 10 * time.Second, Events: 50})
+	}
+	samples[7].Events, samples[359].Events, samples[100].CommitP99 = 6050, 25, 3*time.Millisecond
+	charts := chartsOf(samples)
+	if c := charts[0]; c.Now != "2.5" || c.Peak != "105" || c.Span != "1 h" || len(c.Bands) != chartPoints || charts[3].Peak != "3" {
+		t.Errorf("got %+v", charts)
+	}
+	for _, c := range append(chartsOf(samples[:1]), chartsOf(nil)...) {
+		if strings.Contains(c.Line, "NaN") {
+			t.Errorf("got %+v", c)
+		}
+	}
+}

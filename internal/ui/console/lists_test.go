@@ -1,0 +1,103 @@
+package console_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/console/consoletest"
+	"github.com/edri-io/edri/workflows"
+)
+
+// follow opens the link with a text.
+func (h *harness) follow(r reply, text string) reply {
+	h.t.Helper()
+	return h.get(h.attribute(r, `href="/console/([^"]*)"[^>]*>`+regexp.QuoteMeta(text)+`<`))
+}
+
+// expectRows fails unless the matches of a pattern in a page's text are these, in this order.
+func (h *harness) expectRows(r reply, pattern, want string) {
+	h.t.Helper()
+	if got := strings.Join(regexp.MustCompile(pattern).FindAllString(r.Text(), -1), " "); got != want {
+		h.t.Errorf("got the rows %q, want %q:\n%.2000s", got, want, r.Text())
+	}
+}
+
+func TestRunsHaveARangeAnOrderAndCountsThatFollow(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	h.must(h.client.Define(t.Context(), workflows.Definition{Name: "w", Version: 1}))
+	for i := range 4 {
+		_, _, err := h.client.StartRun(t.Context(), workflows.Start{Type: "w", ID: fmt.Sprint("o-", i)})
+		h.must(err)
+	}
+	h.must(h.client.TerminateRun(t.Context(), client.RunID{ID: "o-2"}, ""))
+	started := func(id string) string { return h.run(id).Started.UTC().Format(time.RFC3339Nano) }
+	for _, c := range []struct{ query, rows, counts string }{
+		{"since=1d", "o-3 o-2 o-1 o-0", "4 all 3 running"},
+		{"until=1d", "", "0 all 0 running"},
+		{"order=oldest&since=" + started("o-1") + "&until=" + started("o-2"), "o-1 o-2", "2 all 1 running"},
+		{"status=running&filter=" + url.QueryEscape(`id = "o-2" or id = "o-0"`), "o-0", "2 all 1 running"},
+		{"since=soon", "", "is neither a time"},
+	} {
+		page := h.get("runs?" + c.query)
+		h.expect(page, http.StatusOK, c.counts)
+		h.expectRows(page, `o-\d`, c.rows)
+	}
+}
+
+func TestEventsHideThoseOfEdriUntilAsked(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	h.append("s", "order.placed", "{}")
+	_, err := h.client.Bucket("default").Put(t.Context(), "k", nil, client.PutOptions{})
+	h.must(err)
+	h.append("s", "order.paid", "{}")
+	const rows = `order\.p\w+|kv/default`
+	page := h.get("events")
+	h.expect(page, http.StatusOK, "2 events")
+	h.expectRows(page, rows, "order.paid order.placed")
+	h.expectRows(h.follow(page, "Download"), rows, "order.placed order.paid")
+	h.expectRows(h.get("events?order=oldest&since=1d"), rows, "order.placed order.paid")
+	h.expectRows(h.follow(page, "With edri's own"), rows, "order.paid kv/default order.placed")
+	h.expectRows(h.get("events?stream=kv/default"), rows, "kv/default")
+	h.attribute(page, `data-copy="(edri events query --hide-own)"`)
+}
+
+// findPartsOfNames needs the scene.
+func findPartsOfNames(h *harness) {
+	for text, want := range map[string]string{
+		"locked-2": "run blocked-2 fulfil, paused", "VOICES": "subscription invoices", "xports": "queue exports", "ulfi": "workflow fulfil",
+		"t-stock": "schedule count-stock", "o-5512": "key stock/held/o-5512", "ice/10": "stream invoice/10", "ice.due": "type invoice.due",
+		"hu": "link hub", "10": "stream invoice/10",
+	} {
+		h.await("find?q="+text, want)
+	}
+	h.await("find?q=-", "More may match among the runs")
+	done, err := h.client.Append(h.t.Context(), "s", event.ExpectAny, event.Event{ID: "evt_1Pq", Source: "/test", Type: "t"})
+	h.must(err)
+	number := h.run("done").Number
+	for text, want := range map[string]string{
+		"evt_1Pq": fmt.Sprint("event?position=", done.Position), fmt.Sprint("done/", number): fmt.Sprint("run?id=done&number=", number),
+	} {
+		consoletest.Await(h.t, text+" leads to "+want, func() bool { return h.get("find?q="+text).Header.Get("Location") == "/console/"+want })
+	}
+	h.expect(h.get(fmt.Sprint("find?q=other/", number)), http.StatusOK, "Nothing has this name")
+}
+
+// followQueueAndWorkers needs the scene.
+func followQueueAndWorkers(h *harness) {
+	waiting := h.follow(h.get("queue?name=exports"), "Show waiting runs")
+	h.expect(waiting, http.StatusOK, "3 all")
+	h.expectRows(waiting, `export-\d`, "export-0 export-1 export-2")
+	h.expect(h.get("runs?filter="+url.QueryEscape(`waits_in = "bank"`)), http.StatusOK, "No run matches")
+	h.await("workers", "shop-2")
+	h.await("workers?type=pack", "fulfil v3")
+	h.expect(h.get("workers?type=count"), http.StatusOK, "No worker is connected")
+}

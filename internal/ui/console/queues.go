@@ -1,0 +1,149 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+// limitFields are named as the flags of edri queues set. The first two are for one key too.
+var limitFields = []field{
+	{Name: "at-once", Label: "At once"}, {Name: "rate", Label: "Rate", Hint: "permits in each span"},
+	{Name: "at-once-per-key", Label: "At once for each key"}, {Name: "rate-per-key", Label: "Rate for each key"},
+	{Name: "per", Label: "Span of the rates", Hint: "such as 1s or 1m"},
+}
+
+var keyFields = append([]field{{Name: "key", Label: "Key", Required: true}, {Name: "weight", Label: "Weight", Hint: "permits in each turn"}}, limitFields[:2]...)
+
+func init() {
+	addPage(page{Path: "queues", Template: "queues", Section: "queues", Load: loadQueues})
+	addPage(page{Path: "queue", Template: "queue", Section: "queues", Load: loadQueue})
+	functions["keyLimits"], functions["queueKey"] = explain.KeyLimits, explain.QueueKey
+	addLimitsAction("queue.set", "Change limits", limitFields, func(v *visit, a url.Values, l workflows.Limits, _ int) error {
+		return v.client.SetQueue(v.ctx, a.Get("name"), l)
+	})
+	addLimitsAction("queue.key", "Set a key", keyFields, func(v *visit, a url.Values, l workflows.Limits, weight int) error {
+		return v.client.SetQueueKey(v.ctx, a.Get("name"), a.Get("key"), workflows.KeyLimits{AtOnce: l.AtOnce, Rate: l.Rate, Weight: weight})
+	})
+	for _, c := range []struct {
+		verb, label, done, warning string
+		right                      core.Verb
+		do                         func(*client.Client, context.Context, string) error
+	}{
+		{"pause", "Pause", "paused", "Work that has a permit goes on. All other work waits until you resume the queue.", core.Control, (*client.Client).PauseQueue},
+		{"resume", "Resume", "resumed", "The waiting work begins as fast as the limits allow.", core.Control, (*client.Client).ResumeQueue},
+		{"rm", "Delete", "deleted", "Its limits and the settings of its keys are lost. Code that names the queue creates it again.", core.Define, (*client.Client).DeleteQueue},
+	} {
+		addAction(action{
+			Name: "queue." + c.verb, Label: c.label, Main: c.verb == "resume", Destructive: c.verb == "rm", Needs: needs(c.right, core.Queues),
+			Ask: func(_ *visit, a url.Values) (dialog, error) {
+				return dialog{Title: c.label + " " + a.Get("name"), Text: c.warning, Harmful: c.verb == "rm"}, nil
+			},
+			Command: func(a url.Values) string { return shell.Edri("queues "+c.verb, a.Get("name")).String() },
+			Do: func(v *visit, a url.Values) (outcome, error) {
+				o := outcome{Text: a.Get("name") + " is " + c.done + "."}
+				if c.verb == "rm" {
+					o.Go = link("queues")
+				}
+				return o, c.do(v.client, v.ctx, a.Get("name"))
+			},
+		})
+	}
+}
+
+func addLimitsAction(name, label string, fields []field, set func(v *visit, a url.Values, l workflows.Limits, weight int) error) {
+	addAction(action{
+		Name: name, Label: label, Needs: needs(core.Define, core.Queues),
+		Ask: func(_ *visit, a url.Values) (dialog, error) {
+			return dialog{Title: label + " of " + a.Get("name"), Text: "An empty field stays as it is, and 0 removes a limit.", Fields: fields}, nil
+		},
+		Command: func(a url.Values) string {
+			c := shell.Edri("queues set", a.Get("name"))
+			for _, f := range fields {
+				c = c.Flag(f.Name, strings.TrimSpace(a.Get(f.Name)))
+			}
+			return c.String()
+		},
+		Do: func(v *visit, a url.Values) (outcome, error) {
+			l, weight, err := limitsOf(a)
+			if err == nil {
+				err = set(v, a, l, weight)
+			}
+			return outcome{Text: a.Get("name") + " is set."}, err
+		},
+	})
+}
+
+// limitsOf reads the fields of a change of limits.
+func limitsOf(a url.Values) (l workflows.Limits, weight int, err error) {
+	count := func(name string) int {
+		n, wrong := numberOf(a, name)
+		if err = cmp.Or(err, wrong); n == 0 && strings.TrimSpace(a.Get(name)) != "" {
+			return workflows.NoLimit
+		}
+		return int(min(n, math.MaxInt32))
+	}
+	l = workflows.Limits{AtOnce: count("at-once"), AtOncePerKey: count("at-once-per-key"), Rate: count("rate"), RatePerKey: count("rate-per-key")}
+	weight = count("weight")
+	if per := strings.TrimSpace(a.Get("per")); per != "" && err == nil {
+		if l.Per, err = event.ParseDuration(per); err != nil || l.Per <= 0 {
+			err = event.Errorf(event.CodeInvalid, "per %q: must be a duration, such as 1s or 1m", per)
+		}
+	}
+	return l, weight, err
+}
+
+// queueRow is a queue with the tone of its state.
+type queueRow struct {
+	workflows.QueueStatus
+	Status status
+	Rules  string
+	Waited time.Duration // by the oldest work
+}
+
+func newQueueRow(q workflows.QueueStatus) queueRow {
+	row := queueRow{QueueStatus: q, Status: status{"active", "good"}, Rules: explain.QueueLimits(q.Limits)}
+	if q.Waiting > 0 {
+		row.Status, row.Waited = status{"at its limit", "busy"}, max(time.Since(q.Oldest), 0)
+	}
+	if q.Paused {
+		row.Status = status{"paused", "warn"}
+	}
+	return row
+}
+
+// WaitingRuns returns the address of the runs that wait in the queue.
+func (q queueRow) WaitingRuns() string {
+	return link("runs", "filter", "waits_in = "+explain.FilterText(q.Name), "order", oldestFirst)
+}
+
+type queueList struct {
+	Rows []queueRow
+	Next string
+}
+
+func loadQueues(v *visit) (any, error) {
+	var list queueList
+	queues, err := v.client.Queues(v.ctx)
+	queues, list.Next = pageAfter(queues, v.query.Get("after"), func(q workflows.QueueStatus) string { return q.Name })
+	for _, q := range queues {
+		list.Rows = append(list.Rows, newQueueRow(q))
+	}
+	return list, err
+}
+
+func loadQueue(v *visit) (any, error) {
+	q, err := v.client.Queue(v.ctx, v.query.Get("name"), "")
+	v.Title = q.Name
+	return newQueueRow(q), err
+}

@@ -1,0 +1,61 @@
+package console
+
+import (
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+// The fields of a retry's dialog for undecided work begin so, and end with its name.
+const (
+	repeatField = "repeat:"
+	resultField = "result:"
+)
+
+// previewRetry adds to the dialog of a run what the retry repeats, and asks about undecided work.
+func previewRetry(v *visit, run client.RunID, d *dialog) error {
+	r, err := v.client.Run(v.ctx, run, client.Linearizable)
+	if err != nil {
+		return err
+	}
+	var p client.RepairPreview
+	if r.Status == workflows.Failed {
+		p, err = explain.OrAllWork(v.client.PreviewRetry(v.ctx, r.RunID, client.RunRetry{}))
+		d.Text += " " + explain.RetryKeepsIDs
+	} else {
+		p, err = explain.PreviewPaused(v.ctx, v.client, r, client.RunRetry{})
+	}
+	d.Repeats = p.Repeats
+	for _, line := range p.Warnings {
+		d.Text += " Warning: " + line + "."
+	}
+	for _, u := range p.Undecided {
+		d.Harmful = true
+		d.Fields = append(d.Fields, field{Name: repeatField + u.Name, Label: "Run " + u.Name + " again: " + u.Why, Check: true})
+		if r.Status == workflows.Failed && !u.RepeatOnly {
+			d.Fields = append(d.Fields, field{Name: resultField + u.Name, Label: "Or the result of " + u.Name, Hint: "JSON, if it is done"})
+		}
+	}
+	return err
+}
+
+// retryOf reads the fields of a retry's dialog. It also returns the results as NAME=JSON.
+func retryOf(a url.Values) (with client.RunRetry, results []string) {
+	with = client.RunRetry{Note: a.Get("note"), Results: map[string]string{}}
+	for _, key := range slices.Sorted(maps.Keys(a)) {
+		value := strings.TrimSpace(a.Get(key))
+		if name, ok := strings.CutPrefix(key, repeatField); ok && value != "" {
+			with.Repeat = append(with.Repeat, name)
+		}
+		if name, ok := strings.CutPrefix(key, resultField); ok && value != "" {
+			with.Results[name] = value
+			results = append(results, name+"="+value)
+		}
+	}
+	return with, results
+}

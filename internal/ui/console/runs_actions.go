@@ -1,0 +1,310 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+const (
+	// runsPreviewed is how many matching runs a dialog counts at most.
+	runsPreviewed = 1000
+	// batchTime is for how long a change of many runs begins new pages. The reader can then go on.
+	batchTime  = 10 * time.Second
+	runsAtOnce = 16
+)
+
+// runChange is a change of the runs that the arguments name: some by "run", all that match "filter", or
+// the failures of a "group".
+type runChange struct {
+	verb, done, text string
+	flag             string // of the command, for the note; empty: there is no note
+	bulk             string // the command for a group; empty: there is none
+	harmful          bool
+	do               func(c *client.Client, ctx context.Context, run client.RunID, note string) error
+	needless         func(client.Run) string
+}
+
+var runChanges = []runChange{
+	{verb: "retry", bulk: "workflow retry-all", done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
+		text: "The failed steps get all their attempts again. A paused run goes on. A failed run goes on as a new run that keeps its results and effect ids.",
+		do: func(c *client.Client, ctx context.Context, run client.RunID, note string) error {
+			_, err := explain.Retry(ctx, c, run, client.RunRetry{Note: note})
+			return err
+		}},
+	{verb: "retry-now", bulk: "workflow retry-all", done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
+		text: "Steps that wait for their next attempt make it at once.",
+		do: func(c *client.Client, ctx context.Context, run client.RunID, _ string) error {
+			return c.RetryStep(ctx, run, 0)
+		}},
+	{verb: "dismiss", bulk: "workflow dismiss-all", done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal,
+		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and can still be retried."},
+	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun,
+		text: "Running steps finish. No new step starts, and signals and timers wait until you resume."},
+	{verb: "resume", done: "Resumed", flag: "note", do: (*client.Client).ResumeRun,
+		text: "A step with no attempts left is retried. For an at-most-once step that may have taken effect, use Retry."},
+	{verb: "cancel", done: "Canceled", flag: "reason", harmful: true, do: (*client.Client).CancelRun,
+		text: "The workflow's code is asked to clean up and end. A paused run sees this when it is resumed."},
+	{verb: "terminate", done: "Terminated", flag: "reason", harmful: true, do: (*client.Client).TerminateRun,
+		text: "The end comes at once. The workflow's code cannot clean up or compensate."},
+}
+
+func init() {
+	var verbs []string
+	for _, ch := range runChanges {
+		addAction(action{Name: "runs." + ch.verb, Label: ch.label(), Destructive: ch.harmful, Needs: needsOnRuns(core.Control), Ask: ch.ask, Command: ch.command, Do: ch.change})
+		verbs = append(verbs, ch.verb)
+	}
+	retry := runChanges[0] // where it is the remedy, it has the accent colour
+	addAction(action{Name: "run.retry", Label: "Retry", Main: true, Needs: needsOnRuns(core.Control), Ask: retry.ask, Command: retry.command, Do: retry.change})
+	addAction(action{
+		Name: "runs.matching", Label: "Change all matching runs", Needs: needsOnRuns(core.Control),
+		Ask: func(_ *visit, a url.Values) (dialog, error) {
+			return dialog{
+				Title: "Change all matching runs", Submit: "Count them", Text: "Choose what to do with the runs that match " + a.Get("filter") + ". The next step counts them, and asks again.",
+				Fields: []field{{Name: "verb", Label: "Change", Options: verbs, Value: verbs[0]}},
+			}, nil
+		},
+		Command: func(a url.Values) string { return shell.Edri("workflow ls").Flag("filter", a.Get("filter")).String() },
+		Do: func(_ *visit, a url.Values) (outcome, error) {
+			if !slices.Contains(verbs, a.Get("verb")) {
+				return outcome{}, event.Errorf(event.CodeInvalid, "change %q: must be one of %s", a.Get("verb"), strings.Join(verbs, ", "))
+			}
+			return outcome{Next: ask("runs."+a.Get("verb"), url.Values{"filter": {a.Get("filter")}})}, nil
+		},
+	})
+	addAction(action{Name: "runs.start", Label: "Start a run", Main: true, Needs: needsOnRuns(core.Start), Ask: askStart, Command: startCommand, Do: startRun})
+}
+
+func (ch runChange) label() string { return sentence(strings.Replace(ch.verb, "-", " ", 1)) }
+
+// needsOnRuns returns an action's Needs: a right on the workflow "type", or on some workflow.
+func needsOnRuns(verb core.Verb) func(url.Values) []core.Right {
+	return func(a url.Values) []core.Right { return rights(verb, core.Workflows, a.Get("type")) }
+}
+
+// selectedRuns returns the runs that the arguments name one by one.
+func selectedRuns(a url.Values) (runs []client.RunID, err error) {
+	for _, text := range a["run"] {
+		run, err := parseRunRef(text)
+		if err != nil {
+			return nil, err
+		}
+		runs = append(runs, run)
+	}
+	if (len(runs) == 0) == (strings.TrimSpace(a.Get("filter")) == "") {
+		return nil, event.Errorf(event.CodeInvalid, "select some runs, or give a filter")
+	}
+	return runs, nil
+}
+
+func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
+	if b, ok := ch.bulkOf(a); ok {
+		return ch.askBulk(v, b)
+	}
+	runs, err := selectedRuns(a)
+	if err != nil {
+		return dialog{}, err
+	}
+	d := dialog{Title: ch.label() + ": " + plural(len(runs), "run"), Text: ch.text, Harmful: ch.harmful}
+	if ch.flag != "" {
+		d.Fields = []field{noteField}
+		d.Fields[0].Value = a.Get("note")
+	}
+	switch len(runs) {
+	case 0:
+		page, err := firstRuns(v, a.Get("filter"), client.ListOptions{Page: runsPreviewed, Cursor: a.Get("cursor")})
+		if err != nil {
+			return d, err
+		}
+		count := plural(len(page.Runs), "matching run")
+		if page.Cursor != "" {
+			count = "at least " + count
+		}
+		d.Title, d.Text = ch.label()+": "+count, strings.TrimSpace(a.Get("so-far")+" "+d.Text)
+		if ch.harmful && !a.Has("cursor") {
+			d.Retype = ch.verb
+		}
+	case 1:
+		d.Title = ch.label() + " " + runs[0].ID
+		if ch.verb == "retry" {
+			err = previewRetry(v, runs[0], &d)
+		}
+	}
+	return d, err
+}
+
+func (ch runChange) command(a url.Values) string {
+	if b, ok := ch.bulkOf(a); ok {
+		return shell.Edri(ch.bulk, b.Workflow).Flag("group", b.Group).Flag("note", a.Get("note")).String()
+	}
+	c := withFlags(shell.Edri("workflow "+strings.Replace(ch.verb, "-", " --", 1)), a, "filter", "cursor")
+	runs := a["run"]
+	if len(runs) > 1 {
+		return "printf '%s\\0' " + shell.Words(runs...) + " | xargs -0 -n 1 " + c.Flag(ch.flag, a.Get("note")).String() + " --"
+	}
+	with, results := retryOf(a)
+	return c.Args(runs...).Flag("repeat", with.Repeat...).Flag("result", results...).Flag(ch.flag, a.Get("note")).String()
+}
+
+func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
+	if b, ok := ch.bulkOf(a); ok {
+		return startBulk(v, b, a.Get("note"))
+	}
+	runs, err := selectedRuns(a)
+	if err != nil {
+		return outcome{}, err
+	}
+	note := a.Get("note")
+	switch {
+	case len(runs) == 1 && ch.verb == "retry":
+		with, _ := retryOf(a)
+		next, err := explain.Retry(v.ctx, v.client, runs[0], with)
+		if next.Number != 0 {
+			return outcome{Text: runs[0].ID + " goes on as a new run.", Go: runLink(next)}, err
+		}
+		return outcome{Text: "Retried " + runs[0].ID + "."}, err
+	case len(runs) == 1:
+		return outcome{Text: ch.done + " " + runs[0].ID + "."}, ch.do(v.client, v.ctx, runs[0], note)
+	}
+	var count runTally
+	one := func(ctx context.Context, run client.RunID) error {
+		count.add(run, explain.SkipIfNeedless(ctx, v.client, run, ch.do(v.client, ctx, run, note), ch.needless))
+		return nil
+	}
+	if len(runs) > 0 {
+		for some := range slices.Chunk(runs, runsAtOnce) {
+			var group sync.WaitGroup
+			for _, run := range some {
+				group.Go(func() { _ = one(v.ctx, run) }) // the tally has the errors
+			}
+			group.Wait()
+		}
+		return count.outcome(ch.done)
+	}
+	began := time.Now()
+	for page, err := range v.client.Batch(v.ctx, a.Get("filter"), client.BatchOptions{Cursor: a.Get("cursor")}, one) {
+		if err = cmp.Or(err, v.ctx.Err()); err != nil {
+			return outcome{}, event.Errorf(event.CodeOf(err), "%s Then: %v", count.text(ch.done), err)
+		}
+		if page.Cursor != "" && time.Since(began) > batchTime {
+			rest := url.Values{"filter": {a.Get("filter")}, "cursor": {page.Cursor}, "note": {note}, "so-far": {count.text(ch.done) + " More runs match."}}
+			return outcome{Text: count.text(ch.done), Next: ask("runs."+ch.verb, rest)}, nil
+		}
+	}
+	return count.outcome(ch.done)
+}
+
+// runTally counts the results of a change of many runs.
+type runTally struct {
+	mu                    sync.Mutex
+	done, skipped, failed int
+	first                 error // of the first run that failed
+}
+
+func (t *runTally) add(run client.RunID, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var skipped *explain.SkippedError
+	switch {
+	case err == nil:
+		t.done++
+	case errors.As(err, &skipped):
+		t.skipped++
+	default:
+		if t.failed++; t.first == nil {
+			t.first = fmt.Errorf("%s: %w", run.ID, err)
+		}
+	}
+}
+
+func (t *runTally) text(done string) string {
+	text := done + " " + plural(t.done, "run") + "."
+	if t.skipped > 0 {
+		text += " " + number(t.skipped) + " did not need it."
+	}
+	if t.failed > 0 {
+		text += fmt.Sprintf(" %s gave an error, such as %v", number(t.failed), t.first)
+	}
+	return text
+}
+
+func (t *runTally) outcome(done string) (outcome, error) {
+	if t.failed > 0 {
+		return outcome{}, event.Errorf(event.CodeOf(t.first), "%s", t.text(done))
+	}
+	return outcome{Text: t.text(done)}, nil
+}
+
+func runLink(run client.RunID) string { return link("run", "id", run.ID, "number", run.Number) }
+
+func askStart(v *visit, a url.Values) (dialog, error) {
+	list, err := v.client.Definitions(v.ctx)
+	choice := field{Name: "type", Label: "Workflow", Value: a.Get("type"), Required: true}
+	for _, d := range list {
+		if v.May(core.Start, core.Workflows, d.Name) {
+			choice.Options = append(choice.Options, d.Name)
+		}
+	}
+	return dialog{Title: "Start a run", Fields: []field{
+		choice,
+		{Name: "id", Label: "Id", Hint: "Empty for a new UUID. Only one run with an id is open at a time."},
+		inputField,
+		{Name: "attributes", Label: "Attributes", Hint: "NAME=VALUE, one on each line", Lines: 2},
+	}}, err
+}
+
+var inputField = field{Name: "input", Label: "Input", Hint: "JSON; may be empty", Lines: 5}
+
+func attributeLines(a url.Values) []string {
+	return strings.FieldsFunc(a.Get("attributes"), func(r rune) bool { return r == '\n' || r == '\r' })
+}
+
+func startCommand(a url.Values) string {
+	return shell.Edri("workflow start", a.Get("type")).Flag("id", a.Get("id")).Flag("input", oneLine(a.Get("input"))).
+		Flag("attribute", attributeLines(a)...).String()
+}
+
+// oneLine returns JSON without its line breaks, and other text as it is.
+func oneLine(text string) string {
+	var compact bytes.Buffer
+	if json.Compact(&compact, []byte(text)) != nil {
+		return text
+	}
+	return compact.String()
+}
+
+func startRun(v *visit, a url.Values) (_ outcome, err error) {
+	s := workflows.Start{Type: a.Get("type"), ID: a.Get("id")}
+	if s.Input, err = jsonOf(a, "input"); err != nil {
+		return outcome{}, err
+	}
+	texts := map[string]string{}
+	for _, line := range attributeLines(a) {
+		name, value, ok := strings.Cut(line, "=")
+		if !ok {
+			return outcome{}, event.Errorf(event.CodeInvalid, "attribute %q: must be NAME=VALUE", line)
+		}
+		texts[strings.TrimSpace(name)] = value
+	}
+	if s.Attributes, err = explain.DeclaredAttributes(v.ctx, v.client, s.Type, texts); err != nil {
+		return outcome{}, err
+	}
+	run, _, err := v.client.StartRun(v.ctx, s)
+	return outcome{Text: "Started " + run.ID + ".", Go: runLink(run)}, err
+}

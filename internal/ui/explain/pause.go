@@ -1,0 +1,140 @@
+package explain
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/workflows"
+)
+
+// Pause is the current pause of a run, as the history has it.
+type Pause struct {
+	At       time.Time       `json:"at"`
+	Revision event.Revision  `json:"revision"`
+	Reason   string          `json:"reason,omitempty"`
+	Details  json.RawMessage `json:"details,omitempty"`
+
+	signals map[string]event.Revision // the last of each name that came before
+}
+
+// pauseDetails are the fields of all kinds of pause details: workflows.Divergence, a panic
+// or code that is stuck, a signal that could not be decoded, a note.
+type pauseDetails struct {
+	Revision        event.Revision
+	Recorded, Asked string
+	Text, Stack     string
+	Reason, Signal  string
+}
+
+// BlockedStep is a failed step that has paused its run.
+type BlockedStep struct {
+	Seq   uint64
+	Name  string
+	Error *workflows.Error
+}
+
+const fixFirst = "fix the code, then: "
+
+// Diagnosis says why a run is paused, and how it can go on.
+type Diagnosis struct {
+	Facts Facts // the first is "why"
+	Next  []string
+	Steps []BlockedStep
+	// ByCode is true if the workflow's code must change before the run can go on.
+	ByCode bool
+}
+
+// Diagnose explains the pause of r.
+func (p *Pause) Diagnose(r client.Run) Diagnosis {
+	var d pauseDetails
+	var steps []BlockedStep
+	if json.Unmarshal(p.Details, &d) != nil && json.Unmarshal(p.Details, &steps) != nil {
+		d, steps = pauseDetails{}, nil // shown as they are
+	}
+	var facts Facts
+	row := func(name, text string) { facts = append(facts, Fact{name, text}) }
+	why := func(text string) { row("why", p.Reason+": "+text) }
+	on := func(verb string) shell.Command { return shell.Edri("workflow "+verb, r.ID) }
+	next := []string{on("resume").String()}
+	mend := func(reset, point string) {
+		next[0] = fixFirst + next[0]
+		if point != "" {
+			next = append(next, fmt.Sprintf("or run it again from %s: %s", reset, on("reset").Flag("revision", point)))
+			if point == "N" {
+				next = append(next, "to find N: "+on("history").String())
+			}
+		}
+	}
+	switch {
+	case len(steps) > 0:
+		row("why", p.Reason)
+		for _, s := range steps {
+			row("step", strings.TrimSpace(fmt.Sprintf("%d %s", s.Seq, s.Name))+failedBy(s.Error))
+		}
+		retry, seq := on("retry"), fmt.Sprint(steps[0].Seq)
+		for _, s := range steps {
+			if s.Error != nil && leavesDoubt[s.Error.Type] { // it may run at most once
+				retry = retry.Flag("repeat", s.Name)
+			}
+		}
+		next = []string{
+			"retry the step: " + retry.String(),
+			"or give its result yourself: " + on("complete").Flag("step", steps[0].Name).Flag("seq", seq).Flag("result", "JSON").String(),
+			"or restart the run from before the step: " + on("reset").Flag("seq", seq).String(),
+		}
+	case d.Recorded != "" || d.Asked != "":
+		why("the code asks for something other than what is recorded")
+		row("event", fmt.Sprint(d.Revision))
+		row("recorded", d.Recorded)
+		row("asked", d.Asked)
+		mend("before that", revisionBefore(r.History, d.Revision))
+	case d.Text != "":
+		row("why", gist.Fault(p.Reason, d.Text))
+		for i, line := range Frames(d.Stack) {
+			row([]string{"stack", ""}[min(i, 1)], line)
+		}
+		mend("an earlier point", "N")
+	case d.Signal != "":
+		why(d.Reason)
+		next[0] = fixFirst + next[0]
+		// As a rule that one, as the code takes them as they come.
+		if last := p.signals[d.Signal]; revisionBefore(r.History, last) != "" {
+			row("event", fmt.Sprint(last))
+			next = append(next, fmt.Sprintf("or run it again from before that, without the signals since: %s",
+				on("reset").Flag("revision", revisionBefore(r.History, last)).Switch("drop-signals", true)))
+		}
+	case d.Reason != "":
+		why(d.Reason)
+		mend("an earlier point", "N")
+	default:
+		row("why", cmp.Or(p.Reason, "by request"))
+		if len(p.Details) > 0 {
+			row("details", Preview(p.Details))
+		}
+	}
+	return Diagnosis{Facts: facts, Next: next, Steps: steps, ByCode: strings.HasPrefix(next[0], fixFirst)}
+}
+
+func failedBy(e *workflows.Error) string {
+	if e == nil {
+		return ""
+	}
+	return ": " + e.Error()
+}
+
+// revisionBefore returns the revision of a history before another one; empty: there is none.
+func revisionBefore(history []workflows.Range, revision event.Revision) string {
+	for _, h := range history {
+		if h.From < revision && revision <= h.To {
+			return fmt.Sprint(revision - 1)
+		}
+	}
+	return ""
+}

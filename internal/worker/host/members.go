@@ -1,0 +1,89 @@
+package host
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/workflows"
+)
+
+// joinTime is how long the hello waits for the members. An older leader does not say that they have joined.
+const joinTime = 2 * time.Second
+
+// subscriptionError is why the member of a subscription has ended.
+type subscriptionError struct {
+	name string
+	err  error
+}
+
+func (e subscriptionError) Error() string { return e.err.Error() }
+func (e subscriptionError) Unwrap() error { return e.err }
+
+// join prepares the members of the hello's subscriptions.
+func (c *conn) join() (err error) {
+	h := c.hello
+	if len(h.Subscriptions) == 0 {
+		return nil
+	}
+	c.members, err = foreign.Join(foreign.Socket{
+		Subscriptions: h.Subscriptions, Member: h.Name, Grace: h.GraceMs.Duration(), Logger: c.logger(),
+		Send: c.sendLine, Keep: c.keep, AckWith: ackWith,
+	})
+	if err != nil {
+		return err
+	}
+	context.AfterFunc(c.life, func() {
+		cause := context.Cause(c.life)
+		if errors.As(cause, new(stopped)) { // no handler has failed
+			c.members.Lose(&foreign.Settlement{Verb: int(hosted.GiveBack), Reason: cause.Error()})
+			return
+		}
+		c.members.Lose(fmt.Errorf("the worker's connection has ended: %s", byeOf(cause).Message))
+	})
+	return nil
+}
+
+// runMembers has the members run, and waits until they have joined: a program that is told hello may send
+// itself a request. Attempts from another host cannot wait for that.
+func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run func(func() error)) {
+	joins := make(chan struct{}, len(c.hello.Subscriptions))
+	for i, s := range c.hello.Subscriptions {
+		ctx := hosted.WithJoined(ctx, sync.OnceFunc(func() { joins <- struct{}{} }))
+		run(func() error {
+			if err := c.members.Run(spans.Hosted(ctx), i, cluster); err != nil {
+				return subscriptionError{s.Name, err}
+			}
+			return nil
+		})
+	}
+	late := time.After(joinTime)
+	for n := cap(joins); n > 0 && len(c.hello.Held) == 0; n-- {
+		select {
+		case <-joins:
+		case <-late:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// ackWith returns the settlement of an ack whose effects are operations in JSON.
+func ackWith(ops json.RawMessage) error {
+	var commit wire.Frame[edriv1.Commit]
+	err := wire.JSON{}.Unmarshal(fmt.Appendf(nil, `{"ops":%s}`, ops), &commit)
+	if err = errors.Join(err, commit.Err); err != nil {
+		return invalid("ops: %v", err)
+	}
+	s := hosted.AckWith(commit.Bytes)
+	return &foreign.Settlement{Verb: int(s.Verb), Reason: s.Reason}
+}

@@ -1,0 +1,146 @@
+package host
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"errors"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/pace"
+	"github.com/edri-io/edri/internal/worker/foreign"
+)
+
+const (
+	maxLine = 8 << 20
+	// Nothing else bounds the lines that answer nothing, such as pings. They are read at idleRate bytes a
+	// second, and each counts as idleBytes at least.
+	idleRate  = 16 << 20
+	idleBytes = 512
+)
+
+// lines reads the lines of a connection. A long line is counted in the budget until the next one is read.
+type lines struct {
+	c    *conn
+	in   *bufio.Reader
+	long []byte
+}
+
+func newLines(c *conn) *lines {
+	l := &lines{c: c}
+	l.in = bufio.NewReaderSize(l, 16<<10)
+	return l
+}
+
+// Read reads from the socket, and notes that the SDK lives.
+func (l *lines) Read(p []byte) (int, error) {
+	pulse := &l.c.pulse
+	pulse.listening.Store(true)
+	n, err := l.c.socket.Read(p)
+	pulse.listening.Store(false)
+	pulse.heard.Store(true)
+	return n, err
+}
+
+// next returns a line without its newline. It is valid until the next call.
+func (l *lines) next() ([]byte, error) {
+	l.c.keep(-len(l.long))
+	l.long = nil
+	for l.c.life.Err() == nil {
+		piece, err := l.in.ReadSlice('\n')
+		switch {
+		case err == nil && l.long == nil:
+			return piece[:len(piece)-1], nil
+		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
+			return nil, event.Errorf(event.CodeUnavailable, "the connection has ended: %v", err)
+		case len(l.long)+len(piece) > maxLine+1:
+			return nil, invalid("a line has more than %d bytes", maxLine)
+		}
+		l.long = append(l.long, piece...)
+		if l.c.keep(len(piece)); err == nil {
+			return l.long[:len(l.long)-1], nil
+		}
+	}
+	return nil, l.c.life.Err()
+}
+
+func notInProtocol(line []byte, err error) error {
+	return invalid("a line is not in the protocol: %.300s: %.200q", err.Error(), line[:min(len(line), 800)])
+}
+
+// greet takes the SDK's hello.
+func (c *conn) greet(lines *lines) error {
+	line, err := lines.next()
+	if err != nil {
+		return err
+	}
+	m, err := decode(line)
+	if err == nil && m.Hello == nil {
+		err = errors.New("hello must come first")
+	}
+	if err != nil {
+		return notInProtocol(line, err)
+	}
+	m.Hello.Name = cmp.Or(m.Hello.Name, "sdk/"+c.name)
+	if err := m.Hello.check(); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	c.hello, c.takesHeld = m.Hello, len(m.Hello.Held) > 0
+	c.mu.Unlock()
+	c.keep(len(line))
+	c.pulse.greeted.Store(true)
+	return c.join()
+}
+
+// read takes the lines after the hello, and returns why there are no more.
+func (c *conn) read(lines *lines) error {
+	idle := pace.New(c.life, idleRate, nil)
+	for {
+		line, err := lines.next()
+		if err != nil {
+			return err
+		}
+		answers := false
+		if len(bytes.TrimSpace(line)) > 0 {
+			if answers, err = c.take(line); err != nil {
+				return notInProtocol(line, err)
+			}
+		}
+		if !answers {
+			_ = idle.Wait(max(len(line), idleBytes)) // the next read tells of the end
+		}
+	}
+}
+
+// take takes a line, and reports whether the host has waited for it.
+func (c *conn) take(line []byte) (answers bool, err error) {
+	m, err := decode(line)
+	switch {
+	case err != nil:
+		return false, err
+	case (m.forMembers || m.Progress != nil) && c.members == nil:
+		return false, errors.New("the hello names no subscription")
+	case m.forMembers:
+		return true, c.members.Take(line)
+	case m.Progress != nil:
+		return c.members.Progress(m.Progress.ID), nil
+	case m.Did != nil:
+		m.Did.Bytes = len(line) + commandBytes*len(m.Did.Do)
+		return c.did(m.Did)
+	case m.Crash != nil:
+		return c.did(&foreign.Did{Copy: m.Crash.Copy, Stuck: m.Crash, Bytes: len(line)})
+	case m.Result != nil:
+		return c.result(m.Result, len(line)), nil
+	case m.Beat != nil:
+		c.beat(m.Beat)
+	case m.Ping != nil:
+		c.pulse.debug.Store(m.Ping.Debug)
+	case m.Bye != nil:
+		c.leaving.Store(true)
+		c.leave()
+	default:
+		return false, errors.New("it is a second hello")
+	}
+	return false, nil
+}
