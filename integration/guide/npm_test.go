@@ -31,7 +31,7 @@ func TestNPMCIWorksOnAnotherPlatformAfterTheDocumentedInstall(t *testing.T) {
 	for page, want := range map[string]string{"install.md": "edri-bin-darwin-arm64", "typescript.md": "edri", "typescript-workflows.md": "edri"} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			text, err := os.ReadFile(filepath.Join(repository, "docs", page))
+			text, err := os.ReadFile(filepath.Join("../..", "docs", page))
 			if err != nil {
 				t.Fatal(err)
 			}
