@@ -156,7 +156,8 @@ export class Attempts {
   /** Sends the last heartbeat. It needs no timer for that, since the step may keep the thread busy. */
   #beat(kept: Kept): void {
     clearTimeout(kept.beatTimer);
-    [kept.beatTimer, kept.beatAt] = [undefined, performance.now()];
+    kept.beatTimer = undefined;
+    kept.beatAt = performance.now();
     if (kept.id === undefined) return;
     this.link.send(`{"beat":{"id":${kept.id}${kept.beat}}}`);
     this.link.flush();

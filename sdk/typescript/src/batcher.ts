@@ -38,7 +38,8 @@ export class Batcher {
 
   #flush(): void {
     if (this.#batch.length > 0) void this.#send(this.#batch, this.transport.timeoutMs);
-    [this.#batch, this.#bytes] = [[], 0];
+    this.#batch = [];
+    this.#bytes = 0;
   }
 
   async #send(batch: Waiting[], timeoutMs: number): Promise<void> {

@@ -113,9 +113,12 @@ class Caller<In, Out> implements Tunnel<In, Out> {
     closed: AbortSignal,
   ) {
     this.id = Number(opened.id);
-    [this.#kept, this.#again, this.#lost] = [!!opened.kept, Number(opened.callers) > 1, Number(opened.lost ?? 0)];
+    this.#kept = !!opened.kept;
+    this.#again = Number(opened.callers) > 1;
+    this.#lost = Number(opened.lost ?? 0);
     this.received = this.#in.have = options.after ?? 0;
-    const [sent, placed] = [Number(opened.in?.frames ?? 0), this.#kept || !this.#again];
+    const sent = Number(opened.in?.frames ?? 0);
+    const placed = this.#kept || !this.#again;
     Object.assign(this.#out, { sent, closed: !!opened.in?.closed, placed });
     closed.addEventListener("abort", () => this.detach(), { signal: this.#left.signal });
     const peer = { connected: this.#connected.bind(this), accept: this.#accept.bind(this) };
@@ -188,7 +191,8 @@ class Caller<In, Out> implements Tunnel<In, Out> {
 
   /** Calls that do not wait for each other still send in their order. */
   #enqueue(kind?: string, data?: string, validate = (): unknown => undefined): Promise<void> {
-    const [out, closes] = [this.#out, kind === "CLOSE"];
+    const out = this.#out;
+    const closes = kind === "CLOSE";
     const sending = this.#sending.then(async () => {
       await validate();
       await this.#until(() => this.#over || (out.placed && (closes || out.held < out.window)));
@@ -251,7 +255,9 @@ class Caller<In, Out> implements Tunnel<In, Out> {
   }
 
   #connected(write: (packet: Message) => void): void {
-    [this.#write, this.#round, this.#out.flowing] = [write, undefined, false];
+    this.#write = write;
+    this.#round = undefined;
+    this.#out.flowing = false;
     write({ join: { tunnel: this.id, ticket: this.ticket, serial: ++this.#serial } });
     if (this.#kept) this.#ack();
   }
@@ -261,7 +267,8 @@ class Caller<In, Out> implements Tunnel<In, Out> {
     if (frame) this.#arrived({ ...frame, number: Number(frame.number) });
     if (ack && !this.#kept) this.#acked(ack);
     if (state) {
-      [this.#round, this.#out.flowing] = [round, false];
+      this.#round = round;
+      this.#out.flowing = false;
       if (state.ended) this.#end(state);
       else if (this.#kept) return;
       else if (Number(state.lost ?? 0) > this.#lost) this.#giveUp("the handler failed in the middle of the tunnel");
@@ -308,7 +315,8 @@ class Caller<In, Out> implements Tunnel<In, Out> {
 
   /** In a kept tunnel, an ack asks for the next frames. So it waits until there is room. */
   #ack(resume = false): void {
-    const [{ have, closed, held }, out] = [this.#in, this.#out];
+    const { have, closed, held } = this.#in;
+    const out = this.#out;
     clearTimeout(this.#ackTimer);
     this.#ackTimer = undefined;
     if ((this.#in.due = this.#kept && (closed || held > windowBytes / 2))) return;
@@ -338,7 +346,11 @@ class Caller<In, Out> implements Tunnel<In, Out> {
       if (out.closed && out.queue.length === 0 && have < out.sent) out.queue.push({ number: out.sent, kind: "CLOSE" });
       for (const frame of out.queue) if (frame.number > have) this.#write({ round: this.#round, frame });
     }
-    if (out.queue.length === 0 && have > out.sent) [out.sent, out.closed] = [have, !!ack.closed]; // by an earlier caller
+    if (out.queue.length === 0 && have > out.sent) {
+      // An earlier caller has sent them.
+      out.sent = have;
+      out.closed = !!ack.closed;
+    }
     out.window = Math.min(Math.max(window, 1), maxMessageBytes);
     if (moved || ack.resume) this.#watchStall();
   }

@@ -47,7 +47,8 @@ export class Calls implements Record<keyof Context, unknown> {
   #controller?: AbortController;
 
   constructor(copy: Copy, scope: Scope) {
-    [this.#copy, this.#scope] = [copy, scope];
+    this.#copy = copy;
+    this.#scope = scope;
   }
 
   get info(): RunInfo {
@@ -193,12 +194,14 @@ export class Calls implements Record<keyof Context, unknown> {
   compensate(undo: Step | ((ctx: Calls) => Promise<unknown>), input?: unknown, options?: StepOptions): void {
     this.#copy.mayChange();
     this.#copy.mustArrive(input, `input of step ${undo.name}`);
-    const [ctx, value] = [this.withoutCancel(), input === undefined ? input : fromJSON(encodeValue(input))];
+    const ctx = this.withoutCancel();
+    const value = input === undefined ? input : fromJSON(encodeValue(input));
     this.#copy.compensations.push(async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options)));
   }
 
   async withTimeout(time: Duration, code: (ctx: Calls) => Promise<unknown>) {
-    const [scope, parent] = [new Scope(), this.#scope];
+    const scope = new Scope();
+    const parent = this.#scope;
     if (parent.error) throw parent.error;
     const cancel = (error: Failure) => scope.cancel(error);
     const stopTimer = this.#timer(time, () => cancel(new Failure(timedOut, `the time of ${time} is over`)));
@@ -296,7 +299,10 @@ export class Calls implements Record<keyof Context, unknown> {
       const awaited: Awaited = { op: command.op, onClose: command.onClose };
       const forget = () => copy.branches.awaited.delete(seq) && copy.operations.delete(seq);
       copy.branches.awaited.set(seq, awaited);
-      copy.operations.set(seq, (news) => (forget(), settle(() => read(outcome(news)))));
+      copy.operations.set(seq, (news) => {
+        forget();
+        settle(() => read(outcome(news)));
+      });
       return ({ type, message }) => {
         if (["spawn", "signal", "emit"].includes(command.op)) return false;
         if (copy.branches.spares(awaited)) {
@@ -381,7 +387,10 @@ export class Calls implements Record<keyof Context, unknown> {
   #timer(time: Duration, onDue: () => void): () => void {
     const { operations } = this.#copy;
     const seq = this.#copy.begin({ op: "timer", ms: Math.max(0, milliseconds(time)) });
-    operations.set(seq, () => (operations.delete(seq), onDue()));
+    operations.set(seq, () => {
+      operations.delete(seq);
+      onDue();
+    });
     return () => operations.delete(seq) && this.#copy.command({ op: "cancel", seq });
   }
 
@@ -392,7 +401,10 @@ export class Calls implements Record<keyof Context, unknown> {
 
   /** Calls a listener once, when the scope or the signal cancels. Returns the function that removes it. */
   #onCancel(signal: AbortSignal | undefined, listener: (error: Failure) => void): () => void {
-    const remove = () => (this.#scope.listeners.delete(fire), signal?.removeEventListener("abort", fire));
+    const remove = () => {
+      this.#scope.listeners.delete(fire);
+      signal?.removeEventListener("abort", fire);
+    };
     const fire = () => {
       remove();
       const error = this.#canceled(signal);

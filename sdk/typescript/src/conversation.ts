@@ -38,7 +38,10 @@ export class Talk implements Conversation {
     private readonly write: (line: string) => void,
   ) {
     ({ event: this.event, attempt: this.attempt, effectId: this.effectId, signal: this.signal } = delivery);
-    [this.kept, this.resumed, this.#next, this.#had] = [kept, next > 1, next, sent];
+    this.kept = kept;
+    this.resumed = next > 1;
+    this.#next = next;
+    this.#had = sent;
   }
 
   typed(type: Defined & { messages?: Messages<unknown, unknown> }): this {
@@ -84,7 +87,10 @@ export class Talk implements Conversation {
           ? { text: message }
           : { data: message ?? null };
     const line = checkLine(toJSON({ frame: { id: this.id, n: this.#next++, ...body } }));
-    return this.#enqueue(async () => (await check(this.#messages.output, message, "the message"), line));
+    return this.#enqueue(async () => {
+      await check(this.#messages.output, message, "the message");
+      return line;
+    });
   }
 
   closeSend(): Promise<void> {
@@ -92,7 +98,8 @@ export class Talk implements Conversation {
   }
 
   async commit(...effects: Write[]): Promise<void> {
-    const [writes, read] = [new Writes(), this.#read];
+    const writes = new Writes();
+    const read = this.#read;
     writes.add(effects);
     return this.#enqueue(async () => checkLine(toJSON({ commit: { id: this.id, read, ...(await writes.fields()) } })));
   }

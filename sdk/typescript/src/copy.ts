@@ -148,13 +148,18 @@ export class Copy implements Guarded {
       this.looking = undefined;
       return;
     }
-    if (this.#last) this.#commands.push(this.#last);
-    [this.#ended, this.#last] = [this.#ended || !!this.#last, undefined];
-    let [part, length] = [[] as string[], 0];
+    if (this.#last) {
+      this.#commands.push(this.#last);
+      this.#ended = true;
+    }
+    this.#last = undefined;
+    let part: string[] = [];
+    let length = 0;
     for (const command of this.#commands.splice(0)) {
       if (part.length === maxCommands || (length += command.length) > maxLineLength) {
         this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}],"more":true}}`);
-        [part, length] = [[], command.length];
+        part = [];
+        length = command.length;
       }
       part.push(command);
     }

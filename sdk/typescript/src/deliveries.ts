@@ -118,7 +118,8 @@ export function handlerOf(subscriber: Subscriber | undefined, tunnel?: Talk): Ha
     const { event } = delivery;
     const found = subscriber?.functions.get(event.type) ?? subscriber?.functions.get("");
     if (!found) throw new Error(`the handler has no function for ${event.type}`);
-    const [type, call] = [found.type, found.handle as (...args: unknown[]) => Promise<Effect[] | void>];
+    const type = found.type;
+    const call = found.handle as (...args: unknown[]) => Promise<Effect[] | void>;
     const asks = event.attributes.edrikind === "request";
     try {
       if (type.schema) event.data = await parse(type.schema, event.data, event.type);

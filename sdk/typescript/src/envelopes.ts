@@ -18,7 +18,9 @@ export function envelope(message: Message): Uint8Array {
 
 /** Yields the messages of a stream that is meant to last. So its end is an error too. */
 export async function* messages(pieces: AsyncIterable<Uint8Array | string>): AsyncGenerator<Message, never> {
-  let [parts, size, need] = [[] as Uint8Array[], 0, headBytes];
+  let parts: Uint8Array[] = [];
+  let size = 0;
+  let need = headBytes;
   for await (const piece of pieces) {
     parts.push(typeof piece === "string" ? Buffer.from(piece, "latin1") : piece);
     if ((size += piece.length) < need) continue;
@@ -29,7 +31,8 @@ export async function* messages(pieces: AsyncIterable<Uint8Array | string>): Asy
       if (!(rest[0] & lastFlag)) yield message;
       rest = rest.subarray(need);
     }
-    [parts, size] = [[rest], rest.length];
+    parts = [rest];
+    size = rest.length;
   }
   throw new EdriError("unavailable", "the stream has ended");
 }

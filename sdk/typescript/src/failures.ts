@@ -4,7 +4,8 @@ import { describe, Failure } from "./errors.js";
 import { toJSON } from "./json.js";
 import type { Message } from "./wire.js";
 
-export const [canceled, timedOut] = ["edri.canceled", "edri.timeout"];
+export const canceled = "edri.canceled";
+export const timedOut = "edri.timeout";
 
 // Three bytes for each character still fit a line of 8 MiB. The host refuses values of over 1 MiB itself.
 const maxLength = 2 << 20;

@@ -25,7 +25,9 @@ type Swap = {
   wrap(real: Callable): unknown;
 };
 
-const [clock, random, timer] = ["use ctx.now()", "use ctx.random() or ctx.newId()", "use ctx.sleep()"];
+const clock = "use ctx.now()";
+const random = "use ctx.random() or ctx.newId()";
+const timer = "use ctx.sleep()";
 const ownFolder = new URL(".", import.meta.url).href;
 
 // With fewer frames, a stack may end before the program's own line.
@@ -45,10 +47,10 @@ function refuse(what: string, advice: string): void {
 }
 
 function forbidden(owner: object, what: string, advice: string): Swap {
-  const apply = (real: Callable, self: unknown, args: unknown[]) => (
-    refuse(what, advice),
-    Reflect.apply(real, self, args)
-  );
+  const apply = (real: Callable, self: unknown, args: unknown[]) => {
+    refuse(what, advice);
+    return Reflect.apply(real, self, args);
+  };
   return swap(owner, what.replace(/.*\./, ""), (real) => new Proxy(real, { apply }));
 }
 
@@ -64,11 +66,14 @@ const swaps = [
   forbidden(globalThis, "fetch", "call it in a step"),
   swap(globalThis, "Date", (real) => {
     return new Proxy(real, {
-      apply: () => (refuse("Date()", clock), real()),
-      construct: (_, args, target) => (
-        args.length || refuse("new Date()", clock),
-        Reflect.construct(real, args, target)
-      ),
+      apply: () => {
+        refuse("Date()", clock);
+        return real();
+      },
+      construct: (_, args, target) => {
+        if (args.length === 0) refuse("new Date()", clock);
+        return Reflect.construct(real, args, target);
+      },
     });
   }),
   // A branch may fail before the code awaits it. That must not end the process.
@@ -91,8 +96,10 @@ export function enter(copy: Guarded): void {
   stacks.stackTraceLimit = Math.max(frames, minFrames);
   for (const each of swaps) {
     const real = each.owner[each.name];
-    if (real !== each.real)
-      [each.real, each.guard] = [real, typeof real === "function" ? each.wrap(real as Callable) : real];
+    if (real !== each.real) {
+      each.real = real;
+      each.guard = typeof real === "function" ? each.wrap(real as Callable) : real;
+    }
     each.owner[each.name] = each.guard;
   }
 }

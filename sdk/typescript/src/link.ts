@@ -101,7 +101,8 @@ export class Link {
       });
     } finally {
       ended.abort();
-      [this.#open, this.#onMessage] = [false, () => {}];
+      this.#open = false;
+      this.#onMessage = () => {};
       clearInterval(looking);
       worker.disconnected();
       await thread.terminate();
@@ -112,7 +113,10 @@ export class Link {
     const { hosts: servers, warn } = this.settings;
     // Workers spread over the nodes.
     let index = Math.floor(Math.random() * servers.length);
-    let [failures, refusals, mayLead, renewed] = [0, 0, servers.length === 1, false];
+    let failures = 0;
+    let refusals = 0;
+    let mayLead = servers.length === 1;
+    let renewed = false;
     while (!ended.aborted && (!this.#stopping.signal.aborted || worker.busy())) {
       const server = servers[index++ % servers.length];
       const rounds = Math.floor(failures / servers.length);
@@ -124,7 +128,11 @@ export class Link {
         ended,
       );
       if (bye && !bye.code) return;
-      if (worked) [failures, mayLead, renewed] = [0, true, false];
+      if (worked) {
+        failures = 0;
+        mayLead = true;
+        renewed = false;
+      }
       const error = bye
         ? new EdriError(bye.code, bye.message ?? "")
         : answer
@@ -172,7 +180,8 @@ export class Link {
       const take = (message: FromThread) => {
         if (typeof message === "string") return this.#open && this.#receive(message, worker, ending);
         if (message.closed) {
-          [this.#open, this.#lines] = [false, ""];
+          this.#open = false;
+          this.#lines = "";
           worker.disconnected();
           return resolve(message.closed);
         }
@@ -189,7 +198,10 @@ export class Link {
         }
       };
       this.#post({ address, timeoutMs });
-    }).finally(() => (unwatch(), ended.removeEventListener("abort", unwatch)));
+    }).finally(() => {
+      unwatch();
+      ended.removeEventListener("abort", unwatch);
+    });
     return { ...ending, ...closed, reason: `${address.url}: ${closed.reason}` };
   }
 

@@ -25,7 +25,10 @@ const lookouts = new WeakMap<Server, Lookout>();
 export function watchNode(server: Server, servers: Server[], interrupt: () => void): () => void {
   if (servers.length < 2) return () => {};
   let lookout = lookouts.get(server);
-  if (!lookout) lookouts.set(server, (lookout = new Lookout(server, servers)));
+  if (!lookout) {
+    lookout = new Lookout(server, servers);
+    lookouts.set(server, lookout);
+  }
   return lookout.watch(interrupt);
 }
 
@@ -53,16 +56,21 @@ class Lookout {
   /** Asks one witness after the other. Older nodes do not know the question, so the pauses grow. */
   async #run(): Promise<void> {
     this.#running = true;
-    for (let [turn, pauseMs] = [0, firstPauseMs]; ;) {
+    let turn = 0;
+    let pauseMs = firstPauseMs;
+    for (;;) {
       await sleep(pauseMs, undefined, { ref: false });
       if (this.#waits.size === 0) break;
       await this.#hears(); // for the id: another node may stand at the address by now
-      const [began, witness] = [performance.now(), this.#witnesses[turn % this.#witnesses.length]];
+      const began = performance.now();
+      const witness = this.#witnesses[turn % this.#witnesses.length];
       const question = { serverId: this.#id, wait: nanoseconds(waitMs) };
       const loss = await ask(witness, "Failover/AwaitLoss", question, waitMs + answerMs);
       pauseMs = performance.now() - began > waitMs / 5 ? firstPauseMs : 2 * pauseMs;
-      if (!loss) [turn, pauseMs] = [turn + 1, Math.min(pauseMs, waitMs)];
-      else if (loss.lost?.some((id: string) => ["", id].includes(this.#id)) && !(await this.#hears())) {
+      if (!loss) {
+        turn++;
+        pauseMs = Math.min(pauseMs, waitMs);
+      } else if (loss.lost?.some((id: string) => ["", id].includes(this.#id)) && !(await this.#hears())) {
         for (const interrupt of [...this.#waits]) interrupt();
         pauseMs = firstPauseMs;
       } else pauseMs = Math.min(pauseMs, 1000);
@@ -74,7 +82,10 @@ class Lookout {
   async #hears(): Promise<boolean> {
     const began = performance.now();
     const asked = ask(this.server, "Cluster/Status", {}, answerMs).then((status) => {
-      if (status) [this.#id, this.#roundTripMs] = [status.nodeId ?? "", performance.now() - began];
+      if (status) {
+        this.#id = status.nodeId ?? "";
+        this.#roundTripMs = performance.now() - began;
+      }
     });
     // In steps, so that a program which blocks its thread does not use up the node's time.
     const stepMs = (patienceMs + 2 * this.#roundTripMs) / 5;
@@ -86,7 +97,8 @@ class Lookout {
 
 /** Makes one call, and returns nothing if it fails. */
 async function ask(server: Server, procedure: string, request: Message, ms: number): Promise<Message | undefined> {
-  const [path, body] = ["/edri.v1." + procedure, JSON.stringify(request)];
+  const path = "/edri.v1." + procedure;
+  const body = JSON.stringify(request);
   const options = { headers: { "Content-Type": "application/json" }, silenceMs: ms, background: true };
   try {
     return JSON.parse(await join(server.exchange({ path, body, ...options, onDoubt() {}, mayRenew: () => false })));

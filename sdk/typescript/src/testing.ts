@@ -80,8 +80,13 @@ function startServer(binary: string): Promise<{ url: string; end(): Promise<void
     void ended.then(() => fail("it has ended"));
     let line = "";
     server.stdout.on("data", (bytes) => {
-      if ((line += String(bytes)).endsWith("\n"))
-        resolve({ url: JSON.parse(line).url, end: () => (server.stdin.end(), ended) });
+      line += String(bytes);
+      if (!line.endsWith("\n")) return;
+      const end = () => {
+        server.stdin.end();
+        return ended;
+      };
+      resolve({ url: JSON.parse(line).url, end });
     });
   });
 }

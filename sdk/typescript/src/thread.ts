@@ -15,13 +15,18 @@ import { type Address, join } from "./server.js";
 import { receiver, sendText } from "./websocket.js";
 
 const tickMs = 500;
-const [silentTicks, stuckTicks, interruptTicks, fatalTicks] = [10, 20, 23, 30];
+const silentTicks = 10;
+const stuckTicks = 20;
+const interruptTicks = 23;
+const fatalTicks = 30;
 
 const shared = workerData as Int32Array;
 const tell = (message: FromThread) => parentPort.postMessage(message);
 
 let socket: http.Socket | undefined;
-let [unheard, unsaid, debugging] = [0, 0, false];
+let unheard = 0;
+let unsaid = 0;
+let debugging = false;
 const watched = { turn: 0, ticks: 0, reason: "", interruptible: false };
 
 parentPort.on("message", (message: ToThread) => {
@@ -55,14 +60,19 @@ function open({ url, headers, tls }: Address, timeoutMs = 0): void {
     "Sec-WebSocket-Version": "13",
     "Sec-WebSocket-Key": key,
   };
-  let [reason, told] = ["the connection has ended", false];
+  let reason = "the connection has ended";
+  let told = false;
   const closed = (answer?: { status: number; code?: string; body: string }) => {
     clearTimeout(timer);
     if (told) return;
-    [socket, told] = [undefined, true];
+    socket = undefined;
+    told = true;
     tell({ closed: { reason, answer } });
   };
-  const fail = (error: unknown) => ((reason = describe(error)), closed());
+  const fail = (error: unknown) => {
+    reason = describe(error);
+    closed();
+  };
   const timer = setTimeout(() => request?.destroy(new Error("no answer in time")), timeoutMs);
   let request: http.ClientRequest | undefined;
   try {
@@ -83,11 +93,17 @@ function open({ url, headers, tls }: Address, timeoutMs = 0): void {
   });
   request.on("upgrade", (response, upgraded, head) => {
     clearTimeout(timer);
-    [socket, unheard, unsaid, debugging] = [upgraded, 0, -1, false];
+    socket = upgraded;
+    unheard = 0;
+    unsaid = -1;
+    debugging = false;
     tell({ opened: { leads: response.headers["edri-leads"] === "true" } });
     const receive = receiver(upgraded, tell);
     upgraded.setNoDelay(true);
-    upgraded.on("data", (bytes) => ((unheard = 0), receive(bytes)));
+    upgraded.on("data", (bytes) => {
+      unheard = 0;
+      receive(bytes);
+    });
     upgraded.on("error", (error) => (reason = describe(error)));
     upgraded.on("end", () => upgraded.destroy());
     upgraded.on("close", () => closed());
@@ -97,7 +113,8 @@ function open({ url, headers, tls }: Address, timeoutMs = 0): void {
 }
 
 async function watch(debug: boolean): Promise<void> {
-  const [turn, copy] = [Atomics.load(shared, slots.turn), Atomics.load(shared, slots.copy)];
+  const turn = Atomics.load(shared, slots.turn);
+  const copy = Atomics.load(shared, slots.copy);
   if (debug || copy === 0 || turn !== watched.turn) return void Object.assign(watched, { turn, ticks: 0 });
   if (++watched.ticks === stuckTicks) {
     const connection = socket;

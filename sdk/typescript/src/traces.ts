@@ -185,10 +185,15 @@ export function sending<T>(transport: Transport, ops: Message[], commit: (ops: M
   const items = api ? ops.filter((op) => op.startRun ?? Object.values(op)[0].event) : [];
   if (!api || items.length === 0) return commit(ops);
   const [{ event, type, id }] = Object.values(items[0]);
-  let [name, attributes]: [string, Message] = ["start " + type, { "edri.workflow.name": type, "edri.run.id": id }];
-  if (event && items.length === 1) [name, attributes] = ["send " + event.type, messaging("send", "send", event)];
-  else if (event)
-    [name, attributes] = ["send", { ...messaging("send", "send"), "messaging.batch.message_count": items.length }];
+  let name = "start " + type;
+  let attributes: Message = { "edri.workflow.name": type, "edri.run.id": id };
+  if (event && items.length === 1) {
+    name = "send " + event.type;
+    attributes = messaging("send", "send", event);
+  } else if (event) {
+    name = "send";
+    attributes = { ...messaging("send", "send"), "messaging.batch.message_count": items.length };
+  }
   return inSpan(api, [name, "producer", attributes], senderOf(api, event), (trace) => {
     const carried = carryInStarts(carryInEvents(ops, trace), trace, transport);
     return Array.isArray(carried) ? commit(carried) : carried.then(commit);

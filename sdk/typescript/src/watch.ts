@@ -20,7 +20,8 @@ export async function* watch<T>(
     const { keys = [], position = 0 } = page;
     start ??= Number(position) + 1;
     yield* keys.filter((entry: Message) => entry.key === (key ?? entry.key)).map(decodeChange);
-    [after, more] = [keys.at(-1)?.key, page.more && key === undefined];
+    after = keys.at(-1)?.key;
+    more = page.more && key === undefined;
   }
   let place: Message = { from: start === undefined ? 0 : Math.max(1, start) };
   for (let tries = new Tries(Infinity); ;) {
@@ -34,7 +35,8 @@ export async function* watch<T>(
           transport.epochs.sawKey(options.tries.epoch, bucket, change);
           yield decodeChange(change);
         }
-        [place, tries] = [{ cursor }, new Tries(Infinity)];
+        place = { cursor };
+        tries = new Tries(Infinity);
       }
     } catch (error) {
       if (server === transport.server && hasCode(error, ...retryable)) transport.failOver();

@@ -4,7 +4,12 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:http";
 
-const [continuation, text, binary, close, ping, pong] = [0, 1, 2, 8, 9, 10];
+const continuation = 0;
+const text = 1;
+const binary = 2;
+const close = 8;
+const ping = 9;
+const pong = 10;
 const final = 0x80;
 const newline = 10;
 
@@ -21,7 +26,10 @@ function frame(opcode: number, payload: Uint8Array): Uint8Array {
   bytes[0] = final | opcode;
   bytes[1] = final | (length < 126 ? length : length < 1 << 16 ? 126 : 127);
   if (length >= 1 << 16) bytes.writeUInt32BE(length, 6);
-  else if (length >= 126) [bytes[2], bytes[3]] = [length >> 8, length];
+  else if (length >= 126) {
+    bytes[2] = length >> 8;
+    bytes[3] = length;
+  }
   if (masks.length === 0) masks = randomBytes(4096);
   bytes.set(masks.subarray(0, 4), start - 4);
   for (let i = 0; i < length; i++) bytes[start + i] = payload[i] ^ masks[i & 3];
@@ -31,19 +39,23 @@ function frame(opcode: number, payload: Uint8Array): Uint8Array {
 
 /** Returns the function that takes the socket's bytes. It passes whole lines on. */
 export function receiver(socket: Socket, onLines: (lines: string) => void): (bytes: Uint8Array) => void {
-  let [parts, size, need] = [[] as Uint8Array[], 0, 2];
+  let parts: Uint8Array[] = [];
+  let size = 0;
+  let need = 2;
   let unfinished: Uint8Array[] = [];
   return (bytes) => {
     parts.push(bytes);
     if ((size += bytes.length) < need) return;
-    let [rest, lines] = [Buffer.concat(parts), ""];
+    let rest = Buffer.concat(parts);
+    let lines = "";
     while (rest.length >= (need = 2)) {
       const short = rest[1] & 0x7f;
       const start = short < 126 ? 2 : short === 126 ? 4 : 10;
       if (rest.length < (need = start)) break;
       need += short < 126 ? short : short === 126 ? rest.readUInt16BE(2) : rest.readUInt32BE(6);
       if (rest.length < need) break;
-      const [opcode, payload] = [rest[0] & 0x0f, rest.subarray(start, need)];
+      const opcode = rest[0] & 0x0f;
+      const payload = rest.subarray(start, need);
       rest = rest.subarray(need);
       if (opcode === ping) socket.write(frame(pong, payload));
       if (opcode === close) socket.end(frame(close, payload.subarray(0, 2)));
@@ -55,7 +67,8 @@ export function receiver(socket: Socket, onLines: (lines: string) => void): (byt
       }
       if (end < payload.length) unfinished.push(payload.subarray(end));
     }
-    [parts, size] = [rest.length ? [rest] : [], rest.length];
+    parts = rest.length ? [rest] : [];
+    size = rest.length;
     if (lines) onLines(lines);
   };
 }

@@ -63,10 +63,8 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
   const { workflows = [], steps = [], handlers = [] } = options;
   const settings = settingsOf(client);
   const link = new Link(settings);
-  const [copies, attempts] = [
-    new Copies(workflows, link, settings.warn),
-    new Attempts(steps, link, client, settings.warn),
-  ];
+  const copies = new Copies(workflows, link, settings.warn);
+  const attempts = new Attempts(steps, link, client, settings.warn);
   const deliveries = new Deliveries(handlers, link, settings.warn);
   const graceMs = milliseconds(options.grace ?? "5s");
   const hello = {
@@ -74,7 +72,8 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
     ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
     workflows: workflows.map(({ name, version, options }) => {
       const { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs } = options;
-      const [retentionMs, queue] = [milliseconds(options.retention), declared(options.queue)];
+      const retentionMs = milliseconds(options.retention);
+      const queue = declared(options.queue);
       const same = { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs };
       return { name, version, ...same, retentionMs, queue, exactReplay: true };
     }),

@@ -20,7 +20,8 @@ function workflows(): Promise<void> {
 }
 
 async function append(): Promise<void> {
-  const [client, began] = [new Client(), performance.now()];
+  const client = new Client();
+  const began = performance.now();
   let count = 0;
   const produce = async (_: unknown, i: number) => {
     for (; since(began) < Number(seconds); count++)
@@ -33,7 +34,8 @@ async function append(): Promise<void> {
 
 function handle(): Promise<void> {
   const stop = new AbortController();
-  let [count, began] = [0, 0];
+  let count = 0;
+  let began = 0;
   const take = handler(String(subscription), { concurrency: underWay }).on(eventType("bench.language"), () => {
     began ||= performance.now();
     if (stop.signal.aborted || (++count < Number(most) && since(began) < Number(seconds))) return;
@@ -44,7 +46,8 @@ function handle(): Promise<void> {
 }
 
 async function lost(name: string): Promise<void> {
-  const [writer, reader] = [new Client(), new Client()];
+  const writer = new Client();
+  const reader = new Client();
   const calls: Record<string, () => Promise<unknown>> = {
     write: () => writer.append(name, { type: "lost" }),
     read: () => reader.get(name),

@@ -172,7 +172,10 @@ test("a type prefix selects, and settings that are left out stay", async ({ clie
   await client.subscribe(name, { typePrefix: name + ".", maxDeliver: 1 });
   await rejects(client.subscribe(name, { version: 1 }), { code: "exists" });
   const stop = new AbortController();
-  await client.consume(name, ({ event }) => (stop.abort(), Promise.reject(new Error(event.type))), stop);
+  await client.consume(name, ({ event }) => {
+    stop.abort();
+    return Promise.reject(new Error(event.type));
+  }, stop);
   match(JSON.stringify((await take(client.follow({ stream: name + "/dead" }), 1))[0].data), new RegExp(name + "\\.c"));
   deepEqual((await client.waitHandled(name)).dead.length, 1);
   deepEqual([await client.unsubscribe(name), await client.unsubscribe(name)], [true, false]);

@@ -162,10 +162,16 @@ flow(
 flow(
   "updates are checked and drained",
   async (ctx) => {
-    let [sum, closing] = [0, false];
+    let sum = 0;
+    let closing = false;
     ctx.onQuery("sum", () => sum);
     ctx.onQuery("change", () => ctx.run(echo, 1));
-    ctx.onUpdate("add", async (n) => ((closing = true), await ctx.sleep(20), (sum += n)), { schema: count() });
+    ctx.onUpdate("add", async (n) => {
+      closing = true;
+      await ctx.sleep(20);
+      sum += n;
+      return sum;
+    }, { schema: count() });
     await ctx.until(() => closing);
     await ctx.drainUpdates();
     return sum;

@@ -8,7 +8,10 @@ import { count } from "./schemas.js";
 async function serve(t: Case, subscriber: Subscriber): Promise<() => Promise<void>> {
   const stop = new AbortController();
   let working: Promise<void>;
-  const end = () => (stop.abort(), working);
+  const end = () => {
+    stop.abort();
+    return working;
+  };
   await new Promise<void>((onReady, reject) => {
     working = work({ client: t.client, handlers: [subscriber], signal: stop.signal, onReady });
     working.catch(reject);

@@ -71,7 +71,10 @@ test("a token function may fail, and a timeout is reported", async (t) => {
   const warnings: string[] = [];
   const client = t.connect({ token, warn: (message) => warnings.push(message) });
   const late = (signal: AbortSignal) => new Promise((resolve) => signal.addEventListener("abort", resolve));
-  await t.consume(async ({ signal }) => (await late(signal), [t.done(1)]), client, { ackWaitMs: 3000, timeoutMs: 10 });
+  await t.consume(async ({ signal }) => {
+    await late(signal);
+    return [t.done(1)];
+  }, client, { ackWaitMs: 3000, timeoutMs: 10 });
   await t.client.append(t.name, t.event());
   await t.first(t.out);
   match(warnings.join(), /the issuer is away.*its timeout is 10 ms/);
