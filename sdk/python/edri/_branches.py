@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from ._cleanup import CHANGE, GRACE_MS
 from ._futures import Operation, Task, Watch
-
-if TYPE_CHECKING:
-    from ._loop import Loop
+from ._loop import Loop
 
 
 class Branches:

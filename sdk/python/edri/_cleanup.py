@@ -16,7 +16,7 @@ from functools import lru_cache
 from types import AsyncGeneratorType, CodeType, FrameType
 from typing import Any
 
-from ._baton import waiting_frame
+from ._handoff import waiting_frame
 
 CHANGE = "edri.cleanup"
 GRACE_MS = 60_000

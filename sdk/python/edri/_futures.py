@@ -11,24 +11,57 @@ import sys
 from bisect import bisect_left
 from collections.abc import Callable, Coroutine
 from types import FrameType
-from typing import TYPE_CHECKING, Any, TypeVar, Union
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
-from ._baton import block_on
+from ._handoff import block_on
 from ._cleanup import CHANGE, GRACE_MS, Lines, cleanup_depth, is_cleanup, joined_tasks
 from ._raised import UNNAMED, Origin
 from ._values import Message
-
-if TYPE_CHECKING:
-    from ._loop import Loop
+from ._turns import Command, TurnLoop
+from ._watches import Watches
 
 T = TypeVar("T")
-
-Command = Union[Message, str]
-"""A command, or its JSON. Frequent commands are written as text, since the guard slows each call of the encoder."""
 
 
 class WaitTimeout(*{asyncio.TimeoutError: 0, TimeoutError: 0}):  # type: ignore[misc]
     """Has both bases, which are two classes before Python 3.11."""
+
+
+class Stopping(Protocol):
+    """Stops the tasks that a failed or canceled function leaves. See _branches.py."""
+
+    def spares(self, operation: Operation[Any]) -> bool: ...
+    def cancel_orphans(self) -> None: ...
+
+
+class TaskLoop(TurnLoop):
+    """The state that the tasks and futures of a loop share."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.watches = Watches()
+        self.timeout_depth = math.inf
+        self.branched = False
+        """It has had several tasks. Until then, operations need not look up their task."""
+        self.stopping: Stopping | None = None
+        self.owing: dict[Task[Any], object] = {}
+        """Tasks whose cancel was absorbed by a step that succeeded or by cleanup code, with the wait in which that happened."""
+        self.hashed = self.watched = 0
+
+    def current_task(self) -> Task[Any] | None:
+        task: Any = asyncio.current_task(self)
+        return task if type(task) is Task else None
+
+    def pass_cancel_on(self, ended: Operation[Any] | Task[Any]) -> None:
+        """Is called for an operation or a task that has ended although it was canceled."""
+        task = ended._canceler
+        if task is not None and task._fut_waiter is ended:
+            self.owing[task] = ended
+
+    def take_timeout_depth(self) -> float:
+        """A timeout of 0 has no timer, and interrupts any code."""
+        depth, self.timeout_depth = self.timeout_depth, math.inf
+        return depth
 
 
 if TYPE_CHECKING:
@@ -46,7 +79,7 @@ else:
 class Future(_Future[T]):
     """An asyncio.Future of a workflow. Await it, or call get in a workflow that is not async."""
 
-    _loop: Loop
+    _loop: TaskLoop
     _number = 0
     _name = ""
     _limit_ms = math.inf
@@ -77,7 +110,7 @@ class Future(_Future[T]):
 class Task(asyncio.Task[T]):
     """An asyncio.Task of a workflow."""
 
-    _loop: Loop
+    _loop: TaskLoop
     _fut_waiter: asyncio.Future[Any] | None
     _canceler: Task[Any] | None = None
     """The task that was canceled while it waited for this task."""
@@ -100,7 +133,7 @@ class Task(asyncio.Task[T]):
     _stopped = False
     """It has got a cancel that no timeout or group takes back."""
 
-    def __init__(self, coroutine: Coroutine[Any, Any, T], loop: Loop, number: int, **options: Any) -> None:
+    def __init__(self, coroutine: Coroutine[Any, Any, T], loop: TaskLoop, number: int, **options: Any) -> None:
         self._number = number
         super().__init__(coroutine, loop=loop, **options)
         self._log_destroy_pending = False
@@ -217,7 +250,7 @@ class Operation(Future[T]):
     _on_close = ""
 
     def __init__(
-        self, loop: Loop, command: Command, decode: Callable[[Any], T], reports: bool = False, origin: Origin = UNNAMED
+        self, loop: TaskLoop, command: Command, decode: Callable[[Any], T], reports: bool = False, origin: Origin = UNNAMED
     ) -> None:
         super().__init__(loop=loop)
         self._origin = origin
@@ -272,7 +305,7 @@ class Watch(Future[T]):
     """
 
     def __init__(
-        self, loop: Loop, holds: Callable[[], object], take: Callable[[], T], timeout: float | None, signal: str = ""
+        self, loop: TaskLoop, holds: Callable[[], object], take: Callable[[], T], timeout: float | None, signal: str = ""
     ) -> None:
         loop.check_playing()
         super().__init__(loop=loop)

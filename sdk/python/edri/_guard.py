@@ -19,7 +19,8 @@ from types import FrameType
 from typing import Any
 
 from ._interrupt import raise_if_stuck, stuck
-from ._loop import Dropped, Loop
+from ._loop import Loop
+from ._turns import Dropped
 from ._places import is_in_debugger, is_in_observer, place_of_frame, with_place
 
 _CLOCK = "reads the clock, which differs in a replay: use flow.now()"

@@ -13,7 +13,8 @@ from contextlib import suppress
 from types import FrameType
 from typing import Any
 
-from ._loop import Dropped, Loop
+from ._loop import Loop
+from ._turns import Dropped
 from ._places import is_in_observer, is_in_runtime
 
 _FORCE_SECONDS = 1

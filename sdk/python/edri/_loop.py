@@ -16,27 +16,15 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from ._cleanup import calling_lines
-from ._errors import Failure
-from ._failure import MAX_VALUE_BYTES, decode_failure, describe
-from ._futures import Command, Future, Operation, Task
-from ._json import to_json
-from ._places import place_of_frame
+from ._failure import decode_failure
+from ._futures import Future, Task, TaskLoop
+from ._turns import Dropped
 from ._values import Message
 from ._wait_for import Waiter, is_timeout
-from ._watches import Watches
-
-if TYPE_CHECKING:
-    from ._branches import Branches
 
 _OLD_WAIT_FOR = sys.version_info < (3, 12)
 # Code that catches Dropped gets it again, this often.
 _MAX_THROWS = 100
-_RULES_THAT_ADOPT = 5
-_MARK = b'{"op":"version","name":"edri.'
-
-
-class Dropped(BaseException):
-    """Unwinds the code of a copy that nobody needs. It is no Exception, so that the code does not catch it."""
 
 
 def running_loop(what: str, advice: str = "") -> Loop:
@@ -86,122 +74,16 @@ class _Timer(_Handle):
             raise RuntimeError(f"a timer cannot be set: {decode_failure(news['error'])}")
 
 
-if TYPE_CHECKING:
-    # The stubs call each method abstract, also those for sockets and processes.
-    _Base = asyncio.BaseEventLoop
-else:
-    _Base = asyncio.AbstractEventLoop
-
-
-class Loop(_Base):
+class Loop(TaskLoop):
     def __init__(self) -> None:
-        self.turn: Message = {}
-        self.commands: list[bytes] | None = None
-        """The commands of the turn that is played. None between turns, as in a query."""
-        self.operations: dict[int, Callable[[Message], None]] = {}
-        self.undecoded: list[Message] = []
-        """The values that the code could not decode in this turn."""
-        self.watches = Watches()
-        self.timing_out = False
-        """A timeout has canceled its task, and has not raised TimeoutError yet."""
-        self.timeout_depth = math.inf
-        self.branched = False
-        """It has had several tasks. Until then, operations need not look up their task."""
-        self.stopping: Branches | None = None
+        super().__init__()
         self.ready: list[_Handle] = []
-        self.owing: dict[Task[Any], object] = {}
-        """Tasks whose cancel was absorbed by a step that succeeded or by cleanup code, with the wait in which that happened."""
         self.generators: list[AsyncGenerator[Any, Any]] = []
         self.failed: list[Task[Any]] = []
-        self.ended = self.dropped = False
-        self.thread = 0
-        """The thread that runs the code now."""
-        self.trace = ""
-        """If set, each command names its line. This line stands for commands that have none."""
-        self.hashed = self.watched = self.spawned = 0
-        self.rules = 0
-        self._adopted: dict[str, bool] = {}
-        self._seq = 0
-        self._last_begun: bytes | None = None
-        self._noted: set[str] = set()
+        self.spawned = 0
         self._tasks: dict[Task[Any], None] = {}
 
-    # Commands
-
-    def is_playing(self) -> bool:
-        return self.commands is not None and not self.ended and not self.dropped
-
-    def check_playing(self) -> None:
-        if self.dropped:
-            raise Dropped
-        if self.commands is None:
-            raise RuntimeError("a query or a validator must not change the run, nor wait")
-
-    def do(self, command: Command) -> None:
-        self.check_playing()
-        text = command if type(command) is str else to_json(command)  # at once: the code may change the value later
-        if self.trace:
-            text = f'{text[:-1]},"at":{to_json(describe(place_of_frame(sys._getframe()) or self.trace))}}}'
-        encoded = text.encode()
-        if len(encoded) > MAX_VALUE_BYTES:
-            raise Failure("edri.too_large", f"a value of {len(encoded)} bytes exceeds 1 MiB", final=True)
-        if self.commands is not None and not self.ended:
-            self.commands.append(encoded)
-
-    def note(self, op: str) -> None:
-        """Tells the host, once in a turn, that the code reads the clock or the mailbox."""
-        if op not in self._noted and self.is_playing():
-            self._noted.add(op)
-            self.do(f'{{"op":"{op}"}}')
-
-    def adopts(self, change: str) -> bool:
-        """Reports whether the run follows a change of this SDK. Call it only if the behaviour differs here."""
-        if change not in self._adopted and self.is_playing():
-            self._adopted[change] = self.would_adopt(change)
-            if self._adopted[change]:
-                self.do({"op": "version", "name": change, "is": 1, "min": 0, "max": 1})
-        return self._adopted.get(change, False)
-
-    def would_adopt(self, change: str) -> bool:
-        is_new = self.rules >= _RULES_THAT_ADOPT and not self.turn.get("replay")
-        return self._adopted.get(change, is_new or change in self.turn.get("marks", ()))
-
-    def end(self, command: Command) -> None:
-        self.do(command)
-        self.ended = True
-
-    def crash(self, message: str, stack: str, signal: str = "") -> None:
-        if self.is_playing():
-            self.end({"op": "crash", "message": describe(message), "stack": describe(stack[-16000:]), "signal": signal})
-
-    def begin(self, command: Command, settle: Callable[[Message], None]) -> int:
-        self.do(command)
-        self._seq += 1
-        self._last_begun = self.commands[-1] if self.commands else None
-        self.operations[self._seq] = settle
-        return self._seq
-
-    def cancel_operation(self, seq: int, forget: bool) -> None:
-        if not self.dropped:
-            self.do({"op": "cancel", "seq": seq, **({"timedOut": True} if self.timing_out and not forget else {})})
-        if forget:
-            del self.operations[seq]
-
-    def withdraw(self, seq: int) -> bool:
-        if seq != self._seq or not self.commands:
-            return False
-        last = -2 if len(self.commands) > 1 and self.commands[-1].startswith(_MARK) else -1
-        if self.commands[last] is not self._last_begun:
-            return False
-        self.commands.pop(last)
-        del self.operations[seq]
-        self._seq -= 1
-        return True
-
     # Running the code
-
-    def begin_turn(self, turn: Message) -> None:
-        self.turn, self.commands, self._noted = turn, [], set()
 
     def run_until_waiting(self) -> None:
         """Runs the ready callbacks. Then it ends the oldest wait whose condition holds, and begins again."""
@@ -224,12 +106,6 @@ class Loop(_Base):
             while self.owing and self._cancel_next_wait():
                 pass
 
-    def pass_cancel_on(self, ended: Operation[Any] | Task[Any]) -> None:
-        """Is called for an operation or a task that has ended although it was canceled."""
-        task = ended._canceler
-        if task is not None and task._fut_waiter is ended:
-            self.owing[task] = ended
-
     def _cancel_next_wait(self) -> bool:
         for task, wait in self.owing.items():
             if task.done() or task._fut_waiter is not wait:
@@ -243,11 +119,6 @@ class Loop(_Base):
                     task._cancel_as_owed()
                 return True
         return False
-
-    def take_timeout_depth(self) -> float:
-        """A timeout of 0 has no timer, and interrupts any code."""
-        depth, self.timeout_depth = self.timeout_depth, math.inf
-        return depth
 
     def unwind(self) -> None:
         """Ends all code here and now. The collector would run `finally` blocks inside another run."""
@@ -301,10 +172,6 @@ class Loop(_Base):
             waiter.caller = caller
             return waiter
         return Future(loop=self)
-
-    def current_task(self) -> Task[Any] | None:
-        task: Any = asyncio.current_task(self)
-        return task if type(task) is Task else None
 
     def create_task(self, coro: Any, **options: Any) -> Task[Any]:
         callers = _asyncio_callers()

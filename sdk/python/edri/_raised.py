@@ -11,7 +11,7 @@ import functools
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from types import MemberDescriptorType
-from typing import TYPE_CHECKING, Any, NamedTuple, cast, get_type_hints
+from typing import Any, NamedTuple, cast, get_type_hints
 
 from ._errors import Failure
 from ._failure import RECORDED, decode_failure, describe, encode_failure
@@ -19,9 +19,7 @@ from ._json import from_json, to_json
 from ._transport import logger
 from ._typed import from_plain, hints
 from ._values import Message
-
-if TYPE_CHECKING:
-    from ._loop import Loop
+from ._turns import TurnLoop
 
 Classes = tuple[type[Exception], ...]
 
@@ -56,7 +54,7 @@ class Origin(NamedTuple):
     name: str = "the work"
     raises: Classes = ()
 
-    def exception(self, error: Message, loop: Loop) -> Exception:
+    def exception(self, error: Message, loop: TurnLoop) -> Exception:
         details = error["details"] if isinstance(error.get("details"), dict) else {}
         if isinstance(declared := details.get(_DECLARED), dict):
             return _rebuild({**error, "details": declared.get("details")}, declared, self.raises)

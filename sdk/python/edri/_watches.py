@@ -3,10 +3,16 @@
 from __future__ import annotations
 
 from bisect import bisect_left, insort
-from typing import TYPE_CHECKING, Any
+from typing import Protocol
 
-if TYPE_CHECKING:
-    from ._futures import Watch
+
+class Wait(Protocol):
+    """The part of a Watch that Watches uses."""
+
+    _number: int
+    _signal: str
+
+    def _test(self) -> bool: ...
 
 
 class Watches:
@@ -21,14 +27,14 @@ class Watches:
         """The numbers of the waits to test, ascending."""
         self.idle: dict[str, list[int]] = {}
         """The numbers of the others, ascending, by the names of their signals."""
-        self._all: dict[int, Watch[Any]] = {}
+        self._all: dict[int, Wait] = {}
 
-    def add(self, watch: Watch[Any]) -> None:
+    def add(self, watch: Wait) -> None:
         if watch._number not in self._all:
             self._all[watch._number] = watch
             insort(self.due, watch._number)
 
-    def discard(self, watch: Watch[Any]) -> None:
+    def discard(self, watch: Wait) -> None:
         if self._all.pop(watch._number, None) is None:
             return
         if _remove(self.due, watch._number):

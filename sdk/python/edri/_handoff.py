@@ -8,17 +8,16 @@ import threading
 from collections.abc import Awaitable, Callable
 from queue import SimpleQueue
 from types import FrameType
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import Any, TypeVar, cast
 
-if TYPE_CHECKING:
-    from ._loop import Loop
+from ._turns import TurnLoop
 
 T = TypeVar("T")
 
 _own = threading.local()
 
 
-class _Baton:
+class _Handoff:
     def __init__(self) -> None:
         self.to_loop: SimpleQueue[tuple[Awaitable[Any] | None, Any, BaseException | None]] = SimpleQueue()
         """What the code waits for, or else its result or its exception."""
@@ -29,38 +28,38 @@ class _Baton:
 
 def waiting_frame(frame: FrameType) -> FrameType | None:
     """If the frame is of call_on_thread, it returns the innermost frame of the thread."""
-    baton: _Baton | None = frame.f_locals.get("baton") if frame.f_code is call_on_thread.__code__ else None
-    return baton.frame if baton else None
+    handoff: _Handoff | None = frame.f_locals.get("handoff") if frame.f_code is call_on_thread.__code__ else None
+    return handoff.frame if handoff else None
 
 
 def block_on(awaitable: Callable[[], Awaitable[T]]) -> T:
-    baton: _Baton | None = getattr(_own, "baton", None)
-    if baton is None:
+    handoff: _Handoff | None = getattr(_own, "handoff", None)
+    if handoff is None:
         raise RuntimeError("get() works only in a workflow that is not async: use await")
-    baton.frame = sys._getframe(1)
-    baton.to_loop.put((awaitable(), None, None))
-    value, error = baton.to_code.get()
-    baton.frame = None
+    handoff.frame = sys._getframe(1)
+    handoff.to_loop.put((awaitable(), None, None))
+    value, error = handoff.to_code.get()
+    handoff.frame = None
     if error is not None:
         raise error
     return cast(T, value)
 
 
-async def call_on_thread(loop: Loop, prepare: Callable[[], None], function: Callable[[], T]) -> T:
-    baton = _Baton()
+async def call_on_thread(loop: TurnLoop, prepare: Callable[[], None], function: Callable[[], T]) -> T:
+    handoff = _Handoff()
 
     def main() -> None:
-        _own.baton, loop.thread = baton, threading.get_ident()
+        _own.handoff, loop.thread = handoff, threading.get_ident()
         try:
             prepare()
-            baton.to_loop.put((None, function(), None))
+            handoff.to_loop.put((None, function(), None))
         except BaseException as error:  # noqa: BLE001
-            baton.to_loop.put((None, None, error))
+            handoff.to_loop.put((None, None, error))
 
     thread = threading.Thread(target=contextvars.copy_context().run, args=[main], name="edri-run", daemon=True)
     thread.start()
     while True:
-        awaitable, value, error = baton.to_loop.get()
+        awaitable, value, error = handoff.to_loop.get()
         loop.thread = threading.get_ident()
         if error is not None:
             raise error
@@ -71,4 +70,4 @@ async def call_on_thread(loop: Loop, prepare: Callable[[], None], function: Call
         except BaseException as raised:  # noqa: BLE001
             error = raised
         loop.thread = thread.ident or 0
-        baton.to_code.put((value, error))
+        handoff.to_code.put((value, error))
