@@ -6,6 +6,7 @@ import typescript from "typescript-eslint";
 export default defineConfig(js.configs.recommended, typescript.configs.recommended, {
   languageOptions: { globals: { ...globals.node, ...globals.browser } },
   rules: {
+    "no-cond-assign": ["error", "always"],
     "no-restricted-syntax": [
       "error",
       { selector: "SequenceExpression", message: "Write separate statements instead of the comma operator." },

@@ -23,7 +23,7 @@ from ._frames import STALL_SECONDS, Frame, Input, Output
 from ._http import envelope
 from ._http2 import Duplex, Refused
 from ._json import from_json
-from ._lookout import watching
+from ._node_monitor import watching
 from ._servers import Server
 from ._transport import Transport, Tries, decode_error, encode
 from ._tunnel import End, decode_message, encode_message
@@ -181,7 +181,7 @@ class AsyncTunnel(End):
             try:
                 connection = Stream(server, http2=True)
                 with watching(self._transport.io, server, self._transport.servers, connection.interrupt):
-                    await self._converse(connection, server, serial)
+                    await self._exchange(connection, server, serial)
                 return
             except Refused:
                 await self._transport.call("Cluster/Status", {}, Tries(math.inf))  # raises if credentials are the cause
@@ -195,7 +195,7 @@ class AsyncTunnel(End):
             self._transport.fail_over(server)
             await self._transport.back_off(refusals or tries, error)
 
-    async def _converse(self, connection: Stream, server: Server, serial: int) -> None:
+    async def _exchange(self, connection: Stream, server: Server, serial: int) -> None:
         stream, writer = Duplex(connection), None
         self._round, self._out.flowing, self._in.due, self._in.resume = 0, False, self.kept, False
         try:

@@ -18,9 +18,9 @@ from ._guard import guard_thread
 from ._interrupt import interrupt
 from ._link import start_thread
 from ._loop import Loop
-from ._turns import Dropped
 from ._parts import Outbox, Part, Wire
 from ._places import is_in_debugger, place_of_frame, with_place
+from ._turns import Dropped
 from ._values import Message
 
 _UNWIND_SECONDS = 1

@@ -14,7 +14,6 @@ from functools import cached_property, partial
 from itertools import accumulate
 from typing import Any
 
-from ._handoff import call_on_thread
 from ._branches import Branches
 from ._cleanup import CHANGE
 from ._corrections import MARK
@@ -23,10 +22,11 @@ from ._errors import Failure
 from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
 from ._futures import Task
 from ._guard import guard_thread
+from ._handoff import call_on_thread
 from ._json import encode_input, encode_public, to_json
 from ._loop import Loop
-from ._turns import Command, Dropped
 from ._places import place_of_error, with_place
+from ._turns import Command, Dropped
 from ._values import Message
 
 _MAX_LINE_BYTES = 2 * MAX_VALUE_BYTES

@@ -24,7 +24,7 @@ _REFUSED = "refused "
 
 
 @dataclass
-class _Visit:
+class _Period:
     """The time in one epoch. A move replaces it as a whole, so threads and forks need no lock."""
 
     epoch: str
@@ -37,21 +37,21 @@ class Epochs:
     """Epochs are in hex."""
 
     def __init__(self) -> None:
-        self._visit = _Visit("", 0)
+        self._period = _Period("", 0)
 
     @property
     def current(self) -> str:
-        return self._visit.epoch
+        return self._period.epoch
 
     @property
     def moves(self) -> int:
-        return self._visit.moves
+        return self._period.moves
 
     def meet(self, epoch: str | None) -> str:
         """Notes and returns the epoch of an answer. Older nodes name it only in their status."""
-        before = self._visit
+        before = self._period
         if epoch and epoch != before.epoch:
-            self._visit = _Visit(epoch, before.moves + 1 if before.epoch else 0)
+            self._period = _Period(epoch, before.moves + 1 if before.epoch else 0)
             if before.epoch:
                 logger.warning(
                     "the client has moved from epoch %s to %s: the cluster was restored or replaced, "
@@ -63,11 +63,11 @@ class Epochs:
 
     def saw(self, epoch: str, name: str, revision: int) -> None:
         """Notes that the program gets a revision from an epoch."""
-        visit = self._visit
-        if visit.moves and visit.epoch == epoch:
-            if len(visit.seen) >= _MAX_SEEN:
-                visit.older, visit.seen = visit.seen, {}
-            visit.seen[name] = max(revision, self._highest(epoch, name))
+        period = self._period
+        if period.moves and period.epoch == epoch:
+            if len(period.seen) >= _MAX_SEEN:
+                period.older, period.seen = period.seen, {}
+            period.seen[name] = max(revision, self._highest(epoch, name))
 
     def saw_empty_read(self, epoch: str, stream: str) -> None:
         """Notes a read that finds nothing, as after a snapshot.
@@ -106,8 +106,8 @@ class Epochs:
         return error
 
     def _highest(self, epoch: str, name: str) -> int:
-        visit = self._visit
-        return visit.seen.get(name, visit.older.get(name, 0)) if visit.epoch == epoch else 0
+        period = self._period
+        return period.seen.get(name, period.older.get(name, 0)) if period.epoch == epoch else 0
 
 
 def stream_name(stream: str) -> str:

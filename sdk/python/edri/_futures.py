@@ -13,11 +13,11 @@ from collections.abc import Callable, Coroutine
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
-from ._handoff import block_on
 from ._cleanup import CHANGE, GRACE_MS, Lines, cleanup_depth, is_cleanup, joined_tasks
+from ._handoff import block_on
 from ._raised import UNNAMED, Origin
-from ._values import Message
 from ._turns import Command, TurnLoop
+from ._values import Message
 from ._watches import Watches
 
 T = TypeVar("T")

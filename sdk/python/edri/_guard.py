@@ -20,8 +20,8 @@ from typing import Any
 
 from ._interrupt import raise_if_stuck, stuck
 from ._loop import Loop
-from ._turns import Dropped
 from ._places import is_in_debugger, is_in_observer, place_of_frame, with_place
+from ._turns import Dropped
 
 _CLOCK = "reads the clock, which differs in a replay: use flow.now()"
 _RANDOM = "uses randomness, which differs in a replay: use flow.random() or flow.new_id()"
@@ -68,14 +68,14 @@ def _check(frame: FrameType, function: Any) -> None:
     loop = _get_running_loop()
     if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or getattr(_collector, "runs", False):
         return
-    offense = _offense(frame, function)
-    if offense and not is_in_observer(frame) and not is_in_debugger(frame):
-        message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {offense}")
+    violation = _violation(frame, function)
+    if violation and not is_in_observer(frame) and not is_in_debugger(frame):
+        message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {violation}")
         loop.crash(message, "".join(traceback.format_stack(frame)))
         raise Dropped
 
 
-def _offense(frame: FrameType, function: Any) -> str | None:
+def _violation(frame: FrameType, function: Any) -> str | None:
     owner, name = getattr(function, "__self__", None), function.__name__
     if isinstance(owner, type) and issubclass(owner, datetime.date):
         return _CLOCK

@@ -14,8 +14,8 @@ from types import FrameType
 from typing import Any
 
 from ._loop import Loop
-from ._turns import Dropped
 from ._places import is_in_observer, is_in_runtime
+from ._turns import Dropped
 
 _FORCE_SECONDS = 1
 _UNLOCKS = ("release", "__exit__")

@@ -61,7 +61,7 @@ def encode_as(value: Any, hint: Any, what: str, *, is_public: bool = False, must
     if is_exact:
         change = outside_workflow(trial, None)
     else:
-        change = outside_workflow(_judge, trial, what, is_public, has_earlier_rules())
+        change = outside_workflow(_refusal_of, trial, what, is_public, has_earlier_rules())
     if change and corrects():
         raise Unsendable(f"{what}: {change}")
     return Written(text)
@@ -72,7 +72,7 @@ def encode_public(value: Any, hint: Any, what: str) -> Written:
     return encode_as(value, hint, what, is_public=True, must_fit=False)
 
 
-def _judge(trial: Callable[[Lenience | None], str], what: str, is_public: bool, is_earlier: bool) -> str:
+def _refusal_of(trial: Callable[[Lenience | None], str], what: str, is_public: bool, is_earlier: bool) -> str:
     """Returns why a value is refused, or "". It warns of a change that it lets pass."""
     lenience = _HIDING if is_public else _JSON_FORM
     change = with_rules(False, trial, _PUBLIC if is_public else None)

@@ -12,7 +12,7 @@ from contextlib import suppress
 
 from ._errors import Error, NoToken
 from ._io import Blocking
-from ._lookout import watching
+from ._node_monitor import watching
 from ._parts import Outbox, Part, Wire, decode_line
 from ._servers import Server
 from ._transport import logger
@@ -80,7 +80,7 @@ class Link:
             try:
                 if connection := self._connect(_HURRIED_SECONDS if welcomes and not failures else _SILENCE_SECONDS):
                     with watching(Blocking(), connection.server, self._servers, connection.interrupt):
-                        self._converse(connection)
+                        self._exchange(connection)
                     return
             except OSError as error:
                 failures = 0 if self._welcomes > welcomes else failures + 1
@@ -106,13 +106,13 @@ class Link:
         if leader:
             with suppress(Refused, NoToken):
                 return self._open(leader, timeout)
-        self._judge(failures)
+        self._raise_if_fatal(failures)
         return None
 
     def _open(self, server: Server, timeout: float) -> WebSocket:
         return WebSocket(server, "/v1/work", server.headers(), timeout)
 
-    def _judge(self, failures: dict[str, Exception]) -> None:
+    def _raise_if_fatal(self, failures: dict[str, Exception]) -> None:
         """Raises why no server took the connection, unless the parts go on without a host."""
         reasons = "; ".join(f"{url}: {error}" for url, error in failures.items())
         statuses = [error.status for error in failures.values() if isinstance(error, Refused)]
@@ -129,7 +129,7 @@ class Link:
         else:
             raise Error("invalid", f"no server takes a WebSocket: {_PROXY_HINT}; {reasons}")
 
-    def _converse(self, connection: WebSocket) -> None:
+    def _exchange(self, connection: WebSocket) -> None:
         """Returns after the host's last goodbye. Raises OSError if the connection is lost."""
         self._socket, outbox = connection, Outbox()
         connection.set_timeout(_SILENCE_SECONDS)

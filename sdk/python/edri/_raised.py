@@ -17,9 +17,9 @@ from ._errors import Failure
 from ._failure import RECORDED, decode_failure, describe, encode_failure
 from ._json import from_json, to_json
 from ._transport import logger
+from ._turns import TurnLoop
 from ._typed import from_plain, hints
 from ._values import Message
-from ._turns import TurnLoop
 
 Classes = tuple[type[Exception], ...]
 

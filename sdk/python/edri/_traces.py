@@ -26,7 +26,7 @@ _MAX_OTHER_ATTRIBUTES = 61
 
 # Older nodes refuse the start of a run that has a trace. A lower level is believed for a second.
 _LEVEL = 4
-_LEVEL_PATIENCE_SECONDS = 5
+_LEVEL_TIMEOUT_SECONDS = 5
 _levels: WeakKeyDictionary[Transport, tuple[int, float]] = WeakKeyDictionary()
 
 
@@ -164,7 +164,7 @@ async def carry_in_starts(ops: list[Message], trace: Mapping[str, str], transpor
     level, asked = _levels.get(transport, (0, float("-inf")))
     if level < _LEVEL and time.monotonic() > asked + 1:
         with suppress(Error):
-            tries = Tries(min(_LEVEL_PATIENCE_SECONDS, transport.timeout))
+            tries = Tries(min(_LEVEL_TIMEOUT_SECONDS, transport.timeout))
             level = (await transport.call("Cluster/Status", {}, tries)).get("featureLevel", 0)
         _levels[transport] = level, time.monotonic()
     return [{"startRun": {**op["startRun"], **trace}} if "startRun" in op and level >= _LEVEL else op for op in ops]

@@ -14,7 +14,7 @@ from ._epochs import Epochs
 from ._errors import Error, NoToken, OutcomeUnknown
 from ._http import Response, request
 from ._io import IO, UNLIMITED, Connection
-from ._lookout import stop_watching, watching
+from ._node_monitor import stop_watching, watching
 from ._plain import to_plain
 from ._process import this_process
 from ._servers import Server
@@ -26,7 +26,7 @@ logger = logging.getLogger("edri")
 
 # How long a node may take to answer before the next one is asked.
 _PATIENCE_SECONDS = 5.0
-# After so much silence the lookout watches the node.
+# After so much silence the monitor watches the node.
 _GLANCE_SECONDS = 0.2
 # Older connections are not used again. If the other side has closed one, a write is in doubt for no reason.
 _MAX_IDLE_SECONDS = 15
@@ -145,7 +145,7 @@ class Transport:
             self.current = self.servers[(self.servers.index(server) + 1) % len(self.servers)]
 
     def close(self, *servers: Server) -> None:
-        """Closes the idle connections, by default to all nodes. Then the lookouts end too."""
+        """Closes the idle connections, by default to all nodes. Then the monitors end too."""
         for server in servers or self.servers:
             if not servers:
                 stop_watching(self.io, server)

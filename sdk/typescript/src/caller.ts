@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { check, type Messages, parse } from "./definitions.js";
 import { EdriError, hasCode, Problem } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
-import { runLine } from "./line.js";
+import { streamPackets } from "./packets.js";
 import { decodeError } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
 import { decodeData, fromBase64, type Message, nanoseconds, toBase64 } from "./wire.js";
@@ -122,7 +122,7 @@ class Caller<In, Out> implements Tunnel<In, Out> {
     Object.assign(this.#out, { sent, closed: !!opened.in?.closed, placed });
     closed.addEventListener("abort", () => this.detach(), { signal: this.#left.signal });
     const peer = { connected: this.#connected.bind(this), accept: this.#accept.bind(this) };
-    runLine(transport, peer, this.#left.signal).catch((error: unknown) => this.#stop(error));
+    streamPackets(transport, peer, this.#left.signal).catch((error: unknown) => this.#stop(error));
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Out, void> {
@@ -319,7 +319,8 @@ class Caller<In, Out> implements Tunnel<In, Out> {
     const out = this.#out;
     clearTimeout(this.#ackTimer);
     this.#ackTimer = undefined;
-    if ((this.#in.due = this.#kept && (closed || held > windowBytes / 2))) return;
+    this.#in.due = this.#kept && (closed || held > windowBytes / 2);
+    if (this.#in.due) return;
     this.#in.unreported = 0;
     const taken = closed && this.received + 1 === have ? have : this.received;
     // The half-close can always be sent again.

@@ -13,7 +13,7 @@ import { Writes } from "./writes.js";
 
 const firstWindow = 65_536;
 
-export class Talk implements Conversation {
+export class HandlerTunnel implements Conversation {
   readonly event;
   readonly attempt;
   readonly effectId;

@@ -55,7 +55,8 @@ export class Copies {
     if (!copy) return;
     let entered = false;
     setImmediate(() => {
-      if (!(entered = this.#copies.get(id) === copy)) return;
+      entered = this.#copies.get(id) === copy;
+      if (!entered) return;
       this.link.playing(id);
       enter(copy);
       const inputs = play(copy);

@@ -156,7 +156,8 @@ export class Copy implements Guarded {
     let part: string[] = [];
     let length = 0;
     for (const command of this.#commands.splice(0)) {
-      if (part.length === maxCommands || (length += command.length) > maxLineLength) {
+      length += command.length;
+      if (part.length === maxCommands || length > maxLineLength) {
         this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}],"more":true}}`);
         part = [];
         length = command.length;

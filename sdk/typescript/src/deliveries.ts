@@ -1,6 +1,6 @@
 // Calls handlers for the deliveries of the host's socket. docs/worker-protocol.md has the messages.
 
-import { Talk } from "./conversation.js";
+import { HandlerTunnel } from "./conversation.js";
 import { check, type Defined, parse, type RequestType } from "./definitions.js";
 import { milliseconds } from "./duration.js";
 import { handle, reasonOf } from "./effects.js";
@@ -20,7 +20,7 @@ type AnyRequest = RequestType<unknown, unknown, unknown>;
 interface Running {
   /** Made when the handler asks for its signal, or is interrupted. */
   controller?: AbortController;
-  tunnel?: Talk;
+  tunnel?: HandlerTunnel;
 }
 
 export class Deliveries {
@@ -65,7 +65,7 @@ export class Deliveries {
       },
     };
     if (progress) onProgress.set(delivery.signal, () => send(toJSON({ progress: { id } })));
-    if (tunnel) running.tunnel = new Talk(id, delivery, tunnel, send);
+    if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send);
     try {
       const handler = handlerOf(this.#subscribers.get(subscription), running.tunnel);
       if (running.tunnel) {
@@ -113,7 +113,7 @@ export function typesOf({ functions }: Subscriber): Defined[] {
 }
 
 /** Returns a handler that checks an event's data, and calls the function of its type. */
-export function handlerOf(subscriber: Subscriber | undefined, tunnel?: Talk): Handler {
+export function handlerOf(subscriber: Subscriber | undefined, tunnel?: HandlerTunnel): Handler {
   return async (delivery) => {
     const { event } = delivery;
     const found = subscriber?.functions.get(event.type) ?? subscriber?.functions.get("");

@@ -23,9 +23,12 @@ export async function* messages(pieces: AsyncIterable<Uint8Array | string>): Asy
   let need = headBytes;
   for await (const piece of pieces) {
     parts.push(typeof piece === "string" ? Buffer.from(piece, "latin1") : piece);
-    if ((size += piece.length) < need) continue;
+    size += piece.length;
+    if (size < need) continue;
     let rest = Buffer.concat(parts);
-    while (rest.length >= (need = headBytes + (rest.length < headBytes ? 0 : rest.readUInt32BE(1)))) {
+    for (;;) {
+      need = headBytes + (rest.length < headBytes ? 0 : rest.readUInt32BE(1));
+      if (rest.length < need) break;
       const message: Message = JSON.parse(rest.toString("utf8", headBytes, need));
       if (rest[0] & lastFlag && message.error) throw connectError(message.error);
       if (!(rest[0] & lastFlag)) yield message;

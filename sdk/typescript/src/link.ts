@@ -8,7 +8,7 @@ import { describe, EdriError, NoToken } from "./errors.js";
 import type { Settings } from "./hosts.js";
 import { isInterrupted } from "./interrupts.js";
 import { fromJSON } from "./json.js";
-import { watchNode } from "./lookout.js";
+import { watchNode } from "./node-monitor.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
 import { httpError, type Server } from "./server.js";
 import type { Message } from "./wire.js";
@@ -185,7 +185,8 @@ export class Link {
           worker.disconnected();
           return resolve(message.closed);
         }
-        if ((ending.leads = message.opened?.leads && !mayLead)) return this.#post({});
+        ending.leads = message.opened?.leads && !mayLead;
+        if (ending.leads) return this.#post({});
         this.#open = true;
         this.send(JSON.stringify({ hello: worker.hello() }));
         if (this.#stopping.signal.aborted) this.send('{"bye":{}}');

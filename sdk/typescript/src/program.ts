@@ -35,7 +35,7 @@ async function compensate(copy: Copy, error: Message): Promise<Message> {
   let undoing = false;
   if (branches.needStop()) await branches.stop();
   while (compensations.length > 0 || branches.release()) {
-    for (let undo; (undo = compensations.pop());) {
+    for (let undo = compensations.pop(); undo; undo = compensations.pop()) {
       if (!undoing) copy.command({ op: "undo" });
       undoing = true;
       await undo().catch((thrown: unknown) => {

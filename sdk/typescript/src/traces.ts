@@ -53,7 +53,7 @@ const maxOtherAttributes = 61;
 
 // Older nodes refuse the start of a run that has a trace. A lower level is believed for a second.
 const tracesLevel = 4;
-const levelPatienceMs = 5000;
+const levelTimeoutMs = 5000;
 const levels = new WeakMap<Transport, { takes: Promise<boolean>; until: number }>();
 
 let loaded: API | null | undefined;
@@ -169,7 +169,7 @@ export function carryInStarts(ops: Message[], trace: Trace, transport: Transport
 function takesTraces(transport: Transport): Promise<boolean> {
   const known = levels.get(transport);
   if (known && performance.now() < known.until) return known.takes;
-  const tries = new Tries(Math.min(levelPatienceMs, transport.timeoutMs));
+  const tries = new Tries(Math.min(levelTimeoutMs, transport.timeoutMs));
   const status = transport.call("Cluster/Status", {}, { tries }).catch((): Message => ({}));
   const takes = status.then(({ featureLevel = 0 }) => {
     if (featureLevel < tracesLevel) levels.set(transport, { takes, until: performance.now() + 1000 });

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Epochs } from "./epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./json.js";
-import { watchNode } from "./lookout.js";
+import { watchNode } from "./node-monitor.js";
 import { join, type Server } from "./server.js";
 import type { Message } from "./wire.js";
 

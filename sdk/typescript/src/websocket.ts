@@ -45,13 +45,17 @@ export function receiver(socket: Socket, onLines: (lines: string) => void): (byt
   let unfinished: Uint8Array[] = [];
   return (bytes) => {
     parts.push(bytes);
-    if ((size += bytes.length) < need) return;
+    size += bytes.length;
+    if (size < need) return;
     let rest = Buffer.concat(parts);
     let lines = "";
-    while (rest.length >= (need = 2)) {
+    for (;;) {
+      need = 2;
+      if (rest.length < need) break;
       const short = rest[1] & 0x7f;
       const start = short < 126 ? 2 : short === 126 ? 4 : 10;
-      if (rest.length < (need = start)) break;
+      need = start;
+      if (rest.length < need) break;
       need += short < 126 ? short : short === 126 ? rest.readUInt16BE(2) : rest.readUInt32BE(6);
       if (rest.length < need) break;
       const opcode = rest[0] & 0x0f;

@@ -1,9 +1,9 @@
 // Leaves a node whose host is lost, long before a timeout.
 //
-// While somebody waits for a node, the lookout keeps a question open at a witness, which is any other node.
+// While somebody waits for a node, the monitor keeps a question open at a witness, which is any other node.
 // The witness answers when the cluster has a leader that does not hear the node. If the node does not answer
 // the client either, all waits for it are interrupted. To their callers that is a broken connection: a commit is
-// sent again with the same sequence, so nothing is doubled. client/lookout.go does the same.
+// sent again with the same sequence, so nothing is doubled. The Go client does the same.
 //
 // Nothing here keeps the process alive.
 
@@ -11,34 +11,34 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { join, type Server } from "./server.js";
 import { type Message, nanoseconds } from "./wire.js";
 
-// The pause before a lookout asks anybody. Short programs have ended by then.
+// The pause before a monitor asks anybody. Short programs have ended by then.
 const firstPauseMs = 100;
 // A witness holds a question for so long. Proxies often end a request after a minute.
 const waitMs = 50_000;
 const answerMs = 3000;
 // A node has this time to show that it lives, besides twice the time of its last status.
-const patienceMs = 50;
+const statusMs = 50;
 
-const lookouts = new WeakMap<Server, Lookout>();
+const monitors = new WeakMap<Server, NodeMonitor>();
 
 /** Calls interrupt if the node is lost before the returned function is called. */
 export function watchNode(server: Server, servers: Server[], interrupt: () => void): () => void {
   if (servers.length < 2) return () => {};
-  let lookout = lookouts.get(server);
-  if (!lookout) {
-    lookout = new Lookout(server, servers);
-    lookouts.set(server, lookout);
+  let monitor = monitors.get(server);
+  if (!monitor) {
+    monitor = new NodeMonitor(server, servers);
+    monitors.set(server, monitor);
   }
-  return lookout.watch(interrupt);
+  return monitor.watch(interrupt);
 }
 
-class Lookout {
+class NodeMonitor {
   readonly #waits = new Set<() => void>();
   readonly #witnesses: Server[];
   #running = false;
   /** Empty until the node has answered. */
   #id = "";
-  #roundTripMs = patienceMs;
+  #roundTripMs = statusMs;
 
   constructor(
     private readonly server: Server,
@@ -88,7 +88,7 @@ class Lookout {
       }
     });
     // In steps, so that a program which blocks its thread does not use up the node's time.
-    const stepMs = (patienceMs + 2 * this.#roundTripMs) / 5;
+    const stepMs = (statusMs + 2 * this.#roundTripMs) / 5;
     for (let step = 0; step < 5 && this.server.heard < began; step++) await sleep(stepMs, undefined, { ref: false });
     if (this.server.heard >= began) await Promise.race([asked, sleep(stepMs, undefined, { ref: false })]);
     return this.server.heard >= began;

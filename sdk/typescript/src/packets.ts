@@ -3,7 +3,7 @@
 import { connect } from "node:http2";
 import { envelope, messages, streamType } from "./envelopes.js";
 import { describe, EdriError, hasCode } from "./errors.js";
-import { watchNode } from "./lookout.js";
+import { watchNode } from "./node-monitor.js";
 import { httpError } from "./server.js";
 import { retryable, type Transport, Tries } from "./transport.js";
 import type { Message } from "./wire.js";
@@ -18,7 +18,7 @@ export interface Peer {
 }
 
 /** Serves a peer until the signal aborts. Throws if no node has answered for the client's timeout. */
-export async function runLine(transport: Transport, peer: Peer, signal: AbortSignal): Promise<void> {
+export async function streamPackets(transport: Transport, peer: Peer, signal: AbortSignal): Promise<void> {
   let tries = new Tries(transport.timeoutMs);
   while (!signal.aborted) {
     const { server } = transport;

@@ -1,9 +1,9 @@
 """Leaves a node whose host is lost, long before a timeout.
 
-While somebody waits for a node, a lookout keeps a question open at a witness, which is any other node. The witness
+While somebody waits for a node, a monitor keeps a question open at a witness, which is any other node. The witness
 answers when the cluster has a leader that does not hear the node. If the node does not answer the client either,
 all waits for it are interrupted. To their callers that is a broken connection: a commit is sent again with the same
-sequence, so nothing is doubled. client/lookout.go does the same.
+sequence, so nothing is doubled. The Go client does the same.
 """
 
 from __future__ import annotations
@@ -26,18 +26,18 @@ from ._values import Message
 _WAIT_SECONDS = 50
 _ANSWER_SECONDS = 3
 # A node has this time to show that it lives, besides twice the time of its last status.
-_PATIENCE_SECONDS = 0.05
+_STATUS_SECONDS = 0.05
 # That time is spent in steps, so that a program which blocks its loop does not use it up.
 _STEPS = 10
 _FIRST_PAUSE_SECONDS = 0.1
-# A lookout ends when nobody has waited for so long.
+# A monitor ends when nobody has waited for so long.
 _LINGER_SECONDS = 3
 
 _Place = tuple[Server, Optional[asyncio.AbstractEventLoop]]
 
 # A forked child has no threads, and must not take its parent's lock. The lock is reentrant, since the garbage
 # collector may end a wait on any thread.
-_processes: dict[tuple[int, int], tuple[threading.RLock, dict[_Place, _Lookout]]] = {}
+_processes: dict[tuple[int, int], tuple[threading.RLock, dict[_Place, _NodeMonitor]]] = {}
 
 
 def _place(io: IO, server: Server) -> _Place:
@@ -48,7 +48,7 @@ def _place(io: IO, server: Server) -> _Place:
 def watching(
     io: IO, server: Server, servers: Sequence[Server], interrupt: Callable[[], None]
 ) -> Iterator[threading.Event]:
-    """If the node is lost within the block, the lookout sets the event and calls interrupt."""
+    """If the node is lost within the block, the monitor sets the event and calls interrupt."""
     lost, witnesses = threading.Event(), [other for other in servers if other is not server]
     if not witnesses:
         yield lost
@@ -56,27 +56,27 @@ def watching(
     process, place = this_process(), _place(io, server)
     lock, running = _processes.setdefault(process, (threading.RLock(), {}))
     with lock:
-        lookout = running.get(place) or _Lookout(io, place, witnesses)
-        if place not in running and lookout.start(lookout.run):
-            running[place] = lookout
-        lookout.waits[lost] = interrupt
+        monitor = running.get(place) or _NodeMonitor(io, place, witnesses)
+        if place not in running and monitor.start(monitor.run):
+            running[place] = monitor
+        monitor.waits[lost] = interrupt
     try:
         yield lost
     finally:
         if process == this_process():
             with lock:
-                del lookout.waits[lost]
-                lookout.used = time.monotonic()
+                del monitor.waits[lost]
+                monitor.used = time.monotonic()
 
 
 def stop_watching(io: IO, server: Server) -> None:
-    """Ends a lookout that nobody waits for, so that no task outlives its client."""
+    """Ends a monitor that nobody waits for, so that no task outlives its client."""
     _, running = _processes.get(this_process(), (None, {}))
-    if (lookout := running.get(_place(io, server))) and not lookout.waits:
-        lookout.end()
+    if (monitor := running.get(_place(io, server))) and not monitor.waits:
+        monitor.end()
 
 
-class _Lookout:
+class _NodeMonitor:
     def __init__(self, io: IO, place: _Place, witnesses: list[Server]) -> None:
         self.waits: dict[threading.Event, Callable[[], None]] = {}
         self.used = time.monotonic()
@@ -85,7 +85,7 @@ class _Lookout:
         self._tasks: set[asyncio.Task[None]] = set()
         self._id = ""  # empty until the node has answered
         self._heard = 0.0
-        self._round_trip = _PATIENCE_SECONDS
+        self._round_trip = _STATUS_SECONDS
 
     def start(self, work: Callable[[], Coroutine[Any, Any, None]]) -> bool:
         """Runs work as a task of the loop. Without a loop, it runs on a thread."""
@@ -95,7 +95,7 @@ class _Lookout:
             task.add_done_callback(self._forget)
             return True
         try:
-            threading.Thread(target=lambda: finish(work()), name="edri-lookout", daemon=True).start()
+            threading.Thread(target=lambda: finish(work()), name="edri-node-monitor", daemon=True).start()
         except RuntimeError:  # the main thread has ended, or the system allows no threads
             return False
         return True
@@ -146,7 +146,7 @@ class _Lookout:
 
     async def _hears(self) -> bool:
         """Reports that the node tells its status soon. A late answer gives it more time at the next question."""
-        began, step = time.monotonic(), (_PATIENCE_SECONDS + 2 * self._round_trip) / _STEPS
+        began, step = time.monotonic(), (_STATUS_SECONDS + 2 * self._round_trip) / _STEPS
 
         async def ask() -> None:
             if (status := await self._ask(self._place[0], "Cluster/Status", {})) is not None:
