@@ -3,12 +3,9 @@ package project_test
 import (
 	"fmt"
 	"go/ast"
-	"go/parser"
-	"go/token"
 	"go/types"
 	"log/slog"
 	"path"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,15 +16,48 @@ import (
 )
 
 // Apply decides from the entry and the replicated state alone, or nodes come to different
-// states. So core and the packages of the state machines use no clock, randomness, goroutine or
-// network. Three kinds of files are exempt: lead*.go has a leader's loop, propose*.go prepares
+// states. So core, the packages of the state machines and all packages that these use have no
+// clock, randomness, goroutine or network.
+//
+// Three kinds of a state machine's files are exempt: lead*.go has a leader's loop, propose*.go prepares
 // and sends operations, and relay*.go of package tunnels passes packets between clients. The relay
 // never names core.Tx or core.Op, so it can neither hold nor register code of apply.
 //
-// The other files use no name from an exempt file. Neither rule sees the
+// The other files use no name from an exempt file. No rule sees the
 // order of a map: the state's hashes do.
 
-// applying returns the folders of the packages whose code runs in apply.
+// mixed are the packages that also have code which apply does not run. There the rules hold for
+// the functions that apply's packages reach.
+var mixed = []string{
+	"store", "log", "managers", "workflows", "internal/base/oslimit", "internal/base/poison", "internal/base/secrets",
+	"internal/format/forward", "internal/format/frames", "internal/format/spans",
+}
+
+// harmless are functions and variables that vary, each with the reason why apply decides the same.
+var harmless = map[string]string{
+	"context.Canceled":         "a constant error",
+	"context.DeadlineExceeded": "a constant error",
+	"log.Open":                 "runs before apply",
+	"store.openBolt":           "waits for a file's lock",
+	"(*log.Journal).Flush":     "writes what apply has decided",
+	"(*log.Journal).SealSome":  "writes what apply has decided",
+	"(*store.DB).Flush":        "writes what apply has decided",
+	"zones.Load":               "checks, views and the leader work out times; apply gets them in operations",
+	"router.Router":            "only its methods outside the leader's files pass",
+}
+
+// varying are the packages by which nodes could differ, with the names that do so; nil: all.
+var varying = map[string][]string{
+	"context": nil, "net": nil, "net/http": {"Client", "Get", "Post", "DefaultClient"},
+	"math/rand": nil, "math/rand/v2": nil, "crypto/rand": nil, "github.com/google/uuid": nil,
+	"time": {"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "NewTimer", "NewTicker", "Tick"},
+	"os":   {"Getenv", "LookupEnv", "Hostname", "Getpid"},
+}
+
+// ofApply are the names without which no code gets into apply.
+var ofApply = []string{"Tx", "Op", "Ops"}
+
+// applying returns the folders of core and the state machines.
 func applying() []string {
 	dirs := []string{"core"}
 	for _, machine := range machines.New(event.DefaultLimits(), slog.New(slog.DiscardHandler)).List() {
@@ -37,164 +67,152 @@ func applying() []string {
 	return dirs
 }
 
-// varying are imports by which nodes could differ.
-var varying = []string{"context", "net", "math/rand", "math/rand/v2", "crypto/rand", "github.com/google/uuid"}
-
-// clocks are the names of package time that read a clock or wait for it.
-var clocks = []string{"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "NewTimer", "NewTicker", "Tick"}
-
-// ofApply are the names without which no code gets into apply.
-var ofApply = []string{"Tx", "Op", "Ops"}
-
 func TestApplyIsPure(t *testing.T) {
 	t.Parallel()
-	for _, dir := range applying() {
-		t.Run(dir, func(t *testing.T) {
-			t.Parallel()
-			fset := token.NewFileSet()
-			var files []*ast.File
-			for _, path := range filesIn(t, dir) {
-				f, err := parser.ParseFile(fset, path, nil, parser.SkipObjectResolution)
-				if err != nil {
-					t.Fatal(err)
-				}
-				files = append(files, f)
-			}
-			for _, found := range impurities(fset, files) {
-				t.Error(found)
-			}
-		})
+	for _, found := range impurities(t, nil) {
+		t.Error(found)
 	}
 }
 
-// Each of these files breaks a rule.
+// Each file with "bad" in its name breaks a rule.
 func TestImpureCodeIsFound(t *testing.T) {
 	t.Parallel()
-	const lead = "package p\nvar node int\ntype loop struct{}\nfunc (loop) run() {}\n"
-	for name, source := range map[string]string{
-		"a clock":            "import \"time\"\nvar now = time.Now()",
-		"another clock":      "import clock \"time\"\nvar now = clock.Now()",
-		"a goroutine":        "func f() { go f() }",
-		"a select":           "func f(c chan int) { select { case <-c: } }",
-		"a context":          "import \"context\"\nvar c context.Context",
-		"randomness":         "import \"math/rand/v2\"\nvar n = rand.Int()",
-		"a leader's name":    "func f() int { return node }",
-		"a leader's type":    "type mine struct{ l *loop }",
-		"a leader's method":  "func f(l interface{ run() }) {}\nfunc g() { f(loop{}) }",
-		"a method's call":    "func f() { var l = after; l.run() }\nvar after = before\nvar before = make([]loop, 1)[0]",
-		"a proposer's name":  "func f() { send() }",
-		"a clock in a const": "import \"time\"\nvar wait = time.AfterFunc",
-	} {
-		fset := token.NewFileSet()
-		var files []*ast.File
-		for file, text := range map[string]string{"lead.go": lead, "propose.go": "package p\nfunc send() {}", "apply.go": "package p\n" + source} {
-			f, err := parser.ParseFile(fset, file, text, parser.SkipObjectResolution)
-			if err != nil {
-				t.Fatal(err)
-			}
-			files = append(files, f)
-		}
-		if len(impurities(fset, files)) == 0 {
-			t.Errorf("%s is not found", name)
+	const clock, core = `import "time"; `, `import "` + module + `/core"; `
+	added := map[string]string{
+		"router/bad_clock.go":     clock + "var _ = time.Now()",
+		"router/bad_alias.go":     `import other "time"; var _ = other.AfterFunc`,
+		"router/bad_goroutine.go": "func _() { go println() }",
+		"router/bad_select.go":    "func _(c chan int) { select { case <-c: } }",
+		"router/bad_context.go":   `import "context"; var _ context.Context`,
+		"router/bad_random.go":    `import "math/rand/v2"; var _ = rand.Int()`,
+
+		"router/lead_x.go":       clock + "var xNow = time.Now(); type xLoop struct{}; func (xPlain) run() {}",
+		"router/propose_x.go":    "func xSend() {}",
+		"router/bad_name.go":     "var _ = xNow",
+		"router/bad_type.go":     "type _ struct{ l *xLoop }",
+		"router/bad_method.go":   "type xPlain struct{}; func _(p xPlain) { p.run() }",
+		"router/bad_proposer.go": "func _() { xSend() }",
+
+		"router/relay_bad.go":             "func _() { go println() }",
+		"router/tunnels/relay_bad_tx.go":  core + "func _(*core.Tx) {}",
+		"router/tunnels/relay_bad_op.go":  core + "var _ = func(s struct{ Op int }, _ core.StateMachine) int { return s.Op }",
+		"router/tunnels/relay_bad_ops.go": "func _(s struct{ Ops []int }) { s.Ops = nil }",
+
+		"internal/format/jsonwrite/bad.go": clock + "var _ = time.Now()",
+		"router/x.go":                      `import "` + module + `/log"; func _(i interface{ XTick() }) { log.XOuter(); i.XTick() }`,
+		"log/bad_call.go":                  clock + "func XOuter() { xInner() }; func xInner() { time.Sleep(1) }",
+		"log/bad_interface.go":             clock + "type xClock struct{}; func (xClock) XTick() { time.Sleep(1) }",
+		"log/x_unreached.go":               clock + "func XUnreached() { time.Sleep(1) }",
+	}
+	found := strings.Join(impurities(t, added), "\n")
+	for name := range added {
+		if got, want := strings.Contains(found, name+":"), strings.Contains(name, "bad"); got != want {
+			t.Errorf("%s: found %v, want %v", name, got, want)
 		}
 	}
 }
 
-func TestApplyCannotHideInTheRelay(t *testing.T) {
-	t.Parallel()
-	for name, source := range map[string]string{
-		"tunnels/relay_tx.go":  "func f(*core.Tx) {}",
-		"tunnels/relay_op.go":  "var row = core.Op(1)",
-		"tunnels/relay_ops.go": "func f(s core.StateMachine) { s.Ops = nil }",
-		"router/relay.go":      "func f() { go f() }",
-	} {
-		fset := token.NewFileSet()
-		f, err := parser.ParseFile(fset, filepath.FromSlash(name), "package p\n"+source, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(impurities(fset, []*ast.File{f})) == 0 {
-			t.Errorf("%s is not found", name)
-		}
-	}
+// purityCheck walks from apply's packages through all code that they use.
+type purityCheck struct {
+	*program
+	applying []string
+	entered  map[string]bool // folders
+	visited  map[ast.Node]bool
+	found    []string
 }
 
-// filesIn returns the files of a package, without its tests.
-func filesIn(t *testing.T, dir string) []string {
+// impurities returns where the module, with some added files, breaks the rules.
+func impurities(t *testing.T, added map[string]string) []string {
 	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(filepath.FromSlash(dir), "*.go"))
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("%s has files %q, error %v", dir, paths, err)
+	dirs := applying()
+	c := purityCheck{program: loadProgram(t, dirs, added), applying: dirs, entered: map[string]bool{}, visited: map[ast.Node]bool{}}
+	for _, dir := range dirs {
+		c.enter(dir)
 	}
-	return slices.DeleteFunc(paths, func(p string) bool { return strings.HasSuffix(p, "_test.go") })
+	slices.Sort(c.found)
+	return c.found
 }
 
-// impurities returns where the files of a package break the rules.
-func impurities(fset *token.FileSet, files []*ast.File) (found []string) {
-	isRelay := func(at token.Pos) bool {
-		dir, name := filepath.Split(fset.Position(at).Filename)
-		return filepath.Base(dir) == "tunnels" && strings.HasPrefix(name, "relay")
+func (c *purityCheck) enter(dir string) {
+	if c.entered[dir] {
+		return
 	}
-	exempt := func(at token.Pos) bool {
-		name := filepath.Base(fset.Position(at).Filename)
-		return strings.HasPrefix(name, "lead") || strings.HasPrefix(name, "propose") || isRelay(at)
-	}
-	report := func(at token.Pos, format string, args ...any) {
-		found = append(found, fmt.Sprintf("%s: %s", fset.Position(at), fmt.Sprintf(format, args...)))
-	}
-	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
-	// Imports stay empty, which costs errors, but no name of the package itself.
-	config := types.Config{Importer: emptyImports{}, Error: func(error) {}}
-	_, _ = config.Check("p", fset, files, info)
-	for _, f := range files {
-		if isRelay(f.Package) {
-			for n := range ast.Preorder(f) {
-				if n, ok := n.(*ast.SelectorExpr); ok && slices.Contains(ofApply, n.Sel.Name) {
-					report(n.Pos(), "the relay uses %s", n.Sel.Name)
-				}
-			}
+	c.entered[dir] = true
+	for _, f := range c.files[dir] {
+		switch name := c.fileOf(f.Package); {
+		case isRelay(name):
+			c.checkRelay(f)
+		case !c.exempt(name):
+			c.check(f, name)
 		}
-		if exempt(f.Package) {
-			continue
-		}
-		time := ""
-		for _, spec := range f.Imports {
-			imported := strings.Trim(spec.Path.Value, `"`)
-			if slices.Contains(varying, imported) {
-				report(spec.Pos(), "imports %s", imported)
-			}
-			if imported == "time" {
-				if time = "time"; spec.Name != nil {
-					time = spec.Name.Name
-				}
-			}
-		}
-		ast.Inspect(f, func(n ast.Node) bool {
-			switch n := n.(type) {
-			case *ast.GoStmt:
-				report(n.Pos(), "begins a goroutine")
-			case *ast.SelectStmt:
-				report(n.Pos(), "waits in a select")
-			case *ast.SelectorExpr:
-				if x, ok := n.X.(*ast.Ident); ok && time != "" && x.Name == time && slices.Contains(clocks, n.Sel.Name) {
-					report(n.Pos(), "uses time.%s", n.Sel.Name)
-				}
-			case *ast.Ident:
-				if o := info.Uses[n]; o != nil && o.Pkg() != nil && o.Pkg().Path() == "p" && exempt(o.Pos()) {
-					report(n.Pos(), "uses %s of %s", n.Name, filepath.Base(fset.Position(o.Pos()).Filename))
-				}
-			}
-			return true
-		})
 	}
-	return found
 }
 
-// emptyImports has every package, without its names.
-type emptyImports struct{}
+func isRelay(file string) bool { return strings.HasPrefix(file, "router/tunnels/relay") }
 
-func (emptyImports) Import(importPath string) (*types.Package, error) {
-	p := types.NewPackage(importPath, path.Base(importPath))
-	p.MarkComplete()
-	return p, nil
+func (c *purityCheck) exempt(file string) bool {
+	name := path.Base(file)
+	return slices.Contains(c.applying, path.Dir(file)) && (strings.HasPrefix(name, "lead") || strings.HasPrefix(name, "propose") || isRelay(file))
+}
+
+func (c *purityCheck) checkRelay(f *ast.File) {
+	for n := range ast.Preorder(f) {
+		if n, ok := n.(*ast.SelectorExpr); ok && slices.Contains(ofApply, n.Sel.Name) {
+			c.report(n, "uses "+n.Sel.Name, "the relay")
+		}
+	}
+}
+
+// check checks a file or a declaration. route says how apply reaches it.
+func (c *purityCheck) check(code ast.Node, route string) {
+	if c.visited[code] {
+		return
+	}
+	c.visited[code] = true
+	for n := range ast.Preorder(code) {
+		switch n := n.(type) {
+		case *ast.GoStmt:
+			c.report(n, "begins a goroutine", route)
+		case *ast.SelectStmt:
+			c.report(n, "waits in a select", route)
+		case *ast.Ident:
+			c.checkName(n, route)
+		}
+	}
+}
+
+func (c *purityCheck) checkName(n *ast.Ident, route string) {
+	o := c.info.Uses[n]
+	if o == nil || o.Pkg() == nil || harmless[shortName(o)] != "" {
+		return
+	}
+	names, varies := varying[o.Pkg().Path()]
+	if varies && o.Parent() == o.Pkg().Scope() && (names == nil || slices.Contains(names, n.Name)) {
+		c.report(n, "uses "+shortName(o), route)
+	}
+	if file := c.fileOf(o.Pos()); c.exempt(file) {
+		c.report(n, "uses "+n.Name+" of "+file, route)
+	}
+	for _, target := range c.targets(o) {
+		code := c.declared[target]
+		switch dir := path.Dir(c.fileOf(target.Pos())); {
+		case code == nil:
+		case slices.Contains(mixed, dir):
+			c.check(code, route+" > "+shortName(target))
+		default:
+			c.enter(dir)
+		}
+	}
+}
+
+// shortName returns a name such as log.Open or (*log.Journal).Flush.
+func shortName(o types.Object) string {
+	if f, ok := o.(*types.Func); ok {
+		return strings.Replace(f.FullName(), o.Pkg().Path(), o.Pkg().Name(), 1)
+	}
+	return o.Pkg().Name() + "." + o.Name()
+}
+
+func (c *purityCheck) report(n ast.Node, fault, route string) {
+	c.found = append(c.found, fmt.Sprintf("%s: %s (%s)", c.fset.Position(n.Pos()), fault, route))
 }

@@ -192,12 +192,4 @@ func (p *planner) checkNotCutOff(r, child, parent *run) error {
 	return err
 }
 
-// ifKnown returns nil for a run that is not found.
-func ifKnown(r *run, err error) (*run, error) {
-	if event.CodeOf(err) == event.CodeNotFound {
-		return nil, nil
-	}
-	return r, err
-}
-
 var closePolicies = map[workflows.ClosePolicy]uint64{workflows.CloseCancel: closeCancel, workflows.CloseAbandon: closeAbandon}

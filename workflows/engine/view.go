@@ -296,3 +296,11 @@ func Definitions(v *core.View) iter.Seq2[[]byte, error] {
 		}
 	}
 }
+
+// ifKnown returns nil for a run that is not found.
+func ifKnown(r *run, err error) (*run, error) {
+	if event.CodeOf(err) == event.CodeNotFound {
+		return nil, nil
+	}
+	return r, err
+}
