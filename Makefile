@@ -153,6 +153,10 @@ deploy-check: dist ## Run the compose file and the Helm chart on the image of ma
 generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto
 	$(GENERATE)
 
+.PHONY: packages
+packages: ## Write PACKAGES.md from the packages' docs
+	$(GO) test ./internal/project -run TestTheListOfPackagesIsCurrent -update
+
 # Tools are built again when their version above changes.
 $(BIN)/buf: Makefile
 	GOBIN=$(BIN) $(GO) install $(BUF)

@@ -1,8 +1,8 @@
 package project_test
 
 import (
-	"bytes"
 	"go/ast"
+	"go/doc"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -17,130 +17,103 @@ import (
 
 const module = "github.com/edri-io/edri"
 
-// machineList is the one internal package that stands above the state machines. The name
-// "internal/..." leaves it out.
-const machineList = "internal/node/machines"
+// groups are names for several folders in the tables below. Each may name others.
+var groups = map[string]string{
+	"BASE":     "event internal/base/...",
+	"FORMATS":  "BASE internal/format/...",
+	"STATE":    "FORMATS store log core",
+	"MACHINES": "STATE access registry timers router router/links router/tunnels managers/kv cron workflows/engine",
+	"SDK":      "event schema managers workflows client",
+	"PROTO":    "api/edriv1/...",
+}
 
 // layers says which folders of this module the code of a folder may import. A
 // name ending in /... stands for the folder and all below it; the longest
 // matching name decides. Every folder with Go code must match one.
-var layers = map[string][]string{
-	"event":                     {},
-	"internal/...":              {"internal/..."},
-	"internal/format/forward":   {"event", "internal/format/ids", "internal/format/origin"},
-	"internal/base/gist":        {},
-	"internal/format/jsonwrite": {"event"},
-	"internal/base/lossless":    {},
-	"internal/format/ids":       {"event"},
-	"internal/format/origin":    {"event"},
-	"internal/format/cehttp":    {"event"},
-	"internal/worker/hosted":    {"managers"},
-	"internal/worker/host":      {"event", "internal/...", "internal/worker/hosted", "managers", "workflows", "api/edriv1/..."},
-	"internal/ui/linkfields":    {"event", "client"},
-	"api/internal/story":        {"event", "internal/format/ids", "log", "workflows"},
-	"internal/format/spans":     {"event", "internal/format/ops", "internal/format/wire"},
-	"traces":                    {"event", "internal/base/checking", "internal/format/spans", "internal/format/wire"},
-	"internal/node/wake":        {"event", "log", "core"},
-	"internal/format/sse":       {"event"},
-	"internal/ui/console":       {"event", "internal/base/shell", "core", "managers", "workflows", "client", "internal/ui/explain"},
-	"internal/ui/explain":       {"event", "internal/base/gist", "internal/base/shell", "internal/base/lossless", "core", "access", "internal/format/ids", "internal/ui/linkfields", "managers", "workflows", "client"},
-	"internal/format/frames":    {"event", "schema", "internal/format/wire"},
-	"schema":                    {"event"},
-	"schema/check":              {"event", "internal/...", "schema"},
-	"store":                     {"internal/..."},
-	"log":                       {"event", "store", "internal/..."},
-	"consensus/raftlog":         {"event", "store", "internal/..."},
-	"consensus/transport":       {"event", "store", "internal/..."},
-	"consensus/backup":          {"event", "store", "log", "internal/..."},
-	"core":                      {"event", "store", "log", "internal/..."},
-	"consensus": {"event", "store", "log", "internal/...", "core",
-		"consensus/raftlog", "consensus/transport", "consensus/backup"},
-	"access":                {"event", "store", "internal/...", "core"},
-	"registry":              {"event", "store", "log", "internal/...", "core", "schema/check"},
-	"timers":                {"event", "store", "internal/...", "core"},
-	"router":                {"event", "store", "log", "internal/...", "core", "timers"},
-	"router/links":          {"event", "store", "log", "internal/...", "core"},
-	"router/connector":      {"event", "log", "internal/...", "internal/worker/hosted", "core", "consensus", "router", "router/links", "managers", "api/edriv1/...", "client"},
-	"managers":              {"event", "internal/base/lossless", "internal/...", "schema"},
-	"router/tunnels":        {"event", "store", "log", "internal/...", "schema", "core", "timers", "router"},
-	"managers/kv":           {"event", "store", "log", "internal/...", "core", "timers"},
-	"managers/push":         {"event", "internal/...", "internal/worker/hosted", "managers"},
-	"cron":                  {"event", "store", "log", "internal/...", "core", "timers", "router", "managers/kv"},
-	"workflows":             {"event", "internal/base/lossless", "managers", "internal/..."},
-	"workflows/wire":        {"event", "internal/base/lossless", "internal/...", "managers", "workflows", "api/edriv1/..."},
-	"workflows/engine":      {"event", "store", "log", "internal/...", "core", "timers", "router", "managers", "managers/kv", "cron", "workflows"},
-	machineList:             {"event", "core", "access", "registry", "timers", "router", "router/links", "router/tunnels", "managers/kv", "cron", "workflows/engine"},
-	"internal/node/virtual": {"event", "log", "internal/...", machineList, "core", "consensus", "timers", "router", "cron", "workflows", "workflows/engine"},
-	// For tests of packages that implement or use the cluster of managers.
-	"core/coretest":                   {"event", "core"},
-	"managers/managerstest":           {"event", "managers"},
-	"internal/ui/console/consoletest": {"event", "managers", "workflows", "client"},
-	"client/clienttest":               {"event", "managers/managerstest", "workflows", "workflows/workflowstest", "client"},
-	"workflows/workflowstest":         {"event", "internal/base/lossless", "log", "internal/...", "core", "access", "timers", "router", "managers", "managers/kv", "cron", machineList, "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"api/edriv1/...":                  {"api/edriv1/..."},
-	"api":                             {"event", "internal/worker/host", "internal/...", "api/internal/story", "internal/node/wake", "store", "log", "core", "consensus", "consensus/backup", "access", "registry", "schema", "schema/check", "timers", "router", "router/tunnels", "managers/kv", "cron", "workflows", "workflows/wire", "workflows/engine", "api/edriv1/..."},
-	"client":                          {"event", "internal/base/abort", "internal/format/feature", "internal/format/spans", "internal/worker/foreign", "internal/format/forward", "internal/format/frames", "internal/worker/hosted", "internal/format/ids", "internal/base/lossless", "internal/format/ops", "internal/format/origin", "internal/base/pki", "internal/base/redact", "internal/base/textfile", "schema", "managers", "workflows", "workflows/wire", "api/edriv1/..."},
-	"gateway/internal/...":            {"event"},
-	"gateway/live":                    {"event", "internal/...", "client"},
-	"gateway":                         {"event", "internal/...", "schema", "schema/check", "managers", "client", "gateway/live", "gateway/internal/..."},
-	"bench":                           {"event", "managers", "workflows", "client", "gateway"},
-	"server/login":                    {"event", "store"},
-	"server": {"event", "internal/ui/console", "internal/worker/host", "internal/node/virtual", "router/tunnels", "internal/...", "store", "log", "core", "consensus", "consensus/raftlog", "server/login",
-		"consensus/transport", "consensus/backup", "access", "registry", "timers", "router", "router/connector", "managers", "managers/kv", "managers/push", "internal/worker/hosted", "internal/ui/linkfields", "cron", "workflows", "workflows/wire", "workflows/engine", machineList, "api", "api/edriv1/...", "client", "bench"},
-	"server/servertest":         {"internal/base/freeport", "server"},
-	"cmd/...":                   {"event", "internal/base/checking", "internal/base/connlimit", "internal/base/oslimit", "internal/ui/console", "internal/worker/host", "internal/ui/explain", "internal/ui/linkfields", "internal/format/origin", "internal/base/pki", "internal/base/procgroup", "internal/base/redact", "internal/base/remote", "internal/base/shell", "internal/base/textfile", "schema", "schema/check", "managers", "workflows", "gateway", "server", "client", "bench", "traces", "cmd/internal/..."},
-	"cmd/internal/...":          {"internal/base/spelling"},
-	"cmd/internal/certs":        {"internal/base/pki", "cmd/internal/cli"},
-	"cmd/internal/testnode":     {"internal/base/freeport", "internal/node/virtual", "consensus", "server"},
-	"cmd/internal/conform":      {"event", "internal/base/checking", "internal/format/ids", "internal/base/procgroup", "internal/base/tap", "internal/node/virtual", "managers", "workflows", "client", "sdk/conformance", "cmd/internal/testnode"},
-	"sdk/conformance":           {},
-	"sdk/conformance/conformer": {"workflows", "client"},
-	"cmd/internal/importer":     {"event", "client", "cmd/internal/cli"},
-	".":                         {"event", "schema", "managers", "workflows", "client"},
-	"examples/...":              {"event", "schema", "managers", "workflows", "client", "server"},
-	"integration/...":           {"event", "internal/base/freeport", "schema", "managers", "workflows", "client", "server", "bench", "integration/..."},
-	"integration/bench":         {"event", "internal/ui/console", "internal/base/freeport", "schema", "managers", "workflows", "client", "server", "bench", "integration/..."},
-	// A node as edri-server is one, with something about it that tests need.
-	"integration/trial": {"event", "managers", "server", "core", "consensus"},
+var layers = map[string]string{
+	// The floors of internal/.
+	"internal/base/...":   "BASE",
+	"internal/format/...": "FORMATS schema",
+	"internal/node/...":   "MACHINES consensus workflows internal/node/...",
+	"internal/worker/...": "FORMATS PROTO managers workflows internal/worker/...",
+	"internal/ui/...":     "FORMATS SDK core access internal/ui/...",
+	"internal/project":    "",
 
-	"gateway/internal/accounts": {"event", "client"},
-	"gateway/internal/spool":    {"internal/base/oslimit"},
+	// Names and storage.
+	"event":               "",
+	"schema":              "event",
+	"schema/check":        "FORMATS schema",
+	"api/edriv1/...":      "PROTO",
+	"store":               "internal/base/...",
+	"log":                 "FORMATS store",
+	"core":                "FORMATS store log",
+	"consensus/raftlog":   "FORMATS store",
+	"consensus/transport": "FORMATS store",
+	"consensus/backup":    "FORMATS store log",
+	"consensus":           "STATE consensus/...",
+
+	// The state machines.
+	"access":           "FORMATS store core",
+	"timers":           "FORMATS store core",
+	"registry":         "STATE schema/check",
+	"router":           "STATE timers",
+	"router/links":     "STATE",
+	"router/tunnels":   "STATE schema timers router",
+	"managers/kv":      "STATE timers",
+	"cron":             "STATE timers router managers/kv",
+	"workflows/engine": "STATE timers router managers managers/kv cron workflows internal/worker/foreign",
+
+	// What users' programs link.
+	".":              "SDK",
+	"managers":       "FORMATS schema internal/worker/foreign internal/worker/hosted",
+	"workflows":      "FORMATS managers internal/worker/foreign",
+	"workflows/wire": "FORMATS PROTO managers workflows",
+	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted",
+	"traces":         "FORMATS",
+
+	// The services of a node.
+	"managers/push":    "FORMATS managers internal/worker/hosted",
+	"router/connector": "FORMATS PROTO log core consensus router router/links managers client internal/worker/hosted internal/node/wake",
+	"api/internal/...": "FORMATS log workflows",
+	"api":              "MACHINES PROTO consensus consensus/backup schema/... workflows workflows/wire api/internal/... internal/node/wake internal/worker/...",
+	"gateway/...":      "FORMATS schema/... managers client gateway/...",
+	"server/login":     "event store",
+	"server":           "MACHINES PROTO SDK internal/... consensus/... router/connector managers/push workflows/wire api bench server/login",
+
+	// Programs.
+	"cmd/...":               "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
+	"cmd/internal/...":      "BASE client cmd/internal/cli",
+	"cmd/internal/testnode": "BASE internal/node/virtual consensus server",
+	"cmd/internal/conform":  "FORMATS SDK internal/node/virtual sdk/conformance cmd/internal/testnode",
+	"sdk/conformance/...":   "SDK",
+	"examples/...":          "SDK server",
+	"bench":                 "SDK gateway",
+
+	// For tests.
+	"core/coretest":           "event core",
+	"managers/managerstest":   "event managers",
+	"workflows/workflowstest": "MACHINES PROTO internal/node/machines managers workflows workflows/wire",
+	"client/clienttest":       "SDK managers/managerstest workflows/workflowstest",
+	"server/servertest":       "BASE server",
+	"integration/...":         "BASE SDK internal/ui/console server bench integration/...",
+	"integration/trial":       "event managers server core consensus",
 }
 
-// testLayers lists the imports that the tests of a folder may have beyond
-// its own layer and internal/..., which every test may import.
-// Hand-written codecs are compared with the generated ones.
-var testLayers = map[string][]string{
-	"timers":                 {"core/coretest"},
-	"internal/format/spans":  {"api/edriv1/..."},
-	"traces":                 {"managers", "workflows", "client", "gateway", "server/servertest", "integration/collector"},
-	"event":                  {"api/edriv1/..."},
-	"core":                   {"core/coretest", "api/edriv1/...", "access", "registry", "timers", "router", "managers/kv", "cron", "workflows/engine", machineList},
-	"consensus":              {"internal/node/wake", "core/coretest", "api/edriv1/...", "access", "timers", "router", "managers/kv", "cron", machineList},
-	"internal/worker/host":   {"integration/nginx", "schema", "client", "workflows/workflowstest", "server/servertest"},
-	"internal/project":       {"event", machineList},
-	"internal/node/wake":     {"api/edriv1/..."},
-	"router":                 {"api/edriv1/..."},
-	"registry":               {"api/edriv1/..."},
-	"router/tunnels":         {"api/edriv1/..."},
-	"internal/format/frames": {"api/edriv1/..."},
-	"managers/kv":            {"api/edriv1/..."},
-	"cron":                   {"core/coretest", "api/edriv1/..."},
-	"workflows/engine":       {"core/coretest", "api/edriv1/..."},
-	"workflows":              {"workflows/workflowstest"},
-	"consensus/transport":    {"api/edriv1/..."},
-	"api":                    {"client"},
-	"router/connector":       {"timers"},
-	"managers":               {"managers/managerstest"},
-	"client":                 {"api", "core", "server", "server/servertest", "managers/managerstest", "workflows/workflowstest", "client/clienttest"},
-	"gateway/live":           {"server/servertest"},
-	"gateway":                {"server/servertest"},
-	"internal/ui/console":    {"server/servertest", "internal/ui/console/consoletest"},
-	"integration/meetings":   {"consensus", "internal/format/feature", "gateway", "internal/format/webhook"}, // to set a node's clock and feature level, and to send webhooks
-	"integration/...":        {"internal/ui/console/consoletest", "internal/ui/linkfields", "managers", "managers/managerstest"},
-	"server":                 {"internal/ui/explain", "schema", "integration/line", "managers/managerstest", "client/clienttest"},
-	"examples/...":           {"workflows/workflowstest", "server/servertest", "gateway"},
-	"cmd/...":                {"api/edriv1/...", "internal/base/freeport", "server/servertest"},
+// testLayers lists the imports that the tests of a folder may have beyond its own layer. Every test
+// may also import FORMATS, PROTO and testSupport.
+var testLayers = map[string]string{
+	"core":                 "MACHINES internal/node/machines",
+	"consensus":            "MACHINES internal/node/...",
+	"router/connector":     "timers",
+	"api":                  "client",
+	"client":               "api core server",
+	"server":               "integration/line",
+	"traces":               "SDK gateway integration/collector",
+	"internal/worker/host": "SDK",
+	"internal/project":     "internal/node/machines",
+	"integration/meetings": "consensus gateway", // to set a node's clock, and to send webhooks
+	"integration/...":      "internal/ui/linkfields",
+	"examples/...":         "gateway",
 }
 
 // testSupport are the folders that only tests may import: their code is a test's.
@@ -202,7 +175,12 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "internal/base/fault", imports: []string{"github.com/google/uuid"}},
 		{dir: "schema", imports: []string{module + "/schema/check"}},
 		{dir: "schema", imports: []string{"github.com/google/uuid"}},
-		{dir: "gateway", imports: []string{module + "/" + machineList}},
+		{dir: "gateway", imports: []string{module + "/internal/node/machines"}},
+		{dir: "internal/base/pace", imports: []string{module + "/internal/format/ops"}},
+		{dir: "internal/format/ops", imports: []string{module + "/core"}},
+		{dir: "internal/ui/console", imports: []string{module + "/consensus"}},
+		{dir: "server", imports: []string{module + "/internal/ui/console/consoletest"}},
+		{dir: "internal/nofloor"},
 		{dir: "newfolder"},
 		{dir: ".", imports: []string{module + "/server"}},
 		{dir: "managers", imports: []string{"testing"}},
@@ -222,10 +200,10 @@ func violations(f goFile) []string {
 	if !ok {
 		return []string{"folder " + f.dir + " is not in the table of layers"}
 	}
-	own := layers[layer]
+	own := folders(layers[layer])
 	if f.test {
 		extra, _ := lookup(testLayers, f.dir)
-		own = slices.Concat(own, testLayers[extra], []string{"internal/...", f.dir})
+		own = slices.Concat(own, folders("FORMATS PROTO "+testLayers[extra]), testSupport, []string{f.dir})
 	}
 	var found []string
 	for _, imported := range f.imports {
@@ -236,6 +214,18 @@ func violations(f goFile) []string {
 	return found
 }
 
+// folders returns the folders of a list, with those of its groups.
+func folders(list string) (all []string) {
+	for name := range strings.FieldsSeq(list) {
+		if group, ok := groups[name]; ok {
+			all = append(all, folders(group)...)
+		} else {
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
 // forbidden says why f may not import a package, "" if it may.
 func forbidden(f goFile, own []string, imported string) string {
 	if imported == "log" {
@@ -244,6 +234,9 @@ func forbidden(f goFile, own []string, imported string) string {
 	if inner, ok := strings.CutPrefix(imported, module+"/"); ok {
 		if !matchesAny(own, inner) {
 			return f.dir + " may not import " + inner
+		}
+		if matchesAny(testSupport, inner) && !f.test && !matchesAny(testSupport, f.dir) {
+			return "production code imports " + inner
 		}
 		return ""
 	}
@@ -259,61 +252,11 @@ func forbidden(f goFile, own []string, imported string) string {
 		}
 	}
 	first, _, _ := strings.Cut(imported, "/")
-	if stdlibOnly := matches("internal/...", f.dir) || f.dir == "event" || f.dir == "schema"; stdlibOnly && strings.Contains(first, ".") &&
+	if matchesAny(folders("FORMATS schema"), f.dir) && strings.Contains(first, ".") &&
 		!(f.dir == "event" && matches("google.golang.org/protobuf/...", imported)) {
 		return f.dir + " may import only the standard library, not " + imported
 	}
 	return ""
-}
-
-// The table of packages in ARCHITECTURE.md has each folder of the rules, below all that
-// it may import.
-func TestTheTableOfPackagesIsInTheOrderOfImports(t *testing.T) {
-	t.Parallel()
-	row := map[string]int{} // by folder
-	for i, line := range strings.Split(section(t, "## Packages"), "\n") {
-		if cell, _, ok := strings.Cut(strings.TrimPrefix(line, "| `"), "` |"); ok {
-			for folder := range strings.SplitSeq(cell, "`, `") {
-				row[folder] = i
-			}
-		}
-	}
-	// rowsOf returns the first and the last row of the folders that match a pattern.
-	rowsOf := func(pattern string) (first, last int) {
-		for folder, i := range row {
-			base := strings.TrimSuffix(pattern, "/...")
-			if matches(pattern, folder) || strings.HasPrefix(base, folder+"/") && row[base] == 0 {
-				if first == 0 || i < first {
-					first = i
-				}
-				last = max(last, i)
-			}
-		}
-		return first, last
-	}
-	for importer, imports := range layers {
-		first, last := rowsOf(importer)
-		if first == 0 {
-			t.Errorf("%s is not in the table", importer)
-		}
-		for _, imported := range imports {
-			if _, lowest := rowsOf(imported); lowest > last {
-				t.Errorf("%s, which may be imported by %s, stands below it", imported, importer)
-			}
-		}
-	}
-}
-
-// section returns the text of ARCHITECTURE.md under a heading.
-func section(t *testing.T, heading string) string {
-	t.Helper()
-	text, err := os.ReadFile("ARCHITECTURE.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, text, _ = bytes.Cut(text, []byte("\n"+heading+"\n"))
-	text, _, _ = bytes.Cut(text, []byte("\n## "))
-	return string(text)
 }
 
 func TestEveryPackageHasADocFile(t *testing.T) {
@@ -331,7 +274,7 @@ func TestEveryPackageHasADocFile(t *testing.T) {
 			packages[dir] = p
 		}
 		p.handwritten = p.handwritten || !f.generated
-		p.doc = p.doc || (f.hasDoc && (path.Base(f.path) == "doc.go" || matches("examples/...", dir)))
+		p.doc = p.doc || (len(strings.Fields(f.summary)) > 3 && (path.Base(f.path) == "doc.go" || matches("examples/...", dir)))
 	}
 	for dir, p := range packages {
 		if p.handwritten && !p.doc {
@@ -345,7 +288,7 @@ type goFile struct {
 	path, dir string // relative to the root, with slashes
 	test      bool
 	generated bool
-	hasDoc    bool
+	summary   string // the first sentence of the package's doc
 	imports   []string
 }
 
@@ -404,7 +347,7 @@ func parse(name string) (goFile, error) {
 		dir:       path.Dir(slashed),
 		test:      strings.HasSuffix(name, "_test.go"),
 		generated: ast.IsGenerated(syntax),
-		hasDoc:    syntax.Doc != nil && len(strings.Fields(syntax.Doc.Text())) > 3,
+		summary:   new(doc.Package).Synopsis(syntax.Doc.Text()),
 	}
 	for _, spec := range syntax.Imports {
 		imported, err := strconv.Unquote(spec.Path.Value)
@@ -417,7 +360,7 @@ func parse(name string) (goFile, error) {
 }
 
 // lookup returns the key of table that matches dir most closely.
-func lookup(table map[string][]string, dir string) (string, bool) {
+func lookup(table map[string]string, dir string) (string, bool) {
 	best, found := "", false
 	for key := range table {
 		if matches(key, dir) && (!found || len(strings.TrimSuffix(key, "/...")) > len(strings.TrimSuffix(best, "/..."))) {
@@ -432,9 +375,6 @@ func matchesAny(patterns []string, dir string) bool {
 }
 
 func matches(pattern, dir string) bool {
-	if pattern == "internal/..." && (dir == machineList || dir == "internal/worker/host" || dir == "internal/node/virtual" || dir == "internal/worker/hosted" || strings.HasPrefix(dir, "internal/ui/console") || dir == "api/internal/story" || dir == "internal/node/wake" || dir == "internal/ui/linkfields" || dir == "internal/ui/explain") { // they stand above other packages
-		return false
-	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {
 		return dir == base || strings.HasPrefix(dir, base+"/")
 	}
