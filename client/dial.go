@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/silence"
 )
 
 // refusals are the servers with which no connection comes about until a person changes
@@ -66,7 +68,7 @@ func (d *tlsDialer) dial(ctx context.Context, network, address string) (net.Conn
 	}
 	within, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	conn := tls.Client(&quietWriter{Conn: raw}, cfg)
+	conn := tls.Client(silence.Wrap(&quietWriter{Conn: raw}), cfg)
 	if err := conn.HandshakeContext(within); err != nil {
 		_ = raw.Close()
 		if ctx.Err() != nil {
@@ -143,7 +145,7 @@ func (d *plainDialer) dial(ctx context.Context, network, address string) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	return &plainConn{Conn: &quietWriter{Conn: conn}, dialer: d, address: address}, nil
+	return silence.Wrap(&plainConn{Conn: &quietWriter{Conn: conn}, dialer: d, address: address}), nil
 }
 
 // speaksTLS asks a server by the beginning of a handshake.

@@ -70,8 +70,8 @@
 //
 // The connections to a lost host stay open. So while a request is open at a node, the client asks
 // another node to tell it when the cluster has lost the first; see lookout.go. All requests at that
-// node then go on elsewhere, as after a broken connection. If the client reaches no other node, its
-// pings end the connection after 4 s.
+// node then go on elsewhere, as after a broken connection. If the client reaches no other node, it
+// ends the connection after 4 s without a byte.
 //
 // # Which servers are asked
 //

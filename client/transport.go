@@ -9,10 +9,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/silence"
 )
 
 // Timeouts of the client's own connections. A server that is gone without a word (its
-// machine lost, its process stopped) is noticed after pingAfter+pingTimeout.
+// machine lost, its process stopped) is noticed after pingAfter+pingTimeout without a byte.
 const (
 	dialTimeout      = 1 * time.Second
 	handshakeTimeout = 5 * time.Second
@@ -37,7 +39,7 @@ func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 		Protocols:           protocols,
 		HTTP2: &http.HTTP2Config{
 			SendPingTimeout: pingAfter,
-			PingTimeout:     pingTimeout,
+			PingTimeout:     silence.PingTimeout, // see limitSilence
 			// Not the connection's, whose default is 1 GiB: a tail that is not read
 			// would keep the results of commits from coming.
 			MaxReceiveBufferPerStream: 1 << 20,
@@ -60,8 +62,19 @@ type bulkKey struct{}
 // lost, see wasSilent.
 func inBulk(ctx context.Context) context.Context { return context.WithValue(ctx, bulkKey{}, true) }
 
-// wasSilent reports whether net/http has closed a connection that brought no frame in time.
-func wasSilent(err error) bool { return strings.Contains(err.Error(), endedBySilence) }
+// wasSilent reports whether a connection was closed because it brought no frame, or no byte, in time.
+func wasSilent(err error) bool {
+	return strings.Contains(err.Error(), endedBySilence) || strings.Contains(err.Error(), silence.ErrSilent.Error())
+}
+
+// limitSilence makes a new connection close when no byte arrives. A late answer to a ping does not close it:
+// on a slow line that answer waits behind the data.
+func limitSilence(conn net.Conn) {
+	if secured, ok := conn.(*tls.Conn); ok && secured.ConnectionState().NegotiatedProtocol != "h2" {
+		return // HTTP/1 has no pings
+	}
+	silence.Allow(conn, pingAfter+pingTimeout)
+}
 
 // ownTransport says why a server ends its connections at once.
 type ownTransport struct {
@@ -78,6 +91,7 @@ func (t *ownTransport) of(r *http.Request) *http.Transport {
 	if t.bulk.Load() == nil {
 		bulk := t.Clone()
 		bulk.HTTP2.MaxReadFrameSize = bulkFrameBytes
+		bulk.HTTP2.PingTimeout = pingTimeout
 		t.bulk.CompareAndSwap(nil, bulk)
 	}
 	return t.bulk.Load()
@@ -94,7 +108,12 @@ func (t *ownTransport) CloseIdleConnections() {
 // RoundTrip implements http.RoundTripper.
 func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	var conn net.Conn
-	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { conn = got.Conn }}
+	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		conn = got.Conn
+		if !got.Reused {
+			limitSilence(conn)
+		}
+	}}
 	response, err := t.of(r).RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
 	if err == nil {
 		return response, nil
@@ -129,7 +148,11 @@ func newSocketClient(path string) *http.Client {
 	transport := h.Transport.(*ownTransport)
 	transport.Proxy = nil
 	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", path)
+		conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", path)
+		if err != nil {
+			return nil, err
+		}
+		return silence.Wrap(conn), nil
 	}
 	return h
 }

@@ -17,7 +17,7 @@ const (
 	// LinkHeader marks the calls that ask a node for this limit.
 	LinkHeader = "Edri-Link-Copies"
 	// lastChance is the end of each limit, which has a timer of its own. So a process that was frozen
-	// first reads what has arrived meanwhile.
+	// first reads what has arrived meanwhile. It is at most half of the limit, so it does not begin before the ping.
 	lastChance = 3 * time.Second
 )
 
@@ -39,6 +39,9 @@ type Conn struct {
 	closed bool
 }
 
+// Wrap returns a Conn without a limit. Allow gives it one.
+func Wrap(conn net.Conn) *Conn { return &Conn{Conn: conn, opened: time.Now()} }
+
 // Listener returns a listener whose connections are *Conn. They have no limit until Allow.
 func Listener(l net.Listener) net.Listener { return listener{l} }
 
@@ -50,7 +53,7 @@ func (l listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Conn{Conn: conn, opened: time.Now()}, nil
+	return Wrap(conn), nil
 }
 
 // Allow makes the Conn under the layers of a connection close after a silence of this length. The longest
@@ -82,6 +85,14 @@ func (c *Conn) Read(b []byte) (int, error) {
 func (c *Conn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	return n, c.explain(err)
+}
+
+// CloseWrite half-closes the connection, as net/http does after it has refused a request with an unread body.
+func (c *Conn) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return errors.ErrUnsupported
 }
 
 // Close implements net.Conn.
@@ -133,13 +144,14 @@ func (c *Conn) look() {
 func (c *Conn) isOver(due time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch wait := time.Until(due) - lastChance; {
+	chance := min(lastChance, time.Duration(c.limit.Load())/2)
+	switch wait := time.Until(due) - chance; {
 	case c.closed:
 	case wait > 0:
 		c.timer.Reset(wait)
 	case due.After(c.due):
 		c.due = due
-		c.timer.Reset(lastChance)
+		c.timer.Reset(chance)
 	default:
 		return true
 	}

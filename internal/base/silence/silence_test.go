@@ -32,7 +32,7 @@ func TestBytesCountAsLifeAndTheLongestLimitHolds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		got := <-lifetime(t, time.Hour, func(raw net.Conn) net.Conn {
-			conn := &Conn{Conn: raw, opened: time.Now()}
+			conn := Wrap(raw)
 			for _, limit := range []time.Duration{10 * time.Second, time.Minute, 10 * time.Second} {
 				Allow(conn, limit)
 			}
