@@ -2,21 +2,61 @@ package engine
 
 import (
 	"fmt"
+	"math"
+	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
 )
 
-const queueAlarm = "queue " // and its name
+const (
+	queueAlarm = "queue " // and its name
+	// stuckAfter is how long a queue may grant nothing while work waits, beyond the span of its rates.
+	stuckAfter = 5 * time.Minute
+)
 
-// judgeQueues raises an alarm for each queue whose work has waited too long, or that is nearly full. It reads
-// two rows of each queue, whatever its backlog.
+// lastGrant is a queue's count of permits, and since when the leader has seen work wait at that count.
+type lastGrant struct {
+	granted uint64
+	since   int64
+}
+
+// noteGrants notes the progress of the queues that should make some.
+func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
+	before := t.grants
+	t.grants = map[string]lastGrant{}
+	for _, q := range list {
+		if q.Waiting == 0 || q.Paused {
+			continue
+		}
+		last, ok := before[q.Name]
+		if !ok || last.granted != q.Granted {
+			last = lastGrant{q.Granted, now}
+		}
+		t.grants[q.Name] = last
+	}
+}
+
+// stuckAt returns when a queue is stuck, unless it grants a permit. A raised alarm_after says that its work is slow.
+func (t *troubles) stuckAt(q workflows.QueueStatus) int64 {
+	last, ok := t.grants[q.Name]
+	if !ok || int64(q.Limits.AlarmAfter) > defaultAlarmAfter {
+		return math.MaxInt64
+	}
+	return later(last.since, int64(stuckAfter+q.Limits.Per))
+}
+
+// judgeQueues raises an alarm for each queue whose work has waited too long, or that is stuck or nearly full.
+// It reads two rows of each queue, whatever its backlog.
 func (d *dispatcher) judgeQueues(now int64) error {
 	v := d.node.View()
 	defer v.Close()
 	list, err := Queues(v)
+	d.troubles.noteGrants(list, now)
 	var told []string
 	for _, q := range list {
 		var what string
+		stuck := d.troubles.stuckAt(q)
 		switch due := later(q.Oldest.UnixNano(), int64(q.Limits.AlarmAfter)); {
 		case q.Waiting == 0 || len(told) == maxTroublesTold:
 			continue
@@ -24,8 +64,10 @@ func (d *dispatcher) judgeQueues(now int64) error {
 			what = fmt.Sprintf("and it refuses work from %d on", q.Limits.MaxWaiting)
 		case now >= due:
 			what = fmt.Sprintf("the oldest for more than %v", q.Limits.AlarmAfter)
+		case now >= stuck:
+			what = fmt.Sprintf("and none has got a permit for more than %v", stuckAfter)
 		default:
-			d.troubles.judging.at(due, judgeEvery)
+			d.troubles.judging.at(min(due, stuck), judgeEvery)
 			continue
 		}
 		told = append(told, queueAlarm+q.Name)

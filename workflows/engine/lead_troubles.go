@@ -41,6 +41,8 @@ type troubles struct {
 	// survey has the parts of the index of statuses that this leader has not searched yet; nil: none.
 	survey  []span
 	judging rhythm
+	// grants has the last progress of each queue in which work waits.
+	grants map[string]lastGrant
 }
 
 type pausedRun struct {
