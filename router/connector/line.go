@@ -77,8 +77,9 @@ func (n *line) newTransport() transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
+	// With an IdleConnTimeout, net/http dials again beside a busy connection. A failed dial would end the copy.
 	return &http.Transport{
-		Protocols: protocols, DialContext: n.connect, DialTLSContext: n.connectTLS, IdleConnTimeout: time.Minute, DisableCompression: true,
+		Protocols: protocols, DialContext: n.connect, DialTLSContext: n.connectTLS, DisableCompression: true,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: silence.PingTimeout, MaxReadFrameSize: frameBytes, MaxReceiveBufferPerStream: 1 << 20},
 	}
 }

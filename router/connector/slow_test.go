@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/silence"
 )
 
@@ -51,7 +52,8 @@ func onSlowLine(t *testing.T, l *slowLine, test func(t *testing.T)) {
 		server := &http.Server{Handler: l, Protocols: new(http.Protocols), HTTP2: &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: silence.PingTimeout}}
 		server.Protocols.SetUnencryptedHTTP2(true)
 		w.running.Go(func() { _ = server.Serve(l) })
-		l.site.link("hub", &edriv1.LinkConfig{Send: orders, Receive: orders}, nil)
+		config := &edriv1.LinkConfig{To: []string{"http://hub.invalid"}, As: "site", Send: orders, Receive: orders}
+		must(l.site.leads().Create(w.ctx, consensus.Caller{}, &edriv1.CreateLinkRequest{Name: "hub", Config: config}))
 		time.Sleep(greetEvery)
 		test(t)
 	})
