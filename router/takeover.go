@@ -108,18 +108,3 @@ func (t Taken) Pending(v *core.View) (bool, error) {
 	p, ok, err := viewPending(v, generation, position)
 	return ok && !p.done, err
 }
-
-// LastFailureOf returns when and why the last attempt at another event of the same subscription has failed.
-// It returns zeros unless that event waits for a retry.
-func (t Taken) LastFailureOf(v *core.View, position event.Position) (stamp int64, reason string, _ error) {
-	generation, _, _, err := t.parse()
-	if err != nil {
-		return 0, "", err
-	}
-	p, ok, err := viewPending(v, generation, position)
-	if !ok || p.due == 0 || p.failures.count == 0 || err != nil {
-		return 0, "", err
-	}
-	last := p.failures.all()[p.failures.count-1]
-	return last.stamp, last.reason, nil
-}

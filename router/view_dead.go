@@ -96,3 +96,35 @@ func RequestOf(v *core.View, position event.Position) (q Request, known bool, er
 	q.Responses, q.Sender, q.claims = r.responses, r.sender, r.claims
 	return q, err == nil, err
 }
+
+// LastFailure returns the last attempt at an event that waits for a retry or is a dead letter. For any other
+// event it returns zeros.
+func LastFailure(v *core.View, s *Subscription, position event.Position) (last Attempt, isDead bool, _ error) {
+	p, ok, err := viewPending(v, s.Generation, position)
+	if err != nil {
+		return last, false, err
+	}
+	if ok && !p.done {
+		if p.due != 0 {
+			last = p.failures.lastAttempt()
+		}
+		return last, false, nil
+	}
+	row, err := v.Get(machineName, eventKey(kindDead, s.ID, position))
+	if row == nil || err != nil {
+		return last, false, err
+	}
+	d, err := parseDead(row)
+	if err != nil {
+		return last, false, err
+	}
+	return d.failures.lastAttempt(), true, nil
+}
+
+func (f failures) lastAttempt() Attempt {
+	if f.count == 0 {
+		return Attempt{}
+	}
+	last := f.all()[f.count-1]
+	return Attempt{Stamp: last.stamp, Reason: last.reason}
+}

@@ -231,6 +231,7 @@ func TestARevokedTokenEndsTheTunnelOfAnAbsentCaller(t *testing.T) {
 	}
 }
 
+// The second tunnel uses up all its attempts before the first is idle.
 func TestAnAbandonedTunnelGivesUpItsSlotAndGoesOnLater(t *testing.T) {
 	t.Parallel()
 	u, typ := newLinked(t, single(t)).tunneler(), newTunnelType[string, string]()
@@ -251,5 +252,7 @@ func TestAnAbandonedTunnelGivesUpItsSlotAndGoesOnLater(t *testing.T) {
 	second := u.open(typ, client.TunnelOptions{Kept: true, Timeout: time.Hour})
 	u.echoes(second, "hello")
 	u.ok(second.Close())
-	u.echoes(must[*textCaller](t)(client.AttachTunnel(u.ctx, u.caller, typ, first.Key(), client.TunnelOptions{After: 1})), "two")
+	back := must[*textCaller](t)(client.AttachTunnel(u.ctx, u.caller, typ, first.Key(), client.TunnelOptions{After: 1}))
+	u.echoes(back, "two")
+	u.ok(back.Close())
 }

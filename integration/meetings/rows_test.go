@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,10 +22,13 @@ type row struct {
 	define, remove func(*site)      // its subscriptions, links and buckets
 	program        func(*site)      // starts the program, and adds to site.stops
 	order          func(*site, *piece)
+	// disturb acts while the bank delays its answer to a piece, before the program stops; may be nil.
+	disturb func(*site)
 	// retry waits until edri has given a piece up, calls bank.answerAll, and has the piece tried again.
 	retry func(*site, *piece)
 	// repeat has a finished piece done a second time.
 	repeat    func(*site, *piece)
+	slots     int               // for tunnels, in each manager; 0: the default
 	expires   bool              // a piece has a deadline of less than a week
 	senseless map[string]string // why a column does not apply
 }
@@ -32,7 +37,7 @@ func rows() []row {
 	return []row{
 		deliveries("deliveries"), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
-		changedInputs(), cleanups(), keptTunnels(), keys(), readers(),
+		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(),
 	}
 }
 
@@ -54,7 +59,7 @@ func (n *node) subscribe(s event.Subscription) {
 
 // manage runs a manager of an existing subscription.
 func (n *node) manage(name string, register func(*managers.Manager)) (stop func()) {
-	m := must(managers.New(name, managers.Config{Existing: true, Grace: grace, Logger: quiet}))
+	m := must(managers.New(name, managers.Config{Existing: true, Tunnels: n.row.slots, Grace: grace, Logger: quiet}))
 	register(m)
 	c := n.Client
 	return n.background(func(ctx context.Context) error { return m.Run(ctx, c) })
@@ -224,6 +229,7 @@ func keptTunnels() row {
 	r.order = func(s *site, p *piece) {
 		t := must(client.OpenTunnel(s.ctx, s.Client, talk, p.name, client.TunnelOptions{Stream: orders, Kept: true, Timeout: time.Hour}))
 		t.Detach()
+		p.tunnel = t.ID()
 		p.outcome = func(s *site) error {
 			info, err := s.TunnelInfo(s.ctx, t.ID())
 			if err == nil && info.Err != nil {
@@ -234,6 +240,28 @@ func keptTunnels() row {
 	}
 	const why = "a tunnel that has ended stays ended, and its caller has the outcome"
 	r.senseless = map[string]string{"retry": why, "reset": why}
+	return r
+}
+
+// In suspendedTunnels, the piece under way loses the only slot to another piece.
+func suspendedTunnels() row {
+	r := keptTunnels()
+	r.name = "suspended tunnels"
+	r.slots = 1
+	r.define = func(s *site) {
+		patient := subscription(billing, ordered)
+		patient.MaxDeliver = 100
+		patient.Backoff = append(slices.Repeat([]time.Duration{100 * time.Millisecond}, 10), time.Second)
+		s.subscribe(patient)
+	}
+	r.disturb = func(s *site) {
+		begun := s.open[len(s.open)-1]
+		next := s.order("next", s.bank.delay)
+		s.await("the suspension of "+begun.name, func() bool {
+			return s.bank.count(next.name) > 0 && strings.HasPrefix(must(s.TunnelInfo(s.ctx, begun.tunnel)).Reason, "suspended")
+		})
+	}
+	r.senseless["upgrade"] = "the released level suspends no tunnel"
 	return r
 }
 

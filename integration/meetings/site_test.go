@@ -20,10 +20,11 @@ const (
 
 // piece is one piece of work.
 type piece struct {
-	name  string
-	made  time.Time
-	want  int            // bookings
-	after event.Position // the site's last position before the order
+	name   string
+	made   time.Time
+	want   int            // bookings
+	after  event.Position // the site's last position before the order
+	tunnel event.Position // its id, if the piece is a tunnel
 	// atRisk says that a column may destroy the piece, and told how a person learned of that.
 	atRisk bool
 	told   string
@@ -92,6 +93,9 @@ func (s *site) work(state string) {
 func (s *site) interrupt() {
 	begun := s.order("begun", s.bank.delay)
 	s.await("the booking of "+begun.name, func() bool { return s.bank.count(begun.name) > 0 })
+	if s.row.disturb != nil {
+		s.row.disturb(s)
+	}
 	s.stopProgram()
 	s.order("waiting")
 }

@@ -43,8 +43,8 @@ type slots struct {
 	node  Leader
 	// relieved has, for waiting tunnels, the time of the last refusal for which a slot was freed.
 	relieved map[event.Position]int64
-	// retries are the edri.v1.ChangePending for the next look. By then the handlers have left their slots.
-	retries [][]byte
+	// retries wait for the next look. By then the handlers have left their slots.
+	retries []refusal
 	alarms  map[string]time.Time // when they end, by subject
 }
 
@@ -71,20 +71,20 @@ func (t seen) isIdle() bool {
 
 // survey is the work of one look.
 type survey struct {
-	waiting []seen                    // for a handler
-	due     []seen                    // suspended tunnels that must go on, or end
-	served  map[string]event.Position // an attached tunnel of each subscription
-	freed   map[string]int            // see relay.freed; only of subscriptions with suspended tunnels
+	waiting []seen          // for a handler
+	due     []seen          // suspended tunnels that must go on, or end
+	served  map[string]bool // the subscriptions with attached tunnels
+	freed   map[string]int  // see relay.freed; only of subscriptions with suspended tunnels
 }
 
 func (r *relay) survey(now time.Time) survey {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s := survey{served: map[string]event.Position{}, freed: map[string]int{}}
+	s := survey{served: map[string]bool{}, freed: map[string]int{}}
 	for _, t := range r.tunnels {
 		switch t := t.seenAt(now); {
 		case t.State == stateAttached:
-			s.served[t.Subscription] = t.ID
+			s.served[t.Subscription] = true
 		case t.suspended && t.awaitsCaller() && t.quiet < suspendedTime:
 			s.freed[t.Subscription] = r.freed[t.Subscription]
 		case t.suspended && len(s.due) < maxLooked:
@@ -112,8 +112,8 @@ func (r *relay) quietest(subscription string, now time.Time, chosen func(seen) b
 
 // look suspends, resumes and ends tunnels. An error is one of storage.
 func (s *slots) look(now time.Time) error {
-	for _, retry := range s.retries {
-		s.propose(ops.ChangePending, retry)
+	for _, r := range s.retries {
+		s.retry(r)
 	}
 	s.retries = nil
 	found := s.relay.survey(now)
@@ -153,7 +153,9 @@ func (s *slots) look(now time.Time) error {
 // refusal is a tunnel whose last attempt has found no slot.
 type refusal struct {
 	seen
-	stamp int64
+	by     string // the subscription
+	stamp  int64
+	isDead bool // a short backoff can use up all attempts between two looks
 }
 
 // refusals returns them by subscription, and whether the cluster can suspend tunnels.
@@ -164,8 +166,8 @@ func (s *slots) refusals(found *survey) (refused map[string][]refusal, maySuspen
 	v := s.node.View()
 	defer v.Close()
 	refused = map[string][]refusal{}
-	for subscription, served := range found.served {
-		list, err := refusedBeside(v, served, found.waiting)
+	for subscription := range found.served {
+		list, err := refusedBy(v, subscription, found.waiting)
 		if err != nil {
 			return nil, false, err
 		}
@@ -176,19 +178,19 @@ func (s *slots) refusals(found *survey) (refused map[string][]refusal, maySuspen
 	return refused, v.Feature >= feature.SuspendTunnels, nil
 }
 
-// refusedBeside returns the waiting tunnels that the subscription of a served tunnel has refused.
-func refusedBeside(v *core.View, served event.Position, waiting []seen) (list []refusal, _ error) {
-	taken, err := rowsOf(v).delivery(served)
-	if taken == nil || err != nil {
+// refusedBy returns the waiting tunnels that a subscription has refused.
+func refusedBy(v *core.View, name string, waiting []seen) (list []refusal, _ error) {
+	subscription, ok, err := router.SubscriptionOf(v, name)
+	if !ok || err != nil {
 		return nil, err
 	}
 	for _, t := range waiting {
-		stamp, reason, err := router.Taken(taken).LastFailureOf(v, t.ID)
+		last, isDead, err := router.LastFailure(v, &subscription, t.ID)
 		if err != nil {
 			return nil, err
 		}
-		if frames.IsNoSlot(reason) {
-			list = append(list, refusal{t, stamp})
+		if frames.IsNoSlot(last.Reason) {
+			list = append(list, refusal{seen: t, by: name, stamp: last.Stamp, isDead: isDead})
 		}
 	}
 	return list, nil
@@ -221,7 +223,17 @@ func (s *slots) makeRoom(subscription string, list []refusal, before map[event.P
 	}
 	for _, r := range needy[:min(freed, len(needy))] {
 		s.relieved[r.ID] = r.stamp
-		s.retries = append(s.retries, wire.AppendUint(wire.AppendBytes(nil, 1, subscription), 2, uint64(r.ID)))
+		s.retries = append(s.retries, r)
+	}
+}
+
+// retry asks for the next attempt now. Both operations take a subscription and a position.
+func (s *slots) retry(r refusal) {
+	body := wire.AppendUint(wire.AppendBytes(nil, 1, r.by), 2, uint64(r.ID))
+	if r.isDead {
+		s.propose(ops.Redrive, body)
+	} else {
+		s.propose(ops.ChangePending, body)
 	}
 }
 
