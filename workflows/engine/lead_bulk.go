@@ -125,7 +125,8 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk, runs []uint64, a *bulk
 			continue
 		}
 		switch event.CodeOf(err) {
-		case event.CodeUnavailable, event.CodeNotLeader, event.CodeOverloaded, event.CodeOutcomeUnknown:
+		case event.CodeUnavailable, event.CodeNotLeader, event.CodeOverloaded, event.CodeOutcomeUnknown,
+			event.CodeDeadlineExceeded, event.CodeSessionExpired, event.CodeNoSpace:
 			return err
 		case event.CodeDenied, event.CodeUnauthenticated:
 			denied++

@@ -15,8 +15,8 @@ import (
 const (
 	// failedMany is how many runs must have ended by one cause for an alarm. A few failures are part of business.
 	failedMany = 5
-	// maxCausesOfType is how many small causes one type of error may have. With more, its messages probably
-	// quote names, and they count as one cause.
+	// maxCausesOfType is how many small causes one type of error may have, and how many large ones. With more,
+	// its messages probably quote names, and they count as one cause.
 	maxCausesOfType   = 3
 	maxWorkflowsNamed = 3
 )
@@ -30,18 +30,21 @@ func (x *failureIndex) incidents() map[digest]incident {
 	for _, g := range x.groups {
 		byCause[g.cause] = append(byCause[g.cause], g)
 	}
-	small := map[digest][]digest{} // by type of error
-	for cause, in := range byCause {
-		if in.runs() < failedMany {
-			small[in[0].errorType] = append(small[in[0].errorType], cause)
-		}
+	type class struct {
+		errorType digest
+		large     bool // so that a few rare errors do not hide an outage
 	}
-	for errorType, causes := range small {
+	classes := map[class][]digest{}
+	for cause, in := range byCause {
+		c := class{in[0].errorType, in.runs() >= failedMany}
+		classes[c] = append(classes[c], cause)
+	}
+	for c, causes := range classes {
 		if len(causes) <= maxCausesOfType {
 			continue
 		}
 		for _, cause := range causes {
-			byCause[errorType] = append(byCause[errorType], byCause[cause]...)
+			byCause[c.errorType] = append(byCause[c.errorType], byCause[cause]...)
 			delete(byCause, cause)
 		}
 	}
@@ -80,12 +83,12 @@ func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	return nil
 }
 
-// lastingFailures returns the groups with a step that has failed often, or for long.
+// lastingFailures returns the groups with a step whose failure lasts.
 func (d *dispatcher) lastingFailures(now int64) map[*failureGroup]bool {
 	lasting := map[*failureGroup]bool{}
 	for number, steps := range d.troubles.failing {
 		for _, f := range steps {
-			if f.attempts >= failedOften || now-f.since >= int64(failedLong) {
+			if f.lasts(now) {
 				lasting[d.troubles.index.groupOf[number]] = true
 			} else {
 				d.troubles.judging.at(f.since+int64(failedLong), judgeEvery)
@@ -93,6 +96,38 @@ func (d *dispatcher) lastingFailures(now int64) map[*failureGroup]bool {
 		}
 	}
 	return lasting
+}
+
+// ungroupedTroubles adds the steps that last failed below feature.RetryNow. They have no rows, and so no
+// group. Each name of a step makes one alarm in its workflow.
+func (d *dispatcher) ungroupedTroubles(v *core.View, now int64, add adder) error {
+	affected := map[string]int{} // by subject
+	for number, steps := range d.troubles.failing {
+		for _, f := range steps {
+			if d.troubles.index.groupOf[number] != nil || !f.lasts(now) {
+				continue
+			}
+			r, err := ifKnown(viewRun(v, number))
+			if err != nil {
+				return err
+			}
+			if r == nil {
+				continue
+			}
+			workflow := string(r.typ)
+			subject := troubleAlarm + workflow + ": step " + f.name
+			affected[subject]++
+			add(subject, number, 1, func(run string) core.PrivateAlarm {
+				count := event.FormatCount(affected[subject], "step")
+				return core.PrivateAlarm{
+					Text: fmt.Sprintf("%s has failed %s in run %s and is being retried (%s affected); last error: %s",
+						subject, event.FormatCount(f.attempts, "time"), run, count, f.error),
+					Object: core.Workflows, Name: workflow, Public: fmt.Sprintf("workflow %s: step attempts keep failing (%s affected)", workflow, count),
+				}
+			})
+		}
+	}
+	return nil
 }
 
 func (in incident) alarm(run string, example Unresolved) core.PrivateAlarm {

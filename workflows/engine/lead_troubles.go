@@ -57,6 +57,13 @@ type pausedRun struct {
 type failingStep struct {
 	attempts uint64
 	since    int64 // when this leader first heard of it
+	// name and error serve the alarm about a step that has no row.
+	name, error string
+}
+
+// lasts reports whether the step has failed often, or for long.
+func (f failingStep) lasts(now int64) bool {
+	return f.attempts >= failedOften || now-f.since >= int64(failedLong)
 }
 
 func newTroubles() troubles {
@@ -89,7 +96,8 @@ func (t *troubles) changed(n noteRun) {
 func (t *troubles) step(n noteStep, now int64) {
 	steps := t.failing[n.number]
 	if !n.again {
-		if delete(steps, n.seq); len(steps) == 0 {
+		delete(steps, n.seq)
+		if len(steps) == 0 {
 			delete(t.failing, n.number)
 		}
 		return
@@ -102,7 +110,7 @@ func (t *troubles) step(n noteStep, now int64) {
 	if !known {
 		f.since = now
 	}
-	f.attempts = n.attempt
+	f.attempts, f.name, f.error = n.attempt, n.name, n.error
 	steps[n.seq] = f
 }
 
@@ -172,13 +180,13 @@ func (d *dispatcher) judge(now int64) error {
 		}
 	}
 	d.unattendedTroubles(now, add)
-	if len(found)+len(d.troubles.paused)+len(d.troubles.index.groups) == 0 {
+	if len(found)+len(d.troubles.paused)+len(d.troubles.failing)+len(d.troubles.index.groups) == 0 {
 		d.node.ClearAlarms(troubleAlarm, nil)
 		return nil
 	}
 	v := d.node.View()
 	defer v.Close()
-	if err := errors.Join(d.failureTroubles(v, now, add), d.heldTroubles(v, now, add)); err != nil {
+	if err := errors.Join(d.failureTroubles(v, now, add), d.ungroupedTroubles(v, now, add), d.heldTroubles(v, now, add)); err != nil {
 		return err
 	}
 	if err := d.logPauses(v); err != nil {

@@ -96,6 +96,29 @@ func TestOneCauseOfFailuresMakesOneAlarm(t *testing.T) {
 	equal(t, "alarms for messages with names", len(o.alarms), 1)
 }
 
+func TestAnOutageThatNamesItsCustomersMakesOneAlarm(t *testing.T) {
+	t.Parallel()
+	o := setupIncident(t)
+	for _, name := range []string{"ann", "bob", "cy", "dee"} {
+		for i := range failedMany {
+			o.failRun("order", fmt.Sprint(name, i), "no answer for "+name)
+		}
+	}
+	o.expectAlarm("workflow order: 20 runs have failed")
+	equal(t, "alarms", len(o.alarms), 1)
+}
+
+func TestEachClassOfExceptionsHasItsAlarm(t *testing.T) {
+	t.Parallel()
+	o := setupIncident(t)
+	classes := []string{"KeyError", "TypeError", "ValueError", "IndexError"}
+	for _, class := range classes {
+		o.begin(&edriv1.StartRun{Id: class, Type: "order"})
+		o.must(advanceRunOp(&edriv1.AdvanceRun{Id: class, Advance: 1, Block: &edriv1.RunBlock{Reason: "panic", Details: `{"text":"app.py:7: ` + class + `: zip"}`}}))
+	}
+	o.expectAlarm(classes...)
+}
+
 func TestExceptionsAreGroupedByTheirTexts(t *testing.T) {
 	t.Parallel()
 	o := setupIncident(t)
@@ -260,4 +283,15 @@ func TestABulkRepairOutlivesItsLeaderAndTakesEachRunOnce(t *testing.T) {
 	}
 	equal(t, "after a stop", o.repairRounds(2, deny), "stopped 0/0 refused 0")
 	equal(t, "kept repairs", len(o.unresolved().Repairs), maxBulks)
+}
+
+func TestABulkRepairWaitsWhileTheClusterCannotServeIt(t *testing.T) {
+	t.Parallel()
+	o := setupIncident(t)
+	o.failRun("order", "o-1", "down")
+	o.must(startBulk(&edriv1.StartBulkRepair{Workflow: "order"}))
+	for _, code := range []event.Code{event.CodeUnavailable, event.CodeDeadlineExceeded, event.CodeSessionExpired, event.CodeNoSpace} {
+		equal(t, string(code), o.repairRounds(2, func(Unresolved) error { return event.Errorf(code, "not now") }), "running 0/1 refused 0")
+	}
+	equal(t, "at last", o.repairRounds(1, func(Unresolved) error { return nil }), "finished 1/1 refused 0")
 }

@@ -26,7 +26,7 @@ type Unresolved struct {
 	Step     string // that fails, in a run that has not ended
 	Time     int64  // by the stamp; 0: its step is being retried
 
-	errorType string // or the reason of the pause
+	errorType string // of a pause: the class of its exception, or else its reason
 }
 
 // digest names texts without holding them, so an erasure need not reach it.
@@ -101,7 +101,8 @@ func unresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	}
 	if state == workflows.FailurePaused {
 		p := lastPause(v, r)
-		u.Time, u.errorType, u.Error = p.stamp, p.reason, cmp.Or(p.fault, p.reason)
+		u.Time, u.Error = p.stamp, cmp.Or(p.fault, p.reason)
+		u.errorType, _, _ = strings.Cut(u.Error, ": ")
 		if p.reason != pausedByStep || !r.marked(markFailing) {
 			return u, nil
 		}
