@@ -16,7 +16,7 @@ type Error struct {
 
 	// signal is the name of the signal that could not be decoded; empty: it is another error.
 	signal string
-	// stack is where a foreign step has raised it; see StepRecord.Stack.
+	// stack is where a step has raised it, if that is known; see StepRecord.Stack.
 	stack string
 }
 

@@ -60,7 +60,7 @@ func asError(err error) *Error {
 		made.Message = err.Error()
 		return &made
 	}
-	made := &Error{Type: typeName(err), Message: err.Error()}
+	made := &Error{Type: typeName(err), Message: err.Error(), stack: stackOfError(err)}
 	if e := (*event.Error)(nil); errors.As(err, &e) {
 		made.Type = "edri." + string(e.Code)
 	}

@@ -11,9 +11,6 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// maxStepStack bounds the stack of a failed attempt, in bytes: a history may have thousands of them.
-const maxStepStack = 2 << 10
-
 // foreignStep returns a step whose function the SDK has.
 func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any] {
 	return Step[any, any]{&stepSpec{

@@ -180,7 +180,7 @@ type StepRecord struct {
 	// Asked is how many operations the code had asked for when the last attempt failed; absent: the
 	// worker did not report it.
 	Asked uint64 `json:"asked,omitempty"`
-	// Stack has the calls in which a step in Python or TypeScript has failed. The code never sees it.
+	// Stack has the calls in which the step has failed, if its error carries them. The code never sees it.
 	Stack string `json:"stack,omitempty"`
 }
 

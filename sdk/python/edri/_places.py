@@ -9,6 +9,7 @@ from types import FrameType
 
 _SDK = os.path.dirname(__file__) + os.sep
 _STANDARD = os.path.dirname(os.__file__) + os.sep
+_MAX_CAUSES = 4
 _MAX_FRAMES = 8
 _MAX_STACK_LENGTH = 2000
 
@@ -41,10 +42,23 @@ def place_of_error(error: BaseException) -> str:
 
 def stack_of_error(error: BaseException) -> str:
     """Returns the last frames of the application in a traceback, else those of installed packages."""
-    frames = [pair for pair in traceback.walk_tb(error.__traceback__) if place([pair])]
+    frames = [pair for pair in _frames_with_causes(error) if place([pair])]
     own = [pair for pair in frames if not _is_installed(pair[0].f_code.co_filename)]
     lines = traceback.StackSummary.extract(pair for pair in (own or frames)[-_MAX_FRAMES:]).format()
     return "".join(lines)[-_MAX_STACK_LENGTH:]
+
+
+def _frames_with_causes(error: BaseException) -> list[tuple[FrameType, int]]:
+    """Returns the frames of an error, and then those of its cause, or of the first error in its group."""
+    frames: list[tuple[FrameType, int]] = []
+    for _ in range(_MAX_CAUSES):
+        frames += traceback.walk_tb(error.__traceback__)
+        group = getattr(error, "exceptions", None)
+        cause = group[0] if isinstance(group, tuple) and group else error.__cause__
+        if not isinstance(cause, BaseException):
+            break
+        error = cause
+    return frames
 
 
 def _is_installed(file: str) -> bool:

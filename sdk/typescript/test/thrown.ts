@@ -18,12 +18,14 @@ class Expired extends Declined {}
 class Closed extends Failure {}
 const Namesake = class Declined extends Error {};
 
+const callBank = () => new Error("refused");
 const errors: Record<string, Error> = {
   declined: new Declined(2),
   stolen: new Stolen(3),
   expired: new Expired(4),
   closed: new Closed("closed", "come back", { details: 7 }),
   namesake: new Namesake("other"),
+  wrapped: new Error("the bank is down", { cause: callBank() }),
 };
 const retry = { attempts: 2 };
 const fail = step("fail", { retry, throws: [Declined, Stolen, Closed] }, (name: string) => Promise.reject(errors[name]));
@@ -77,6 +79,15 @@ test("the history has the program's frames of a failed step", async () => {
   for await (const { type, data } of client.history(run))
     if (type.endsWith("step.failed")) files.push((data as { stack: string }).stack.match(/\w+(?=\.[jt]s:)|node:/g));
   deepEqual(files, [["thrown"]]);
+});
+
+test("the frames of a failed step begin with those of its cause", async () => {
+  const run = await client.start(catches, "wrapped");
+  await cluster.result(run);
+  const first: unknown[] = [];
+  for await (const { type, data } of client.history(run))
+    if (type.endsWith("step.failed")) first.push(/at (\w+)/.exec((data as { stack: string }).stack)?.[1]);
+  deepEqual(first, ["callBank", "callBank"]);
 });
 
 test("uncaught errors and timeouts fail the run, which can be retried", async () => {

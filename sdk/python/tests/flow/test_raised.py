@@ -66,6 +66,23 @@ async def uncaught():
     await fail("declined")
 
 
+def call_bank():
+    raise ConnectionError("refused")
+
+
+@app.step()
+def charge():
+    try:
+        call_bank()
+    except ConnectionError as error:
+        raise edri.Failure("bank", "down", final=True) from error
+
+
+@app.workflow()
+async def wrapped():
+    await charge()
+
+
 @app.step(retry=TWICE)
 async def hang():
     await asyncio.Event().wait()
@@ -126,6 +143,12 @@ class Raised(unittest.TestCase):
         self.cluster.result(run)
         (stack,) = (event.data["stack"] for event in self.client.history(run) if event.type.endswith("step.failed"))
         self.assertEqual({line.split('"')[1] for line in stack.splitlines() if "File " in line}, {__file__})
+
+    def test_the_frames_of_a_failed_step_lead_to_its_cause(self):
+        run = self.client.start(wrapped)
+        self.failure(run)
+        (stack,) = (event.data["stack"] for event in self.client.history(run) if event.type.endswith("step.failed"))
+        self.assertRegex(stack, r"(?s)in charge.*in call_bank")
 
     def test_another_class_with_the_same_name_is_a_plain_failure(self):
         run = self.client.start(catch, "namesake")
