@@ -28,7 +28,7 @@ func init() {
 			if err != nil {
 				return outcome{}, err
 			}
-			return outcome{Text: "Stopped. The other runs stay as they are."}, v.client.StopBulkRepair(v.ctx, a.Get("type"), n)
+			return outcome{Text: "The repair stops after the runs that are under way."}, v.client.StopBulkRepair(v.ctx, a.Get("type"), n)
 		},
 	})
 }

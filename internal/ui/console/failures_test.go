@@ -37,10 +37,10 @@ func (h *harness) payWith(runs int, charge func(context.Context, int) (int, erro
 	starts.Wait()
 }
 
-// pressOnFailures opens the dialog of an action's first button, and confirms it.
-func (h *harness) pressOnFailures(action, title string) {
+// pressOn opens the dialog of an action's first button on a page, and confirms it.
+func (h *harness) pressOn(path, action, title string) {
 	h.t.Helper()
-	for _, m := range buttonPattern.FindAllStringSubmatch(h.get("failures").Body, -1) {
+	for _, m := range buttonPattern.FindAllStringSubmatch(h.get(path).Body, -1) {
 		if m[1] != action {
 			continue
 		}
@@ -72,7 +72,7 @@ func TestAnIncidentIsSeenAndRepaired(t *testing.T) {
 	}
 
 	mended.Store(true)
-	oncall.pressOnFailures("runs.retry", "230 runs of pay")
+	oncall.pressOn("failures", "runs.retry", "230 runs of pay")
 	h.await("failures", "Retried 230 runs. pay · by token/oncall") // at another console
 	h.await("failures", "Failed runs 14 unresolved")
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, h.node+"/metrics", nil)
@@ -89,9 +89,13 @@ func TestAnIncidentIsSeenAndRepaired(t *testing.T) {
 		}
 	}
 
-	oncall.pressOnFailures("runs.dismiss", "14 runs of pay")
+	oncall.pressOn("run?id=order-13", "runs.dismiss", "order-13")
+	if page := oncall.get("run?id=order-13"); strings.Contains(page.Body, "runs.dismiss") {
+		t.Error("the page of a dismissed run offers to dismiss it")
+	}
+	oncall.pressOn("failures", "runs.dismiss", "13 runs of pay")
 	h.await("failures", "Nothing fails")
-	h.await("run?id=order-0", "ismissed by token/oncall")
+	h.await("run?id=order-0", "Dismissed by token/oncall")
 }
 
 func findPostcode(context.Context, int) (int, error) { panic("no postcode") }
@@ -100,8 +104,27 @@ func TestAFailingStepIsInTheStoryAndShowsItsStack(t *testing.T) {
 	t.Parallel()
 	h := open(t)
 	h.payWith(1, findPostcode)
-	h.await("run?id=order-0", "Stack github.com/edri-io/edri/internal/console_test.findPostcode")
+	h.await("run?id=order-0", "Stack github.com/edri-io/edri/internal/ui/console_test.findPostcode")
 	h.await(fmt.Sprint("event?position=", h.run("order-0").History[0].Since), "step charge retrying after 1 attempt: edri.panic: no postcode")
+}
+
+// tracedError prints a stack with %+v.
+type tracedError struct{ error }
+
+func (e tracedError) Format(s fmt.State, _ rune) {
+	fmt.Fprint(s, e.Error())
+	if s.Flag('+') {
+		fmt.Fprint(s, "\nmain.callBank\n\t/srv/bank.go:12")
+	}
+}
+
+func TestAStepShowsTheStackThatItsErrorCarries(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	h.payWith(1, func(context.Context, int) (int, error) {
+		return 0, workflows.Final(fmt.Errorf("charge: %w", tracedError{io.EOF}))
+	})
+	h.await("run?id=order-0", "Stack main.callBank /srv/bank.go:12")
 }
 
 // withoutRepairs is the transport to a node that lacks the service Repairs.
@@ -132,6 +155,6 @@ func TestFailuresOfAnOlderNodeAreListedAndRetried(t *testing.T) {
 		return 0, workflows.Final(workflows.NewError("bank", "down", nil))
 	})
 	h.await("failures", "2 bank: down")
-	h.pressOnFailures("runs.retry", "2 matching runs")
+	h.pressOn("failures", "runs.retry", "2 matching runs")
 	h.await("failures", "Nothing fails")
 }

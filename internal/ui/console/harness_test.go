@@ -25,7 +25,8 @@ type harness struct {
 	node    string // URL
 	client  *client.Client
 	handler http.Handler
-	header  http.Header // of each request
+	header  http.Header  // of each request
+	toNode  *http.Client // of the clients that it makes; nil: the default
 }
 
 // reply is the console's answer.
@@ -60,6 +61,9 @@ func (h *harness) must(err error) {
 
 func (h *harness) newClient(token string) (*client.Client, error) {
 	cfg := client.Config{Servers: []string{h.node}, GiveUpAfter: time.Minute}
+	if h.toNode != nil {
+		cfg.HTTPClient = h.toNode
+	}
 	if token != "" {
 		cfg.Token = func(context.Context) (string, error) { return token, nil }
 	}

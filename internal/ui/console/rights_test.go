@@ -50,7 +50,7 @@ func TestWhatAPageOffersSucceeds(t *testing.T) {
 		actions int
 	}{
 		{{"backup", 0}, {"reader", 1}, {"link", 1}, {"writer", 7}, {"operator", 0}},
-		{{"oncall", 27}}, {{"worker", 30}}, {{"admin", len(console.ActionNames()) - 1}}, // no bulk repair lasts long enough for repair.stop
+		{{"oncall", 27}}, {{"worker", 30}}, {{"admin", len(console.ActionNames())}},
 	} {
 		t.Run(group[0].role, func(t *testing.T) {
 			t.Parallel()
@@ -60,6 +60,7 @@ func TestWhatAPageOffersSucceeds(t *testing.T) {
 			if list, err := h.client.Access(t.Context()); err != nil || slices.IndexFunc(list.Roles, func(r client.Role) bool { return !r.ReadyMade }) != 8 {
 				t.Fatalf("the test must know all ready-made roles: %v, %v", list.Roles, err)
 			}
+			h.showRunningRepair("fulfil")
 			for _, g := range group {
 				user := h.as(g.role)
 				done := user.takeOffers(user.followLinks(slices.Concat(scene.Paths, scene.HostilePaths)))

@@ -38,6 +38,14 @@ type runHead struct {
 // IsOpen reports whether the run has not ended.
 func (h *runHead) IsOpen() bool { return h.Status == workflows.Running }
 
+// Dismissal says who has dismissed the run's failure, and why; empty: nobody has.
+func (h *runHead) Dismissal() string {
+	if by, found := strings.CutPrefix(h.Note, "dismissed by "); found && !h.IsOpen() {
+		return by
+	}
+	return ""
+}
+
 // HasWorker reports whether a worker may answer for the run.
 func (h *runHead) HasWorker() bool { return h.Workers == nil || *h.Workers > 0 }
 

@@ -4,6 +4,7 @@ import (
 	"html/template"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // offersOfKind bounds the blocked steps and the awaited signals that a menu names.
@@ -88,6 +89,9 @@ func (h *runHead) addCommonActions(m *actionMenu) {
 	}
 	if h.IsOpen() && !h.Paused {
 		m.add("Pause", "runs.pause", h.Args)
+	}
+	if h.Latest && explain.NeedsNoDismissal(h.Run) == "" && h.Dismissal() == "" {
+		m.add("Dismiss the failure", "runs.dismiss", h.Args)
 	}
 	if h.Latest && h.Tab == "run" && m.visit.May(core.Control, core.Workflows, h.Type) {
 		history := template.HTMLEscapeString(link("history", "id", h.ID, "number", h.Number))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -42,7 +41,7 @@ func BulkText(p workflows.BulkProgress) string {
 	if p.Dismiss {
 		verb = "Dismissed"
 	}
-	text := fmt.Sprintf("%s %s of %s", verb, strings.Fields(event.FormatCount(p.Done(), "run"))[0], event.FormatCount(p.Total, "run"))
+	text := fmt.Sprintf("%s %d of %s", verb, p.Done(), event.FormatCount(p.Total, "run"))
 	switch {
 	case p.State == workflows.BulkRunning && p.Total == 0:
 		return "The runs are being counted."
