@@ -34,6 +34,7 @@ var argumentListers = map[string]lister{
 	"subscriptions NAME": subscriptionNames,
 	"workflow RUN":       runNames,
 	"workflow TYPE":      workflowNames,
+	"workflow WORKFLOW":  workflowNames,
 }
 
 // flagListers complete the flags with these names, in every command.

@@ -152,9 +152,10 @@ and fails if a run is left.`,
 func (a *app) followBulk(ctx context.Context, c *client.Client, workflow string, number uint64, detach bool) error {
 	fmt.Fprintf(a.stderr, "bulk repair %d has begun; to stop it: %s\n", number, shell.Edri("workflow stop-repair", workflow, fmt.Sprint(number)).String())
 	told := time.Now()
+	var last workflows.BulkProgress
 	p, err := explain.FollowBulk(ctx, c, workflow, number, func(p workflows.BulkProgress) bool {
-		if time.Since(told) >= time.Second {
-			told = time.Now()
+		if time.Since(told) >= time.Second && p != last {
+			told, last = time.Now(), p
 			fmt.Fprintln(a.stderr, explain.BulkText(p))
 		}
 		return !detach
