@@ -137,7 +137,7 @@ func callForFile[Req, Res any](ctx context.Context, l *fileLine, p unary[Req, Re
 func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string, size int64) io.ReadCloser {
 	r := &fileReader{line: fileLine{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
 	r.ctx, r.cancel = context.WithCancel(ctx)
-	r.progress, _ = ctx.Value(foreign.ProgressKey{}).(func())
+	r.progress = foreign.Progress(ctx)
 	return r
 }
 

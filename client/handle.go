@@ -9,7 +9,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/spans"
-	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -79,9 +78,9 @@ func (m *member) work(w worker) {
 	for d := range w {
 		s := m.handle(d)
 		effects, err := encodeEffects(d, s)
-		ops, isHosted := hosted.Ops(s)
+		isHosted := s.Hosted.Ops() != nil
 		if isHosted {
-			s, effects = managers.Settlement{Verb: managers.Ack}, ops
+			effects = s.Hosted.Ops()
 		} else if err == nil { // a hosted handler reads with a client of its own
 			err = m.client.epochs.checkEffects(effects)
 		}
@@ -97,7 +96,7 @@ func (m *member) handle(d *delivery) managers.Settlement {
 	ctx, cancel := m.limitTime(base, d)
 	defer cancel()
 	if kind, ok := d.Extensions[event.AttrKind]; ok && kind.String() == event.KindTunnel {
-		ctx = frames.WithAttacher(ctx, m.attacher(d))
+		ctx = frames.WithAttacher(ctx, frames.Attacher[managers.Effects]{Attach: m.attacher(d), Encode: runwire.EncodeEffects})
 	}
 	if spans.On() && !spans.IsHosted(ctx) {
 		return m.handleInSpan(ctx, d)

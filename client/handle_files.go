@@ -23,7 +23,7 @@ func (m *member) limitTime(base context.Context, d *delivery) (context.Context, 
 		m.setOverdue(d, 0)
 		cancel(errTimeout)
 	})
-	return context.WithValue(ctx, foreign.ProgressKey{}, func() { idle.Reset(timeout) }), func() {
+	return foreign.WithProgress(ctx, func() { idle.Reset(timeout) }), func() {
 		idle.Stop()
 		cancel(nil)
 	}

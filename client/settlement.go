@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -24,7 +23,7 @@ func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []
 		m.goneLocked(d, nil)
 	case d.gone:
 		err = event.Errorf(event.CodeStaleToken, "position %d: the lease was lost while it was handled", d.Position)
-	case s.Verb == hosted.GiveBack:
+	case s.Hosted.GivesBack():
 		m.giveBackLocked(d)
 	case m.late && s.Verb == managers.Nak:
 		m.giveBackLocked(d) // it was cut short, which is no failure

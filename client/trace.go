@@ -97,10 +97,10 @@ func (m *member) handleInSpan(ctx context.Context, d *delivery) managers.Settlem
 	})
 	s := m.consumer.Handle(ctx, d.Delivery)
 	d.span = span
-	switch s.Verb {
-	case managers.Nak:
+	switch {
+	case s.Verb == managers.Nak && !s.Hosted.GivesBack():
 		span.End("nak")
-	case managers.Park:
+	case s.Verb == managers.Park:
 		span.End("park")
 	default:
 		span.End("")

@@ -13,8 +13,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/managers"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 type packetsFrame = wire.Frame[edriv1.TunnelPackets]
@@ -69,10 +67,10 @@ func errTunnelsClosed() error {
 }
 
 // commitTunnel implements frames.Config.Commit.
-func (c *Client) commitTunnel(ctx context.Context, write []byte, effects any) error {
+func (c *Client) commitTunnel(ctx context.Context, write []byte, effects frames.Effects) error {
 	list := []Op{{encoded: wire.AppendOp(nil, ops.WriteTunnel, write, nil)}}
 	if effects != nil {
-		encoded, err := runwire.EncodeEffects(effects.(*managers.Effects))
+		encoded, err := effects()
 		if err != nil {
 			return err
 		}
@@ -164,7 +162,7 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 }
 
 // attacher returns the function by which a manager takes over the tunnel that a delivery opens.
-func (m *member) attacher(d *delivery) frames.Attacher {
+func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.End, error) {
 	return func(ctx, life context.Context) (*frames.End, error) {
 		// The lease is lost as soon as the attach is applied. That must not end the call.
 		deadline, _ := ctx.Deadline()

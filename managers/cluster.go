@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/worker/hosted"
 )
 
 // Cluster is the part of a cluster that a manager uses. Package client implements it for a
@@ -150,6 +151,8 @@ type Settlement struct {
 	Reason string
 	// Delay of a Nak; 0: use the subscription's backoff.
 	Delay time.Duration
+	// Hosted is set only by the members within a node. Programs leave it zero.
+	Hosted hosted.Settlement
 }
 
 // Effects are the changes of a handler, all in one commit with the acknowledgement.
@@ -163,7 +166,8 @@ type Effects struct {
 	// response makes the manager move it to the dead letters.
 	Response *event.Event
 
-	err error // why Emit or Respond could not make an event
+	err error  // why Emit or Respond could not make an event
+	ops []byte // an SDK's encoded operations, instead of the other effects
 }
 
 // Append appends an event.

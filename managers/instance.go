@@ -37,7 +37,7 @@ type instance struct {
 	hello  chan struct{} // closed once it said hello
 
 	writing sync.Mutex // a line at a time
-	uploads sync.Map   // on a socket: the function of foreign.ProgressKey, by the id of its delivery
+	uploads sync.Map   // on a socket: the function of foreign.Progress, by the id of its delivery
 
 	alive   context.Context // ends with the process
 	reading context.Context // for reads of keys; ends with the process or the pool

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
-	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/internal/worker/hosted"
 )
 
 // run is a manager while it runs on a cluster.
@@ -213,6 +213,9 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 	began := time.Now()
 	ctx = context.WithValue(ctx, deliveryKey{}, &d)
 	effects, err := r.call(ctx, &d)
+	if effects.ops != nil {
+		return Settlement{Verb: Ack, Hosted: hosted.Commit(effects.ops)}
+	}
 	if err == nil {
 		effects, err = origin{source: r.cfg.Source, delivery: &d}.complete(effects)
 	}
@@ -220,8 +223,8 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 		r.cfg.Logger.Debug("event handled", r.fields(&d, "took", time.Since(began))...)
 		return Settlement{Verb: Ack, Effects: effects}
 	}
-	if own, ok := err.(*foreign.Settlement); ok {
-		return Settlement{Verb: Verb(own.Verb), Reason: own.Reason}
+	if isHostStopping(err) {
+		return Settlement{Verb: Nak, Hosted: hosted.GiveBack()}
 	}
 	s := settlementOf(ctx, err)
 	switch {

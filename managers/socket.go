@@ -16,8 +16,6 @@ import (
 // has a manager with one instance, which has no process. The ids of an instance's deliveries leave its index
 // as the remainder, so that an answer needs no other address.
 
-func init() { foreign.Join, foreign.DecodeEffects = joinSocket, decodeResultEffects }
-
 // hostGrace is how long a stopping host goes on with the lines that an SDK has written to its tunnels.
 const hostGrace = 300 * time.Millisecond
 
@@ -30,7 +28,8 @@ type socketMembers struct {
 	abandon   context.CancelFunc
 }
 
-func joinSocket(socket foreign.Socket) (foreign.Members, error) {
+// JoinForeign returns the members of a worker in another language. It is for edri's own host: programs use New.
+func JoinForeign(socket foreign.Socket) (foreign.Members[Cluster], error) {
 	members := new(socketMembers)
 	var alive context.Context
 	alive, members.lose = context.WithCancel(context.Background()) // ended by Lose
@@ -70,11 +69,7 @@ func newSocketInstance(socket *foreign.Socket, s foreign.Subscription) (*instanc
 }
 
 // Run implements foreign.Members.
-func (s *socketMembers) Run(ctx context.Context, index int, cluster any) error {
-	c, ok := cluster.(Cluster)
-	if !ok {
-		return event.Errorf(event.CodeInvalid, "this host serves no subscriptions")
-	}
+func (s *socketMembers) Run(ctx context.Context, index int, c Cluster) error {
 	p := s.instances[index].pool
 	p.mu.Lock()
 	p.keys, _ = c.(KeyReader)
@@ -137,7 +132,7 @@ func (s *socketMembers) Lose(why error) {
 }
 
 // isHostStopping reports whether the reason of Lose is the host's own. No handler has failed then.
-func isHostStopping(why error) bool { return errors.As(why, new(*foreign.Settlement)) }
+func isHostStopping(why error) bool { return errors.As(why, new(foreign.HostStopped)) }
 
 // deliverOnSocket is deliver for an SDK, which can be told to give up a single delivery.
 func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, error) {
@@ -153,7 +148,7 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 	if d.EffectKey != "" {
 		m.Deliver.Generation = d.Generation
 	}
-	if restart, ok := ctx.Value(foreign.ProgressKey{}).(func()); ok {
+	if restart := foreign.Progress(ctx); restart != nil {
 		m.Deliver.Progress = true
 		i.uploads.Store(id, restart)
 		defer i.uploads.Delete(id)
@@ -179,7 +174,8 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 	case len(a.ack.Append)+len(a.ack.Put)+len(a.ack.Delete)+len(a.ack.Start)+len(a.ack.Signal)+len(a.ack.Respond) > 0 || a.ack.HTTP != nil:
 		return Effects{}, errors.New("the ack has ops and other effects; give only one of the two")
 	}
-	return Effects{}, socket.AckWith(withEventKey(a.ack.Ops, d))
+	ops, err := socket.EncodeOps(withEventKey(a.ack.Ops, d))
+	return Effects{ops: ops}, err
 }
 
 // withEventKey corrects the default ids of the events in an SDK's operations, which the SDK has made of the effect id.
@@ -191,12 +187,13 @@ func withEventKey(ops []byte, d *Delivery) []byte {
 	return bytes.ReplaceAll(ops, []byte(`"id":"`+d.EffectKey+"/"), []byte(`"id":"`+d.EventKey+"/"))
 }
 
-// decodeResultEffects reads the effects of a step's result as those of an ack.
-func decodeResultEffects(r *foreign.Result, source string) (any, error) {
+// DecodeForeignEffects returns the effects of a step in another language. It is for package workflows, not for programs.
+// The events have no id unless the SDK gave one, and the source by default.
+func DecodeForeignEffects(r *foreign.Result, source string) (Effects, error) {
 	var a workerAck
 	if err := errors.Join(decodeList(r.Append, &a.Append), decodeList(r.Put, &a.Put), decodeList(r.Delete, &a.Delete),
 		decodeList(r.Start, &a.Start), decodeList(r.Signal, &a.Signal)); err != nil {
-		return nil, err
+		return Effects{}, err
 	}
 	return a.tunnelEffects(origin{source: source, delivery: &Delivery{}})
 }

@@ -22,15 +22,16 @@ type served struct {
 	end      *frames.End
 	delivery *Delivery
 	source   string
+	encode   func(*Effects) ([][]byte, error)
 }
 
-// complete returns effects for frames.End: a *Effects, or nil if there are none.
-func (s *served) complete(place string, e Effects) (any, error) {
+// complete returns effects for frames.End, or nil if there are none.
+func (s *served) complete(place string, e Effects) (frames.Effects, error) {
 	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
 	if err != nil || len(e.Appends)+len(e.Keys)+len(e.Runs) == 0 {
 		return nil, err
 	}
-	return &e, nil
+	return func() ([][]byte, error) { return s.encode(&e) }, nil
 }
 
 // serving has the tunnels of a run.
@@ -94,8 +95,8 @@ func (r *run) tunnelHandlerOf(d *Delivery) handler {
 
 // attach takes a slot, attaches to the delivery's tunnel, and starts h. If it returns an error, h is not called.
 func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
-	attacher := frames.AttacherOf(ctx)
-	if attacher == nil {
+	attacher, ok := frames.AttacherOf[Effects](ctx)
+	if !ok {
 		return errors.New("this cluster cannot serve tunnels; run the manager with a client.Client")
 	}
 	slots := &r.serving.slots
@@ -103,7 +104,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 		slots.Add(-1)
 		return frames.ManagerFull(r.cfg.Tunnels)
 	}
-	end, err := attacher(ctx, r.serving.life)
+	end, err := attacher.Attach(ctx, r.serving.life)
 	if err != nil {
 		slots.Add(-1)
 		switch event.CodeOf(err) {
@@ -117,7 +118,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 	}
 	r.serving.handlers.Go(func() {
 		defer slots.Add(-1)
-		r.serve(&served{end: end, delivery: d, source: r.cfg.Source}, h)
+		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, encode: attacher.Encode}, h)
 	})
 	return nil
 }
@@ -132,7 +133,7 @@ func (r *run) serve(s *served, h tunnelHandler) {
 		if err != nil {
 			last = Effects{}
 		}
-		var effects any
+		var effects frames.Effects
 		if effects, err = s.complete(endPlace, last); err == nil {
 			if err = s.end.Finish(frames.Ending{Verb: frames.Done}, effects); err == nil {
 				return

@@ -282,7 +282,7 @@ func (c oneGeneration) Consume(member context.Context, subscription string, k ma
 		case <-member.Done():
 		case <-ctx.Done():
 		}
-		return managers.Settlement{Verb: hosted.GiveBack}
+		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
 	}
 	return c.Client.Consume(member, subscription, k)
 }

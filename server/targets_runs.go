@@ -31,7 +31,7 @@ func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Su
 			if err != nil { // another attempt would fail alike
 				return managers.Settlement{Verb: managers.Park, Reason: err.Error()}
 			}
-			return hosted.AckWith(op)
+			return managers.Settlement{Verb: managers.Ack, Hosted: hosted.Commit(op)}
 		},
 	})
 }

@@ -17,9 +17,8 @@ import (
 // machine has no coroutines. Where Go code would run, the machine sends a turn, waits for the commands,
 // and makes each command's ordinary call. So histories, replay and limits are those of Go code.
 
-func init() { foreign.Define = defineForeign }
-
-func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
+// DefineForeign defines a workflow whose code is in another language. It is for edri's own host: programs use Define.
+func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
 		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs,

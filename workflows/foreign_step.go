@@ -54,11 +54,11 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		failure.stack = cut(r.Stack, maxStepStack)
 		return nil, failure
 	case r.HasEffects():
-		effects, err := foreign.DecodeEffects(r, sourceOf(t.r.run.Type))
+		effects, err := managers.DecodeForeignEffects(r, sourceOf(t.r.run.Type))
 		if err != nil {
 			return nil, invalid("effects: %v", err)
 		}
-		t.effects = effects.(managers.Effects)
+		t.effects = effects
 	}
 	return encode("result of step "+t.step.name, valueOf(r.Value))
 }

@@ -13,7 +13,6 @@ import (
 	"testing/synctest"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -141,7 +140,7 @@ func (h *harness) deliver(k managers.Consumer, d managers.Delivery) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.Timeout)
 	defer cancel()
-	if s := k.Handle(ctx, d); s.Verb == hosted.GiveBack {
+	if s := k.Handle(ctx, d); s.Hosted.GivesBack() {
 		h.put(d)
 	} else {
 		h.change(func() { h.settled = append(h.settled, s) })

@@ -204,7 +204,7 @@ func (m *Member) handle(ctx, cut context.Context, d *managers.Delivery) (manager
 	switch {
 	case down != nil || err != nil && cut.Err() != nil:
 		m.status.Returned++
-		return managers.Settlement{Verb: hosted.GiveBack}, down
+		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}, down
 	case err != nil:
 		m.status.Failed++
 		return managers.Settlement{Verb: managers.Nak, Reason: err.Error()}, nil

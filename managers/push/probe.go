@@ -41,7 +41,7 @@ func probing(member context.Context, k managers.Consumer, refused event.Position
 	handle := k.Handle
 	k.Handle = func(ctx context.Context, d managers.Delivery) managers.Settlement {
 		if chosen.Swap(true) {
-			return managers.Settlement{Verb: hosted.GiveBack}
+			return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
 		}
 		leave()
 		return handle(ctx, d)

@@ -28,7 +28,7 @@ const (
 )
 
 // giveBack ends a delivery without counting an attempt. The leader decides what becomes of the request.
-var giveBack = managers.Settlement{Verb: hosted.GiveBack}
+var giveBack = managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
 
 // requestSide is one of the two clusters between which a link forwards requests.
 type requestSide struct {

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
@@ -309,7 +310,7 @@ func (c *cluster) submit(op uint32, body []byte) error {
 }
 
 // write implements frames.Config.Commit.
-func (c *cluster) write(_ context.Context, write []byte, _ any) error {
+func (c *cluster) write(_ context.Context, write []byte, _ frames.Effects) error {
 	time.Sleep(latency)
 	err := c.submit(ops.WriteTunnel, write)
 	c.mu.Lock()

@@ -113,7 +113,7 @@ func (e *End) writeLocked(frames []Frame, mark Mark, end Ending) []byte {
 }
 
 // commitLocked commits the queue and more frames behind it, and gives up the turn. It unlocks meanwhile.
-func (e *End) commitLocked(ctx context.Context, more []Frame, mark Mark, effects any) error {
+func (e *End) commitLocked(ctx context.Context, more []Frame, mark Mark, effects Effects) error {
 	c, s := &e.commit, &e.out
 	if e.cfg.Kept && len(s.queue)+len(more) > 0 {
 		c.began, c.answers = time.Now(), false
@@ -145,7 +145,7 @@ func (e *End) commitLocked(ctx context.Context, more []Frame, mark Mark, effects
 }
 
 // send commits until the outcome is known, or ctx ends. The batch number makes a repeat harmless.
-func (e *End) send(ctx context.Context, write []byte, effects any) error {
+func (e *End) send(ctx context.Context, write []byte, effects Effects) error {
 	var unknown error
 	for {
 		err := e.cfg.Commit(ctx, write, effects)
@@ -219,7 +219,7 @@ func (e *End) Continue() int {
 // Commit is a handler's commit of effects. In a kept tunnel it also marks the input up to a number, and
 // writes all output with the messages out. In a live tunnel, out is sent afterwards. If the effects are
 // refused, neither the mark nor out takes effect, and the tunnel goes on.
-func (e *End) Commit(through uint64, effects any, out []Frame) error {
+func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.awaitTurnLocked()

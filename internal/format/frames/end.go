@@ -34,7 +34,7 @@ type Config struct {
 	Problem func(problem string) error
 
 	// Commit commits an edri.v1.WriteTunnel as the first operation, and the effects if they are not nil.
-	Commit func(ctx context.Context, write []byte, effects any) error
+	Commit func(ctx context.Context, write []byte, effects Effects) error
 }
 
 // End is the caller's or the handler's end of a tunnel. One goroutine may receive while others send.

@@ -21,7 +21,7 @@ var errClosed = event.Errorf(event.CodeBroken, "this end has closed the tunnel")
 // tunnel's caller has taken all output. If it fails, it may be called again with another verb.
 //
 // An End that has stopped cannot finish as Done: some of its output may be missing.
-func (e *End) Finish(end Ending, effects any) error {
+func (e *End) Finish(end Ending, effects Effects) error {
 	e.mu.Lock()
 	if !e.cfg.Kept {
 		e.drainLocked(end.Verb == Done)
@@ -66,7 +66,7 @@ func (e *End) drainLocked(patient bool) {
 }
 
 // commitLast sends a commit that outlasts the End's context.
-func (e *End) commitLast(write []byte, effects any) error {
+func (e *End) commitLast(write []byte, effects Effects) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(e.parent))
 	defer cancel()
 	defer context.AfterFunc(e.parent, func() {

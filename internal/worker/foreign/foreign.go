@@ -18,9 +18,6 @@ const JoinHeader = "Edri-Tell-Join"
 // because older nodes refuse fields that they do not know.
 const EffectKeysHeader = "Edri-Effect-Keys"
 
-// Define returns the workflows.Defined of a workflow whose code a worker has.
-var Define func(Workflow, Worker) any
-
 // Worker is a connection to an SDK. Its methods are safe for concurrent use.
 type Worker interface {
 	// Open begins a copy of a run's code.
@@ -94,13 +91,6 @@ const (
 	Gone     = "gone"
 )
 
-// DecodeEffects returns the managers.Effects of a result. Its events have no id unless the SDK gave
-// one, and the source by default.
-var DecodeEffects func(r *Result, source string) (any, error)
-
-// Join returns the members of a socket's subscriptions.
-var Join func(Socket) (Members, error)
-
 // Socket is a connection to an SDK, as its handlers need it.
 type Socket struct {
 	Subscriptions []Subscription
@@ -111,29 +101,36 @@ type Socket struct {
 	Send func(line []byte) error
 	// Keep adds bytes to the connection's budget, or takes them off.
 	Keep func(bytes int)
-	// AckWith returns the *Settlement of an ack with these operations, or why they are invalid.
-	AckWith func(ops json.RawMessage) error
+	// EncodeOps turns the operations of an ack into the field ops of a commit.
+	EncodeOps func(json.RawMessage) ([]byte, error)
 }
 
-// Members are the members of a socket's subscriptions.
-type Members interface {
-	// Run is managers.Manager.Run for the subscription with this index. cluster is a managers.Cluster.
-	Run(ctx context.Context, index int, cluster any) error
+// Members are the members of a socket's subscriptions. Cluster is managers.Cluster.
+type Members[Cluster any] interface {
+	// Run is managers.Manager.Run for the subscription with this index.
+	Run(ctx context.Context, index int, c Cluster) error
 	// Take takes a line of the worker protocol. Only one goroutine calls it.
 	Take(line []byte) error
 	// Progress starts the time of a delivery with uploads anew, and reports whether there is one with this id.
 	Progress(id uint64) bool
-	// Lose ends all deliveries and tunnels with an error, which may be a *Settlement.
+	// Lose ends all deliveries and tunnels with an error, which may be HostStopped.
 	Lose(error)
 }
 
-// ProgressKey is the context key of the func() that starts a handler's time anew. Only requests with uploads have it.
-type ProgressKey struct{}
+// HostStopped is the error of a host that stops by itself. No handler has failed, so deliveries are given back.
+type HostStopped struct{ Reason string }
 
-// Settlement is an error that ends a delivery with a verb of package hosted.
-type Settlement struct {
-	Verb   int
-	Reason string
+func (s HostStopped) Error() string { return s.Reason }
+
+type progressKey struct{}
+
+// WithProgress returns the context of a request with uploads. restart starts the handler's time anew.
+func WithProgress(ctx context.Context, restart func()) context.Context {
+	return context.WithValue(ctx, progressKey{}, restart)
 }
 
-func (s *Settlement) Error() string { return s.Reason }
+// Progress returns the function of WithProgress, or nil.
+func Progress(ctx context.Context) func() {
+	restart, _ := ctx.Value(progressKey{}).(func())
+	return restart
+}

@@ -83,7 +83,7 @@ type conn struct {
 	starved, leaving atomic.Bool
 
 	hello   *hello
-	members foreign.Members // nil: the hello names no subscription
+	members foreign.Members[managers.Cluster] // nil: the hello names no subscription
 	epoch   event.Epoch
 	// welcomed is closed after the host's hello.
 	welcomed chan struct{}
@@ -245,7 +245,7 @@ func (c *conn) newRunner() (*workflows.Runner, error) {
 	}
 	code := make([]workflows.Defined, len(h.Workflows))
 	for i, w := range h.Workflows {
-		code[i] = foreign.Define(w, c).(workflows.Defined)
+		code[i] = workflows.DefineForeign(w, c)
 	}
 	return workflows.NewRunner(workflows.Config{Name: h.Name, CacheSize: h.Runs, Steps: h.Steps, Grace: h.GraceMs.Duration(), Logger: c.logger()}, code...)
 }

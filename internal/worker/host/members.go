@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -34,9 +35,9 @@ func (c *conn) join() (err error) {
 	if len(h.Subscriptions) == 0 {
 		return nil
 	}
-	c.members, err = foreign.Join(foreign.Socket{
+	c.members, err = managers.JoinForeign(foreign.Socket{
 		Subscriptions: h.Subscriptions, Member: h.Name, Grace: h.GraceMs.Duration(), Logger: c.logger(),
-		Send: c.sendLine, Keep: c.keep, AckWith: ackWith,
+		Send: c.sendLine, Keep: c.keep, EncodeOps: encodeOps,
 	})
 	if err != nil {
 		return err
@@ -44,7 +45,7 @@ func (c *conn) join() (err error) {
 	context.AfterFunc(c.life, func() {
 		cause := context.Cause(c.life)
 		if errors.As(cause, new(stopped)) { // no handler has failed
-			c.members.Lose(&foreign.Settlement{Verb: int(hosted.GiveBack), Reason: cause.Error()})
+			c.members.Lose(foreign.HostStopped{Reason: cause.Error()})
 			return
 		}
 		c.members.Lose(fmt.Errorf("the worker's connection has ended: %s", byeOf(cause).Message))
@@ -59,7 +60,11 @@ func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run fu
 	for i, s := range c.hello.Subscriptions {
 		ctx := hosted.WithJoined(ctx, sync.OnceFunc(func() { joins <- struct{}{} }))
 		run(func() error {
-			if err := c.members.Run(spans.Hosted(ctx), i, cluster); err != nil {
+			deliveries, ok := cluster.(managers.Cluster)
+			if !ok {
+				return subscriptionError{s.Name, invalid("this host serves no subscriptions")}
+			}
+			if err := c.members.Run(spans.Hosted(ctx), i, deliveries); err != nil {
 				return subscriptionError{s.Name, err}
 			}
 			return nil
@@ -77,13 +82,12 @@ func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run fu
 	}
 }
 
-// ackWith returns the settlement of an ack whose effects are operations in JSON.
-func ackWith(ops json.RawMessage) error {
+// encodeOps implements foreign.Socket.EncodeOps.
+func encodeOps(ops json.RawMessage) ([]byte, error) {
 	var commit wire.Frame[edriv1.Commit]
 	err := wire.JSON{}.Unmarshal(fmt.Appendf(nil, `{"ops":%s}`, ops), &commit)
 	if err = errors.Join(err, commit.Err); err != nil {
-		return invalid("ops: %v", err)
+		return nil, invalid("ops: %v", err)
 	}
-	s := hosted.AckWith(commit.Bytes)
-	return &foreign.Settlement{Verb: int(s.Verb), Reason: s.Reason}
+	return commit.Bytes, nil
 }

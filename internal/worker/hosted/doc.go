@@ -1,5 +1,5 @@
-// Package hosted has settlements that only the members within a node make, and tells such members when they have joined.
+// Package hosted has the features of client.Consume that only nodes and hosts use.
 //
-// They are values of managers.Settlement with verbs that package managers does not offer, so that
-// they are no part of its promise to users. client.Consume carries them out; other clusters do not.
+// These are two more ways to settle a delivery, and a call when a member has joined. None of them is
+// promised to users, and other clusters ignore them.
 package hosted

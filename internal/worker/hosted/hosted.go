@@ -1,30 +1,25 @@
 package hosted
 
-import (
-	"context"
+import "context"
 
-	"github.com/edri-io/edri/managers"
-)
-
-const (
-	// GiveBack is the verb that hands a delivery back without counting an attempt. The leader delivers
-	// the event again at once, so the member must stop taking deliveries, or wait first.
-	GiveBack managers.Verb = -1 - iota
-	ackWith
-)
-
-// AckWith returns an acknowledgement whose effects are any operations, encoded as the field ops of a commit.
-func AckWith(ops []byte) managers.Settlement {
-	return managers.Settlement{Verb: ackWith, Reason: string(ops)}
+// Settlement refines the verb of a managers.Settlement. The zero Settlement changes nothing.
+type Settlement struct {
+	givesBack bool
+	ops       []byte
 }
 
-// Ops returns the operations of a settlement that AckWith made, and false for any other settlement.
-func Ops(s managers.Settlement) ([]byte, bool) {
-	if s.Verb != ackWith {
-		return nil, false
-	}
-	return []byte(s.Reason), true
-}
+// GiveBack makes a Nak hand the delivery back without counting an attempt. The leader delivers
+// the event again at once, so the member must stop taking deliveries, or wait first.
+func GiveBack() Settlement { return Settlement{givesBack: true} }
+
+// Commit makes an Ack commit any operations as its effects. They are encoded as the field ops of a commit.
+func Commit(ops []byte) Settlement { return Settlement{ops: ops} }
+
+// GivesBack reports whether GiveBack has made s.
+func (s Settlement) GivesBack() bool { return s.givesBack }
+
+// Ops returns the operations of Commit, or nil.
+func (s Settlement) Ops() []byte { return s.ops }
 
 type joinedKey struct{}
 
