@@ -2,9 +2,9 @@
 
 # The number of nodes: 1, 3 or 5. To change it later, follow the guide.
 nodes: 3
-# Nodes share a machine only while at least so many machines take pods. So no machine gets a majority.
-# Set 5 to keep five nodes apart, or 1 for a trial on one machine.
-machines: 3
+# Two nodes share a machine only while at least this many machines take pods. In production, set 3 or 5.
+# With 0, three nodes share a machine only if Kubernetes lists fewer than three, and five nodes need three machines.
+machines: 0
 # With true, a node with an empty volume joins the running cluster and never makes a new cluster.
 # Set it to add nodes, and after a restore.
 join: false

@@ -21,6 +21,24 @@
 {{- range $i := until (int .Values.nodes) }}{{ if $i }} {{ end }}{{ include "edri.name" $ }}-{{ $i }}{{ end -}}
 {{- end -}}
 
+{{/*
+How many machines must take pods before two nodes may share one. Empty: all machines, even those with taints.
+Five nodes cannot wait for all machines: they may have three, beside the tainted machines of a control plane.
+An installation that runs on one machine can stay there.
+*/}}
+{{- define "edri.machines" -}}
+{{- if .Values.machines -}}
+{{- .Values.machines -}}
+{{- else -}}
+{{- $used := list -}}
+{{- range until 3 -}}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" (include "edri.name" $) .) -}}
+{{- $used = append $used (dig "spec" "nodeName" "" $pod) | uniq -}}
+{{- end -}}
+{{- if and (first $used) (eq (len $used) 1) }}1{{ else if eq (int .Values.nodes) 5 }}3{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* These labels must never change: Kubernetes refuses an upgrade that changes a selector. */}}
 {{- define "edri.selector" -}}
 app.kubernetes.io/name: edri

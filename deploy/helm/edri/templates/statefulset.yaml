@@ -39,10 +39,14 @@ spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
-          # With fewer machines, a drained pod waits. Beside another node, it would stay for good.
-          minDomains: {{ min .Values.nodes (.Values.machines | default 3) }}
           whenUnsatisfiable: DoNotSchedule
+          # A drained pod must wait. Beside another node, it would stay for good.
+          {{- with include "edri.machines" . }}
+          minDomains: {{ min $.Values.nodes . }}
           nodeTaintsPolicy: Honor
+          {{- else }}
+          nodeTaintsPolicy: Ignore # so the drained machine still counts
+          {{- end }}
           labelSelector:
             matchLabels: {{- include "edri.selector" . | nindent 14 }}
         - topologyKey: topology.kubernetes.io/zone
