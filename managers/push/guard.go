@@ -41,7 +41,13 @@ type guard struct {
 }
 
 func newGuard(allow []netip.Prefix) *guard {
-	return &guard{allow: allow, resolve: net.DefaultResolver.LookupNetIP, dial: (&net.Dialer{Timeout: dialTimeout}).DialContext}
+	return &guard{allow: allow, resolve: net.DefaultResolver.LookupNetIP, dial: dialWithinLimit}
+}
+
+// dialWithinLimit connects to a receiver or a proxy, unless the node needs its remaining files for itself.
+func dialWithinLimit(ctx context.Context, network, address string) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: dialTimeout}
+	return oslimit.Push.Keep(dialer.DialContext(ctx, network, address))
 }
 
 func (g *guard) allows(a netip.Addr) bool {
@@ -81,7 +87,7 @@ func (g *guard) dialChecked(ctx context.Context, network, address string) (net.C
 	if len(allowed) == 0 {
 		return nil, err
 	}
-	return oslimit.Push.Keep(g.dialAny(ctx, network, allowed))
+	return g.dialAny(ctx, network, allowed)
 }
 
 // dialAny returns the first connection to one of the addresses, or the first error.
