@@ -65,7 +65,7 @@ func (s Service) Serve(ctx context.Context, c *client.Client) error {
 	}
 	port = connlimit.New(connlimit.Config{
 		Name: "gateway", User: oslimit.Visitor, Most: s.MaxConnections, MostOfOne: s.MaxConnectionsPerAddress,
-		Proxies: h.rate.proxies, Logger: s.Logger,
+		Proxies: h.rate.proxies, Refused: connlimit.Refusals(ctx), Logger: s.Logger,
 	}).Listener(port)
 	serving.ConnContext = connlimit.ConnContext
 	if s.Ready != nil {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"crypto/rand"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -18,6 +19,13 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 )
+
+const limitedSite = `
+static: {/files/: files}
+routes:
+  GET /socket: {socket: [said], stream: room}
+  POST /upload: {request: sent, max_body: 2MiB}
+`
 
 // limitedNode is a node with a site, under a limit of the system.
 type limitedNode struct {
@@ -34,8 +42,10 @@ func startLimited(t *testing.T, ulimit string, args ...string) *limitedNode {
 	must(t, err)
 	n := &limitedNode{T: t, api: addresses[0], raft: addresses[1], site: addresses[2], dir: t.TempDir()}
 	site := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(site, "site.yaml"), []byte("routes: {GET /socket: {socket: [said], stream: room}}"), 0o600))
-	must(t, os.WriteFile(filepath.Join(site, "types.yaml"), []byte("set: s\ntypes: {said: {}}"), 0o600))
+	must(t, os.WriteFile(filepath.Join(site, "site.yaml"), []byte(limitedSite), 0o600))
+	must(t, os.Mkdir(filepath.Join(site, "files"), 0o700))
+	must(t, os.WriteFile(filepath.Join(site, "files", "large"), make([]byte, 2<<20), 0o600)) // too large to stay in memory
+	must(t, os.WriteFile(filepath.Join(site, "types.yaml"), []byte("set: s\ntypes: {said: {}, sent: {kind: request}}"), 0o600))
 	log, err := os.Create(filepath.Join(n.dir, "log"))
 	must(t, err)
 	defer log.Close()
@@ -98,6 +108,26 @@ func (n *limitedNode) fill(from, address, request string) (served, status int) {
 	return served, 0
 }
 
+// connect returns a function that sends a request, always on the same connection, and returns the answer.
+func (n *limitedNode) connect(address string) func(method, path, body string) (status int, text string) {
+	conn, err := net.Dial("tcp", address)
+	must(n.T, err)
+	n.Cleanup(func() { _ = conn.Close() })
+	answers := bufio.NewReader(conn)
+	return func(method, path, body string) (int, string) {
+		n.Helper()
+		request, err := http.NewRequest(method, "http://"+address+path, strings.NewReader(body))
+		must(n.T, err)
+		request.Header.Set("Content-Type", "application/octet-stream")
+		must(n.T, request.Write(conn))
+		answer, err := http.ReadResponse(answers, request)
+		must(n.T, err)
+		text, err := io.ReadAll(answer.Body)
+		must(n.T, err)
+		return answer.StatusCode, string(text)
+	}
+}
+
 const socketRequest = "GET /socket HTTP/1.1\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
 	"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r\n"
 
@@ -128,6 +158,25 @@ func TestConnectionsLeaveFilesForTheData(t *testing.T) {
 	}
 }
 
+func TestUploadsAndDownloadsLeaveFilesForTheData(t *testing.T) {
+	t.Parallel()
+	n := startLimited(t, "-n 256")
+	ask := n.connect(n.site)
+	if status, text := ask("GET", "/files/large", ""); status != http.StatusOK {
+		t.Fatalf("with free files, a download gets %d: %s", status, text)
+	}
+	for _, c := range []struct {
+		method, path, body string
+		status             int
+	}{{"GET", "/files/large", "", http.StatusServiceUnavailable}, {"POST", "/upload", "x", http.StatusInsufficientStorage}} {
+		waitUntil(t, within(t, time.Minute), func() bool { // the node may close a file of its own meanwhile
+			n.fill("127.0.0.1", n.api, "GET /livez HTTP/1.1\r\n")
+			status, _ := ask(c.method, c.path, c.body)
+			return status == c.status
+		})
+	}
+}
+
 func TestASiteLimitsEachClientOfAProxy(t *testing.T) {
 	t.Parallel()
 	n := startLimited(t, "-n 1024", "--gateway-trusted-proxies", "127.0.0.1", "--gateway-max-connections", "40", "--gateway-max-connections-per-address", "3")
@@ -144,6 +193,10 @@ func TestASiteLimitsEachClientOfAProxy(t *testing.T) {
 			t.Errorf("got %d sockets and then %d, want %+v", served, status, c)
 		}
 	}
+	_, metrics := n.connect(n.api)("GET", "/metrics", "")
+	if want := `edri_gateway_connections_refused_total{limit="max-connections-per-address"} 3`; !strings.Contains(metrics, want) {
+		t.Errorf("the metrics lack %s", want)
+	}
 }
 
 func TestANodeRunsWithLittleAddressSpace(t *testing.T) {
@@ -152,6 +205,12 @@ func TestANodeRunsWithLittleAddressSpace(t *testing.T) {
 	n.write(3)
 	if out := edri(t, "http://"+n.api, nil, "backup", filepath.Join(n.dir, "a.edri")); out.code != 0 {
 		t.Errorf("the backup ends with %d: %s", out.code, out.stderr)
+	}
+	restore := exec.CommandContext(t.Context(), "sh", "-c", `ulimit -v 4194304 && exec "$0" "$@"`, filepath.Join(binaries, "edri"),
+		"restore", "a.edri", "--data-dir", "restored", "--node-id", "n1", "--raft-advertise", n.raft)
+	restore.Dir = n.dir
+	if out, err := restore.CombinedOutput(); err != nil {
+		t.Errorf("the restore ends with %v: %s", err, out)
 	}
 }
 

@@ -34,6 +34,8 @@ type connections struct {
 	members func() []consensus.MemberStatus
 	start   func(func()) // a goroutine that the server waits for
 	refused *prometheus.CounterVec
+	// refusedByGateway is counted by the gateway in this process, which has its own limits.
+	refusedByGateway *prometheus.CounterVec
 
 	mu     sync.Mutex
 	exempt map[netip.Addr]bool // the members' addresses
@@ -47,6 +49,10 @@ func newConnections(cfg Config, members func() []consensus.MemberStatus, start f
 			Name: "edri_api_connections_refused_total",
 			Help: "API connections closed at once, by the limit that they exceeded.",
 		}, []string{"limit"}),
+		refusedByGateway: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "edri_gateway_connections_refused_total",
+			Help: "Refused connections to the node's site, by the limit that they exceeded.",
+		}, []string{"limit"}),
 	}
 	c.Limiter = connlimit.New(connlimit.Config{
 		Name: "API", User: oslimit.Client, Most: cfg.MaxConnections, MostOfOne: cfg.MaxConnectionsPerAddress,
@@ -54,8 +60,14 @@ func newConnections(cfg Config, members func() []consensus.MemberStatus, start f
 	})
 	for _, limit := range []string{maxConnections, maxConnectionsPerAddress, connlimit.OpenFiles} {
 		c.refused.WithLabelValues(limit)
+		c.refusedByGateway.WithLabelValues(limit)
 	}
 	return c
+}
+
+// serviceContext lets a gateway that runs with the context count its refusals.
+func (c *connections) serviceContext(ctx context.Context) context.Context {
+	return connlimit.WithRefusals(ctx, func(limit string) { c.refusedByGateway.WithLabelValues(limit).Inc() })
 }
 
 func (c *connections) isExempt(address netip.Addr) bool {
@@ -107,10 +119,12 @@ var descConnections = gaugeDesc("api_connections", "API connections that count t
 func (c *connections) Describe(ch chan<- *prometheus.Desc) {
 	ch <- descConnections
 	c.refused.Describe(ch)
+	c.refusedByGateway.Describe(ch)
 }
 
 // Collect implements prometheus.Collector.
 func (c *connections) Collect(ch chan<- prometheus.Metric) {
 	ch <- prometheus.MustNewConstMetric(descConnections, prometheus.GaugeValue, float64(c.Open()))
 	c.refused.Collect(ch)
+	c.refusedByGateway.Collect(ch)
 }

@@ -81,6 +81,7 @@ func (s *Server) startManagers() (*runningManagers, error) {
 		r.running.Go(func() { s.runAgain(ctx, "manager "+m.Name(), func() error { return m.Run(ctx, r.client) }) })
 	}
 	for _, service := range s.services {
+		ctx := s.clients.serviceContext(ctx)
 		r.running.Go(func() { s.runAgain(ctx, service.Name, func() error { return service.Run(ctx, r.client) }) })
 	}
 	return r, nil

@@ -117,7 +117,7 @@ groups:
           summary: "Over 5% of the requests to {{ $labels.job }} fail."
 
       - alert: EdriConnectionsRefused
-        expr: rate(edri_api_connections_refused_total[5m]) > 0
+        expr: rate(edri_api_connections_refused_total[5m]) > 0 or rate(edri_gateway_connections_refused_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
