@@ -112,6 +112,9 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 			return s, err
 		}
 	}
+	if hasHeadersWithoutPush(s.Target) { // retarget drops or refuses them
+		s.Target.Headers = ""
+	}
 	s.Name = string(name)
 	return s.Normalised()
 }

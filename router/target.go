@@ -102,6 +102,13 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 		return nil, err
 	}
 	is, err := targetOf(name, config)
+	if hasHeadersWithoutPush(is) {
+		// A client that does not know headers sends the stored ones back, also when it removes the push.
+		if was == nil || was.Headers != is.Headers {
+			return nil, event.Errorf(event.CodeInvalid, "headers: needs push")
+		}
+		is.Headers = ""
+	}
 	switch {
 	case err != nil || was == nil && is == nil:
 		return config, err
@@ -127,6 +134,8 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 	tx.Note(noteTarget{})
 	return withTarget(config, is), nil
 }
+
+func hasHeadersWithoutPush(t *event.Target) bool { return t != nil && t.Push == "" && t.Headers != "" }
 
 // tellTarget notes a change of a subscription if it has a target, and reports whether it has.
 func tellTarget(tx *core.Tx, name []byte) (bool, error) {

@@ -32,6 +32,27 @@ func TestTargetsNeedTheFeatureLevel(t *testing.T) {
 	}
 }
 
+func TestAClientThatDoesNotKnowHeadersCanRemoveAPush(t *testing.T) {
+	t.Parallel()
+	for workflow, listed := range map[string]int{"": 0, "ship": 1} {
+		h := newHall(t)
+		push := pushingTo("https://a.example")
+		push.Target.Headers = "a.headers"
+		h.must(create("s", push, atNow()))
+		next := &edriv1.SubscriptionConfig{Target: &edriv1.SubscriptionTarget{StartWorkflow: workflow, Headers: "other.headers"}}
+		for _, op := range []*edriv1.Op{update("s", next), create("t", next, atNow())} {
+			if got := code(h.do(op)); got != string(event.CodeInvalid) {
+				t.Errorf("%v: got %q, want invalid", op, got)
+			}
+		}
+		next.Target.Headers = push.Target.Headers
+		h.must(update("s", next))
+		if got := h.rows(kindTarget); got != listed {
+			t.Errorf("with the workflow %q: got %d targets, want %d", workflow, got, listed)
+		}
+	}
+}
+
 func TestEachChangeOfATargetIsNotedAndTheirNumberIsBounded(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
