@@ -67,7 +67,7 @@ func (x *exchange) end() {
 func (x *exchange) fail(err error) {
 	p := problemOf(err)
 	if rt := x.routeOf(x.r); rt != nil && rt.webhook != nil {
-		x.logRefusedWebhook(rt, p.Status, err)
+		x.noteRefusedWebhook(rt, p.Status, err)
 	} else if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
 		level := slog.LevelWarn
 		if p.Status == http.StatusInternalServerError {

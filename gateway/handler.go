@@ -62,6 +62,8 @@ type Options struct {
 	SpoolReserve int64
 	// Secrets is the folder with the secrets that webhooks name. Default: none, so webhooks get 503.
 	Secrets string
+	// Alarms is told of each route that keeps refusing webhooks. Default: they are only logged.
+	Alarms Alarms
 }
 
 // Handler serves the site in a folder. It is safe for concurrent use. Call Close when done.
@@ -84,6 +86,8 @@ type Handler struct {
 	unreadTime time.Duration
 	credential credentialWatch
 
+	webhookAlarms *webhookAlarms
+
 	mu     sync.Mutex
 	hub    *live.Hub // nil: no client has needed it
 	pages  *live.Cache[*rendered]
@@ -101,7 +105,7 @@ type served struct {
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
 	applied    sync.Map
 	warned     sync.Map    // the topics of warnOnce
-	refusals   sync.Map    // when logRefusedWebhook last logged, by route and status
+	refusals   sync.Map    // when noteRefusedWebhook last logged, by route and status
 	hasBuckets atomic.Bool // see createBuckets
 }
 
@@ -122,6 +126,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	h := &Handler{
 		dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop,
 		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime, secrets: secrets.Dir(o.Secrets),
+		webhookAlarms: newWebhookAlarms(o.Alarms),
 	}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
@@ -192,6 +197,7 @@ func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 // files. Afterwards uploads get 503. Other requests are served as before.
 func (h *Handler) Close() {
 	h.tasks.close()
+	h.webhookAlarms.clearAll()
 	h.mu.Lock()
 	hub := h.hub
 	h.closed = true

@@ -17,12 +17,8 @@ import (
 	"github.com/edri-io/edri/internal/format/webhook"
 )
 
-const (
-	// untyped stands for the type of a webhook that names none.
-	untyped = "event"
-	// refusalInterval is how often the log tells of one route's refusals with one status. Anybody can cause them.
-	refusalInterval = time.Minute
-)
+// untyped stands for the type of a webhook that names none.
+const untyped = "event"
 
 // receiveWebhook stores a signed body as an event, once for each id of the sender.
 func (x *exchange) receiveWebhook(rt *route) error {
@@ -52,7 +48,12 @@ func (x *exchange) receiveWebhook(rt *route) error {
 			return refusal{http.StatusUnprocessableEntity, err.Error()}
 		}
 	}
-	return x.storeWebhook(fillName(rt.webhook.stream, m), e, rt.webhook.remember)
+	if err := x.storeWebhook(fillName(rt.webhook.stream, m), e, rt.webhook.remember); err != nil {
+		return err
+	}
+	x.webhookAlarms.accepted(rt.pattern())
+	x.w.WriteHeader(http.StatusAccepted)
+	return nil
 }
 
 func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Duration) error {
@@ -69,7 +70,6 @@ func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Dura
 	} else if err != nil {
 		return fmt.Errorf("store webhook %q: %w", e.ID, err)
 	}
-	x.w.WriteHeader(http.StatusAccepted)
 	return nil
 }
 
@@ -116,15 +116,5 @@ func (s *served) checkSecrets() {
 		if _, err := s.keysOf(rt.webhook); err != nil {
 			s.logger.Error("a route refuses all webhooks until its secret can be read", "route", rt.pattern(), "error", err)
 		}
-	}
-}
-
-// logRefusedWebhook also logs the sender's mistakes, because no person sees the answer to a webhook.
-func (x *exchange) logRefusedWebhook(rt *route, status int, err error) {
-	topic := fmt.Sprint(rt.pattern(), " ", status)
-	last, ok := x.refusals.Load(topic)
-	if !ok || time.Since(last.(time.Time)) >= refusalInterval || status >= http.StatusInternalServerError {
-		x.refusals.Store(topic, time.Now())
-		x.logger.Warn("a webhook was not accepted", "request", x.id, "route", rt.pattern(), "status", status, "error", err)
 	}
 }

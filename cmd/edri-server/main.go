@@ -115,7 +115,7 @@ func (p *program) serve(ctx context.Context, cfg server.Config, opened func(*ser
 	defer traces.Start("edri-server", logger)()
 	var node atomic.Pointer[server.Server]
 	defer p.notifySystemd(ctx, &node, logger)()
-	s, err := server.New(cfg, server.Options{Logger: logger, Exit: p.exit, Restart: p.restart, Services: p.services(cfg, logger)})
+	s, err := server.New(cfg, server.Options{Logger: logger, Exit: p.exit, Restart: p.restart, Services: p.services(cfg, &node, logger)})
 	if err != nil {
 		return err
 	}

@@ -6,14 +6,15 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/server"
 )
 
-// services are those that run beside the node: the gateway, if there is a site.
-func (p *program) services(cfg server.Config, logger *slog.Logger) []server.Service {
+// services are those that run beside the node: the gateway, if there is a site. node is set before they run.
+func (p *program) services(cfg server.Config, node *atomic.Pointer[server.Server], logger *slog.Logger) []server.Service {
 	g := cfg.Gateway
 	if g.Site == "" {
 		return nil
@@ -24,6 +25,7 @@ func (p *program) services(cfg server.Config, logger *slog.Logger) []server.Serv
 			Options: gateway.Options{
 				Logger: logger, Rate: g.Rate, TrustedProxies: g.TrustedProxies, Develop: g.Develop,
 				Spool: cmp.Or(g.Spool, filepath.Join(cfg.DataDir, "spool")), SpoolQuota: g.SpoolQuota,
+				Alarms:       node.Load().Node(),
 				Secrets:      cmp.Or(cfg.Secrets, filepath.Join(cfg.DataDir, "secrets")),
 				SpoolReserve: 2 * int64(cfg.DiskReserve), // uploads must stop well before the node does
 			},

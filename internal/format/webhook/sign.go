@@ -40,7 +40,8 @@ func StandardKeys(secret string) (Keys, error) {
 		return nil, errStandardKeys
 	}
 	for i, line := range keys {
-		keys[i], err = base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimPrefix(string(line), "whsec_"), "="))
+		text := strings.TrimPrefix(string(line), "v1,") // some senders show the signature's version too
+		keys[i], err = base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimPrefix(text, "whsec_"), "="))
 		if err != nil || len(keys[i]) == 0 {
 			return nil, errStandardKeys
 		}

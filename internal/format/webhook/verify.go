@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,13 +26,20 @@ type Scheme struct {
 	Keys func(secret string) (Keys, error)
 	// Verify returns an error unless one of the keys has signed the request. The sender may see the error.
 	Verify func(keys Keys, header http.Header, body []byte, now time.Time) (Message, error)
+	// headers are those of which the sender always gives one, also without a secret.
+	headers []string
+}
+
+// Recognizes reports whether a request claims to come from this sender. It checks no signature.
+func (s Scheme) Recognizes(header http.Header) bool {
+	return slices.ContainsFunc(s.headers, func(name string) bool { return header.Get(name) != "" })
 }
 
 // Schemes has the schemes by name.
 var Schemes = map[string]Scheme{
-	"github":   {textKeys, verifyGitHub},
-	"stripe":   {textKeys, verifyStripe},
-	"standard": {StandardKeys, verifyStandard},
+	"github":   {textKeys, verifyGitHub, []string{"X-GitHub-Delivery"}},
+	"stripe":   {textKeys, verifyStripe, []string{"Stripe-Signature"}},
+	"standard": {StandardKeys, verifyStandard, []string{"Webhook-Id", "Svix-Id"}},
 }
 
 func verifyGitHub(keys Keys, header http.Header, body []byte, _ time.Time) (Message, error) {

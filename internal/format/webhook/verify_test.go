@@ -72,6 +72,24 @@ func TestOnlySignedAndFreshRequestsPass(t *testing.T) {
 	}
 }
 
+func TestAStandardKeyIsReadAsSendersShowIt(t *testing.T) {
+	t.Parallel()
+	for _, secret := range []string{"whsec_a2V5cw==", "whsec_a2V5cw", "a2V5cw==", "v1,whsec_a2V5cw=="} {
+		if keys, err := StandardKeys(secret); err != nil || string(keys[0]) != "keys" {
+			t.Errorf("%s: got %q, %v", secret, keys, err)
+		}
+	}
+}
+
+func TestASenderIsRecognizedByItsHeaders(t *testing.T) {
+	t.Parallel()
+	for name, s := range Schemes {
+		if !s.Recognizes(headerOf(body, signed)) || s.Recognizes(http.Header{"Accept": {"*/*"}}) {
+			t.Errorf("%s takes the wrong requests for its own", name)
+		}
+	}
+}
+
 func FuzzNothingPassesWithoutTheKey(f *testing.F) {
 	f.Add("", "")
 	for _, values := range headerOf(body, signed) {
