@@ -64,6 +64,9 @@ func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Dura
 	// The key has no digest of the body, because a sender may render a retry anew.
 	once := client.Once{Key: "webhook/" + hex.EncodeToString(digestOf(e.Source, e.ID)), Keep: remember}
 	_, err := x.client.Commit(ctx, client.OnceOp(once), client.AppendOp(stream, event.ExpectAny, e))
+	if failed := event.AsError(err); failed != nil && len(failed.Violations) == 1 {
+		err = failed.Violations[0].Err // why the append failed
+	}
 	// After the key's time, the deduplication window may still know the id.
 	if code := event.CodeOf(err); code == event.CodeExists || code == event.CodeIDConflict {
 		x.w.Header().Set(replayed, "true")

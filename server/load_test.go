@@ -113,6 +113,9 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 
 		"oidc-issuer":   {"oidc-audience": "edri"},
 		"oidc-audience": {"oidc-issuer": "https://login.example.org"},
+
+		"push-proxy-secret": {"push-proxy": values["push-proxy"]},
+		"push-proxy-except": {"push-proxy": values["push-proxy"]},
 	}
 	files := map[string]string{}
 	for _, name := range []string{"tls-cert", "tls-key", "tls-client-ca", "peer-cert", "peer-key", "peer-ca"} {
