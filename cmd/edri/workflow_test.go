@@ -517,7 +517,7 @@ func TestShowOfARunThatWasRetried(t *testing.T) {
 	wantShown(t, got, `
 WHAT   NAME    NO  TRIES  AT    TOOK                                    STATE
 step   charge  1   2      +0s   50s   ████████████████················  failed: late: not yet, tried again
-reset  again              +50s        ················█···············  from run 6 at event 2
+retry  again              +50s        ················█···············  retried
 step   charge  1   1      +50s  50s   ················████████████████  completed
 `)
 }
