@@ -11,6 +11,7 @@
 //	problem.go    an error's picture
 //	memo.go       results that are too costly for every request
 //	format.go, data.go, chart.go    what templates call
+//	list.go       the count, order, time range and pages of a list
 //	forms.go, difference.go         what several pages share
 //
 // Each other file has pages or their actions, which it adds in init. A page's template is in templates/.

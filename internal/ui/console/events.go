@@ -105,10 +105,14 @@ func parsePosition(text string) (event.Position, error) {
 
 type eventsPage struct {
 	foundEvents
-	Filters  []eventFilter
-	Filtered bool
-	HidesOwn bool
-	Cursor   string // the parameter that takes Next
+	Count   eventCount
+	Filters []eventFilter
+	// Folded are the rarer filters. UsesFolded says that one of them has a value.
+	Folded     []eventFilter
+	UsesFolded bool
+	Filtered   bool
+	HidesOwn   bool
+	Cursor     string // the parameter that takes Next
 	// Err is shown under the search, so that the user can correct it.
 	Err                     error
 	Command, Curl, Download string
@@ -129,8 +133,24 @@ func loadEvents(v *visit) (any, error) {
 	case event.CodeUnavailable, event.CodeNotLeader:
 		return nil, p.Err
 	}
+	p.Count = p.count(v, s)
 	p.describe(v.query, s)
 	return p, nil
+}
+
+// count counts the selection's events on all pages.
+func (p *eventsPage) count(v *visit, s url.Values) eventCount {
+	shown := eventCount{len(p.Rows), p.Next != 0 || v.query.Get(p.Cursor) != ""}
+	q, err := queryOf(s)
+	if err != nil || !shown.Partial || shown.Events == 0 {
+		return shown
+	}
+	q.Reverse = true
+	all, err := remember(v, "count events "+s.Encode(), 15*time.Second, func() (eventCount, error) { return v.countEvents(q) })
+	if err != nil || all.Events < shown.Events {
+		return shown
+	}
+	return all
 }
 
 // readPage reads the page of a selection that begins at a position; empty: the first page.
@@ -155,8 +175,11 @@ func (p *eventsPage) describe(query, s url.Values) {
 	for _, f := range eventFilters {
 		f.Value = query.Get(f.Name)
 		p.Filtered = p.Filtered || f.Value != ""
-		if !f.isTime {
+		if f.prefix {
 			p.Filters = append(p.Filters, f)
+		} else if !f.isTime {
+			p.Folded = append(p.Folded, f)
+			p.UsesFolded = p.UsesFolded || f.Value != ""
 		}
 		setPairs(download, []any{f.Name, f.Value})
 		for _, name := range []string{f.Name, f.Name + "_prefix"} {

@@ -62,24 +62,68 @@ func nearEnd(q *client.Query) *event.Position {
 
 // searchEvents is readRows, but looks at no more than span positions if no index helps.
 func (v *visit) searchEvents(q client.Query, n int, span event.Position) (found foundEvents, err error) {
-	var beyond, last event.Position
-	if lacksIndex(q) {
-		if beyond, err = v.beyondSpan(indexedPart(q), span); err != nil {
-			return found, err
-		}
-	}
-	if beyond != 0 && q.Reverse {
-		last = beyond + 1
-		q.From = last
-	} else if beyond != 0 {
-		last = beyond - 1
-		q.To = last
+	beyond, last, err := v.limitToSpan(&q, span)
+	if err != nil {
+		return found, err
 	}
 	found.Rows, found.Next, err = v.readRows(q, n)
 	if found.Next == 0 && err == nil {
 		found.Next, found.StoppedAt = beyond, last
 	}
 	return found, err
+}
+
+// eventCount is the number of a search's events. Partial says that there may be more.
+type eventCount struct {
+	Events  int
+	Partial bool
+}
+
+// countEvents counts up to listWindow events of a query. It has to read them, so it counts fewer if they are large.
+func (v *visit) countEvents(q client.Query) (eventCount, error) {
+	const maxBytes = 4 << 20
+	beyond, _, err := v.limitToSpan(&q, firstSpan)
+	if err != nil {
+		return eventCount{}, err
+	}
+	q.Limit = listWindow + 1
+	var events, size int
+	for e, err := range v.client.Read(v.ctx, q) {
+		if err != nil || events == listWindow || size > maxBytes {
+			return eventCount{events, true}, err
+		}
+		events++
+		size += len(e.Data)
+	}
+	return eventCount{events, beyond != 0}, nil
+}
+
+// limitToSpan ends a query after span positions if no index helps. It returns the first position that is
+// left out and the last that is not, or zeros if it leaves out nothing.
+func (v *visit) limitToSpan(q *client.Query, span event.Position) (beyond, last event.Position, err error) {
+	if !lacksIndex(*q) {
+		return 0, 0, nil
+	}
+	beyond, err = v.beyondSpan(indexedPart(*q), span)
+	if beyond == 0 {
+		return 0, 0, err
+	}
+	if q.Reverse {
+		q.From = beyond + 1
+		return beyond, q.From, nil
+	}
+	q.To = beyond - 1
+	return beyond, q.To, nil
+}
+
+// latestEvents returns the user's newest events. It returns edri's own if they fill the searched span,
+// or if a node of an earlier release cannot hide them.
+func (v *visit) latestEvents(n int) ([]eventRow, error) {
+	found, err := v.searchEvents(client.Query{Reverse: true, HideOwn: true}, n, firstSpan)
+	if event.CodeOf(err) == event.CodeInvalid || len(found.Rows) == 0 && found.StoppedAt != 0 {
+		found, err = v.searchEvents(client.Query{Reverse: true}, n, firstSpan)
+	}
+	return found.Rows, err
 }
 
 // beyondSpan returns the position that is span away from a query's first event, or 0 if no event is that far away.

@@ -9,7 +9,7 @@ import (
 
 const maxSearchedBuckets = 20
 
-func init() { addPage(page{Path: "find", Template: "find", Load: loadFind}) }
+func init() { addPage(page{Path: "find", Template: "find", Section: "find", Load: loadFind}) }
 
 // match is a thing that has the searched name.
 type match struct {

@@ -16,7 +16,7 @@ import (
 
 // functions are what templates may call. A page's file may add its own in init.
 var functions = template.FuncMap{
-	"link": link, "rowID": rowID,
+	"link": link, "rowID": rowID, "words": strings.Fields,
 	"number": number, "bytes": byteSize, "duration": duration, "plural": plural, "short": shortText,
 	"ago": ago, "exact": exact,
 	"data": dataTree, "preview": preview, "command": command, "edri": shell.Edri,
@@ -147,8 +147,10 @@ func ago(t time.Time) template.HTML {
 	}
 	d, text := time.Since(t), "now"
 	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
-		if d.Abs() >= unit {
-			text = duration(d.Abs().Truncate(unit))
+		if d >= unit {
+			text = duration(d.Truncate(unit))
+		} else if d <= -unit { // a new timer of two days is not due "in 1 d"
+			text = duration(d.Abs().Round(unit))
 		}
 	}
 	if d >= time.Second {

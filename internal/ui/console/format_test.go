@@ -24,8 +24,20 @@ func TestFiguresAreShort(t *testing.T) {
 			t.Errorf("got %q, want %q", c[0], c[1])
 		}
 	}
+	if got := ago(time.Now().Add(47 * time.Hour)); !strings.Contains(string(got), ">in 2 d<") {
+		t.Errorf("got %s", got)
+	}
 	if got := ago(time.Now().Add(-36 * time.Hour)); !strings.Contains(string(got), ` UTC">1 d ago<`) {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestFailuresCountForTheBadgeOfRuns(t *testing.T) {
+	t.Parallel()
+	for _, s := range sections {
+		if got := s.hasAlarm("failure"); got != (s.Path == "runs") {
+			t.Errorf("the badge of %s counts failures: %t", s.Name, got)
+		}
 	}
 }
 

@@ -55,27 +55,46 @@ type keyList struct {
 	Buckets []client.BucketInfo
 	Bucket  *client.BucketInfo
 	Keys    []client.KeyEntry
-	Next    string
+	List    listFrame
+}
+
+var bucketListing = listing[client.BucketInfo]{
+	noun:   "bucket",
+	cursor: func(r client.BucketInfo) string { return r.Name },
+	columns: []column[client.BucketInfo]{
+		byValue("name", func(r client.BucketInfo) string { return r.Name }),
+		byValue("keys", func(r client.BucketInfo) uint64 { return r.Keys }),
+		byValue("size", func(r client.BucketInfo) uint64 { return r.ValueBytes }),
+	},
+}
+
+var keyListing = listing[client.KeyEntry]{
+	noun:      "key",
+	cursor:    func(r client.KeyEntry) string { return r.Key },
+	time:      func(r client.KeyEntry) time.Time { return r.Stamp },
+	timeLabel: "Changed",
+	columns: []column[client.KeyEntry]{
+		byValue("key", func(r client.KeyEntry) string { return r.Key }),
+		byValue("size", func(r client.KeyEntry) int { return len(r.Value) }),
+		byValue("changed", func(r client.KeyEntry) event.Position { return r.Revision }),
+		byTime("expires", func(r client.KeyEntry) time.Time { return r.Expires }),
+	},
 }
 
 func loadKeys(v *visit) (any, error) {
-	var list keyList
 	bucket, prefix, after := v.query.Get("bucket"), v.query.Get("prefix"), v.query.Get("after")
 	if bucket == "" {
-		buckets, more, err := take(v.client.BucketsAfter(v.ctx, prefix, after, client.KeyReadOptions{}), pageSize)
-		if list.Buckets = buckets; more {
-			list.Next = buckets[len(buckets)-1].Name
-		}
-		return list, err
+		buckets, more, err := take(v.client.BucketsAfter(v.ctx, prefix, after, client.KeyReadOptions{}), listWindow)
+		p := bucketListing.page(v, buckets, more)
+		return keyList{Buckets: p.Rows, List: p.List}, err
 	}
 	v.Title = bucket
-	page, err := v.client.Bucket(bucket).Page(v.ctx, prefix, after, pageSize, client.KeyReadOptions{})
+	page, err := v.client.Bucket(bucket).Page(v.ctx, prefix, after, listWindow, client.KeyReadOptions{})
 	if err != nil {
 		return nil, err
 	}
-	if list.Keys = page.Keys; page.More && len(page.Keys) > 0 {
-		list.Next = page.Keys[len(page.Keys)-1].Key
-	}
+	p := keyListing.page(v, page.Keys, page.More)
+	list := keyList{Keys: p.Rows, List: p.List}
 	if info, err := v.client.BucketInfo(v.ctx, bucket, client.KeyReadOptions{}); err == nil { // a role may allow only some keys
 		list.Bucket = &info
 	}

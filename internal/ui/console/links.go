@@ -143,20 +143,24 @@ func drawLinks(links []linkRow) (p linkPicture) {
 }
 
 type linkList struct {
-	Rows    []linkRow
-	Next    string
+	listPage[linkRow]
 	Picture linkPicture
 }
 
+var linkListing = listing[linkRow]{
+	noun: "link",
+	columns: []column[linkRow]{
+		byValue("name", func(r linkRow) string { return r.Name }),
+		byValue("state", func(r linkRow) string { return r.Status.Text }),
+		byValue("behind", linkRow.Behind),
+		byValue("lag", linkRow.Lag),
+	},
+}
+
 func loadLinks(v *visit) (any, error) {
-	var list linkList
 	links, _, err := v.client.Links(v.ctx)
-	links, list.Next = pageAfter(links, v.query.Get("after"), func(l client.Link) string { return l.Name })
-	for _, l := range links {
-		list.Rows = append(list.Rows, newLinkRow(l))
-	}
-	list.Picture = drawLinks(list.Rows)
-	return list, err
+	p := linkListing.page(v, rowsOf(links, newLinkRow), false)
+	return linkList{p, drawLinks(p.Rows)}, err
 }
 
 type linkPage struct {

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -59,15 +60,88 @@ func TestEventsHideThoseOfEdriUntilAsked(t *testing.T) {
 	_, err := h.client.Bucket("default").Put(t.Context(), "k", nil, client.PutOptions{})
 	h.must(err)
 	h.append("s", "order.paid", "{}")
-	const rows = `order\.p\w+|kv/default`
+	const rows = `order\.p\w+|kv\.put`
 	page := h.get("events")
 	h.expect(page, http.StatusOK, "2 events")
 	h.expectRows(page, rows, "order.paid order.placed")
 	h.expectRows(h.follow(page, "Download"), rows, "order.placed order.paid")
 	h.expectRows(h.get("events?order=oldest&since=1d"), rows, "order.placed order.paid")
-	h.expectRows(h.follow(page, "With edri's own"), rows, "order.paid kv/default order.placed")
-	h.expectRows(h.get("events?stream=kv/default"), rows, "kv/default")
+	h.expectRows(h.follow(page, "With edri's own"), rows, "order.paid kv.put order.placed")
+	h.expectRows(h.get("events?stream=kv/default"), rows, "kv.put")
+	h.expectRows(h.get(""), `order\.paid|kv\.put`, "order.paid")
 	h.attribute(page, `data-copy="(edri events query --hide-own)"`)
+}
+
+func TestKeysHaveARangeAnOrderAndACountThatFollows(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	bucket := h.client.Bucket("default")
+	for _, key := range []string{"k-b", "k-c", "k-a", "other"} {
+		_, err := bucket.Put(t.Context(), key, nil, client.PutOptions{})
+		h.must(err)
+	}
+	second, err := bucket.Get(t.Context(), "k-c", client.KeyReadOptions{})
+	h.must(err)
+	changed := second.Stamp.UTC().Format(time.RFC3339Nano)
+	const path, rows = "keys?bucket=default&prefix=k&", `k-\w`
+	for _, c := range []struct{ query, rows, text string }{
+		{"", "k-a k-b k-c", "3 keys"},
+		{"skip=50", "k-a k-b k-c", "3 keys"},
+		{"since=" + changed, "k-a k-c", "2 keys"},
+		{"order=-key&until=" + changed, "k-c k-b", "2 keys"},
+		{"until=1d", "", "Nothing in this time range"},
+		{"since=soon", "", "is neither a time"},
+	} {
+		page := h.get(path + c.query)
+		h.expect(page, http.StatusOK, c.text)
+		h.expectRows(page, rows, c.rows)
+	}
+	newest := h.follow(h.get(path), "Changed")
+	h.expectRows(newest, rows, "k-a k-c k-b")
+	h.expectRows(h.follow(newest, "Changed"), rows, "k-b k-c k-a")
+}
+
+func TestALongListSaysHowFarItsCountAndOrderGo(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	var writers sync.WaitGroup
+	for i := range 1002 {
+		writers.Go(func() {
+			if _, err := h.client.Append(t.Context(), fmt.Sprintf("s/%04d", i), event.ExpectAny, event.Event{Source: "/test", Type: "t"}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	writers.Wait()
+	h.expect(h.get("events"), http.StatusOK, "At least 1,000 events")
+	h.expectRows(h.follow(h.get("events?stream=s/00*"), "Next page"), `(At least )?\d+ events`, "100 events")
+	h.expectRows(h.follow(h.get("streams?prefix=s/00&order=-name"), "Next page"), `(At least )?\d+ streams|s/00(50|49|00)`, "100 streams s/0049 s/0000")
+	last := h.get("streams?prefix=s/&order=-name&skip=950")
+	h.expect(last, http.StatusOK, "At least 1,000 streams", "only 1,000 streams of it are searched and sorted")
+	h.expectRows(h.follow(last, "Next page"), `s/\d+`, "s/1001 s/1000")
+}
+
+// sortLists needs the scene.
+func sortLists(h *harness) {
+	for _, c := range []struct{ path, column, count, rows string }{
+		{"subscriptions?show=troubled", "Dead", "3 subscriptions", "invoices archive"},
+		{"schedules?prefix=re", "Next", "2 schedules", "report.due reminder.due"},
+		{"queues", "Waiting", "3 queues", "exports bank"},
+		{"links", "Name", "2 links", "hub depot"},
+		{"types?prefix=invoice.p", "Type", "2 types", "invoice.preview invoice.paid"},
+		{"tunnels?ended=1&since=1d", "Opened", "2 tunnels", "waiting ended"},
+	} {
+		page := h.follow(h.get(c.path), c.column)
+		h.expect(page, http.StatusOK, c.count)
+		_, page.Body, _ = strings.Cut(page.Body, "<tbody>")
+		h.expectRows(page, strings.ReplaceAll(c.rows, " ", "|"), c.rows)
+	}
+	// "Redrive all" would reach beyond the range.
+	h.expectRows(h.get("subscription?name=invoices&since=1d"), `Redrive (all|these \d)`, "Redrive these 6 Redrive these 3")
+	h.expectRows(h.get("subscription?name=invoices&until=1d"), `Redrive|\d of 9`, "0 of 9")
+	for _, path := range []string{"tunnels", "workers"} {
+		h.expect(h.get(path+"?until=1d"), http.StatusOK, "0 "+path)
+	}
 }
 
 // findPartsOfNames needs the scene.

@@ -143,7 +143,7 @@ func loadOverview(v *visit) (any, error) {
 		}
 	}
 	if v.MaySome(core.Read, core.Streams) {
-		o.Events, _, o.EventsErr = v.readRows(client.Query{Reverse: true}, shownEvents)
+		o.Events, o.EventsErr = v.latestEvents(shownEvents)
 	}
 	return o, nil
 }
@@ -207,7 +207,18 @@ func (v *visit) alarmCard(a explain.Alarm) alarmCard {
 	case v.May(core.Read, core.Object(a.Kind+"s"), a.Name):
 		c.Link, c.Label = link(a.Kind, "name", a.Name), "Show the "+a.Kind
 	}
+	c.shortenTitle()
 	return c
+}
+
+// shortenTitle moves the cause out of a title that would take several lines.
+func (c *alarmCard) shortenTitle() {
+	const longest = 120
+	title, cause, found := strings.Cut(c.Title, ": ")
+	if found && c.Kind != "failure" && len(c.Title) > longest {
+		c.Title = title + ":"
+		c.Detail = cause
+	}
 }
 
 func newSubscriptionRow(s client.SubscriptionInfo) subscriptionRow {

@@ -127,19 +127,20 @@ func (q queueRow) WaitingRuns() string {
 	return link("runs", "filter", "waits_in = "+explain.FilterText(q.Name), "order", oldestFirst)
 }
 
-type queueList struct {
-	Rows []queueRow
-	Next string
+var queueListing = listing[queueRow]{
+	noun: "queue",
+	columns: []column[queueRow]{
+		byValue("name", func(r queueRow) string { return r.Name }),
+		byValue("state", func(r queueRow) string { return r.Status.Text }),
+		byValue("permits", func(r queueRow) uint64 { return r.Held }),
+		byValue("waiting", func(r queueRow) uint64 { return r.Waiting }),
+		byValue("oldest", func(r queueRow) time.Duration { return r.Waited }),
+	},
 }
 
 func loadQueues(v *visit) (any, error) {
-	var list queueList
 	queues, err := v.client.Queues(v.ctx)
-	queues, list.Next = pageAfter(queues, v.query.Get("after"), func(q workflows.QueueStatus) string { return q.Name })
-	for _, q := range queues {
-		list.Rows = append(list.Rows, newQueueRow(q))
-	}
-	return list, err
+	return queueListing.page(v, rowsOf(queues, newQueueRow), false), err
 }
 
 func loadQueue(v *visit) (any, error) {

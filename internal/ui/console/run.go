@@ -231,6 +231,9 @@ func (p *runPage) row(i int) timelineRow {
 	t := p.Line
 	item := &t.Items[i]
 	row := timelineRow{Item: item, Index: i + 1, Detail: t.StateOf(item), Took: cmp.Or(item.End, t.End).Sub(item.Begin), Pill: itemStatus(t, item)}
+	if item.BacksOff() && !t.Over { // the page says elsewhere when the next attempt is due
+		row.Detail = item.State
+	}
 	if r := item.Restart; r != nil {
 		row.Detail = r.String()
 		row.Pill = status{Text: short(30, row.Detail)}

@@ -77,7 +77,7 @@ func (p historyPage) Menu(v *visit) *actionMenu {
 func (h *runHead) addCommonActions(m *actionMenu) {
 	if h.IsOpen() {
 		for _, name := range h.Signals[:min(len(h.Signals), offersOfKind)] {
-			m.suggest("Send "+short(20, name), "run.signal", h.With("name", name))
+			m.suggest("Send “"+short(20, name)+"”", "run.signal", h.With("name", name))
 		}
 		m.suggest("Send a signal", "run.signal", h.Args)
 	}
@@ -106,7 +106,7 @@ func (h *runHead) addCommonActions(m *actionMenu) {
 // ChosenMenu returns the actions on the chosen line of the timeline.
 func (p *runPage) ChosenMenu(v *visit) *actionMenu {
 	row := p.Chosen
-	m := &actionMenu{visit: v, Label: "This " + row.Kind}
+	m := &actionMenu{visit: v, Label: sentence(row.Kind) + " actions"}
 	if p.IsOpen() && row.Open() {
 		if row.BacksOff() && !p.Paused {
 			m.add("Retry now", "run.retry-now", p.With("seq", row.Seq))

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -48,12 +49,15 @@ func TestARunShowsItsQueueItsTrueEffectIDAndWhoRetriedIt(t *testing.T) {
 		return nil, workflows.Final(errors.New("declined"))
 	}, workflows.StepOptions{Queue: workflows.NewQueue("bank", workflows.Limits{AtOnce: 1})})
 	runner, err := workflows.NewRunner(workflows.Config{Logger: slog.New(slog.DiscardHandler)},
-		workflows.Define("pay", 1, func(ctx workflows.Context, _ any) (any, error) { return charge.Do(ctx, nil) }))
+		workflows.Define("pay", 1, func(ctx workflows.Context, _ any) (any, error) { return charge.Do(ctx, nil) }),
+		workflows.Define("audit", 1, func(workflows.Context, any) (any, error) { return nil, nil }))
 	h.must(err)
 	var worker sync.WaitGroup
 	t.Cleanup(worker.Wait)
 	worker.Go(func() { _ = runner.Run(t.Context(), h.client) }) // ends with the test
-	h.await("workers", "pay v1")
+	h.expect(h.await("workers", "pay v1"), http.StatusOK, "audit v1")
+	h.must(h.client.SetRole(t.Context(), client.Role{Name: "team", Grants: []client.Grant{{May: []string{"read"}, Names: map[string][]string{"workflows": {"pay"}}}}}))
+	h.expectRows(h.as("team").await("workers", "pay v1"), `\w+ v1`, "pay v1")
 	h.expect(h.do("runs.start", "type", "pay", "id", "o-1"), http.StatusOK)
 	h.expectRows(h.follow(h.await("queue?name=bank", "Show waiting runs"), "Show waiting runs"), `o-\d`, "o-1")
 	h.must(h.client.ResumeQueue(t.Context(), "bank"))
@@ -63,6 +67,7 @@ func TestARunShowsItsQueueItsTrueEffectIDAndWhoRetriedIt(t *testing.T) {
 
 	oncall.expect(oncall.do("run.retry", "run", fmt.Sprint("o-1/", h.run("o-1").Number)), http.StatusOK)
 	page := h.await("run?id=o-1", "Retried by token/oncall at")
+	h.expectRows(h.get("runs"), `failed, retried`, "failed, retried")
 	h.expectRows(page, `from run|at event|Effect id`, "")
 	h.expect(h.follow(page, "The earlier run"), http.StatusOK, "This run was started again", shownID)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
 )
 
 type runList struct {
@@ -35,13 +36,17 @@ func loadRuns(v *visit) (_ any, err error) {
 	}
 	page, err := firstRuns(v, list.Filter, client.ListOptions{Page: pageSize, Cursor: v.query.Get("cursor"), OldestFirst: v.OldestFirst()})
 	if code := event.CodeOf(err); code == event.CodeInvalid || code == event.CodeTooLarge {
-		list.Err = cmp.Or(errorOf(commitTime(v.query.Get("since"))), errorOf(commitTime(v.query.Get("until"))), err)
+		list.Err = cmp.Or(errorOf(timeRangeOf(v.query)), err)
 		return list, nil // the form stays, so that the reader can correct it
 	} else if err != nil {
 		return nil, err
 	}
 	for _, r := range page.Runs {
-		list.Rows = append(list.Rows, newRunRow(r))
+		row := newRunRow(r)
+		if r.Status == workflows.Failed && r.Next != 0 { // it needs nobody any more
+			row.State = status{Text: "failed, retried"}
+		}
+		list.Rows = append(list.Rows, row)
 		list.Controls = list.Controls || v.May(core.Control, core.Workflows, r.Type)
 	}
 	list.Next = page.Cursor

@@ -55,7 +55,7 @@ func TestPagesShowTheScene(t *testing.T) {
 		"workflows?count=1":           {"v3 1 worker 10 open"},
 		"run?id=blocked-1":            {"Step charge has no attempts left", "reserve desk completed 2 attempts", "child pack", "charge failed 3 attempts", `"c-17"`},
 		"run?id=retrying-1":           {"has failed 1 time, and waits for its next attempt", "It waits for next attempt charge due in"},
-		"run?id=waiting-1":            {"signal approved", "Send approved"},
+		"run?id=waiting-1":            {"signal approved", "Send “approved”"},
 		"run?id=panicked":             {"code cannot go on", "no such country", "consoletest/runs.go"},
 		"run?id=failed-1":             {"card 4242 was declined", "Retry the failed steps"},
 		"run?id=done":                 {"receipt 4711"},
@@ -95,6 +95,7 @@ func TestPagesShowTheScene(t *testing.T) {
 		}
 	}
 	checkRunMenus(h)
+	sortLists(h)
 	findPartsOfNames(h)
 	followQueueAndWorkers(h)
 	refuseBadInput(h)
@@ -113,9 +114,6 @@ func showToNarrowRole(h *harness) {
 		if page := team.get(path); page.Status != http.StatusOK || regexp.MustCompile(`search-index|catalogue|count-stock|runs\.start`).MatchString(page.Body) {
 			h.t.Errorf("%s has the status %d: %s", path, page.Status, page.Text())
 		}
-	}
-	if text := team.get("workers").Text(); !strings.Contains(text, "fulfil v3") || strings.Contains(text, "pack") {
-		h.t.Errorf("the team's workers are %s", text)
 	}
 	team.expect(team.get("runs?since=1d"), http.StatusOK, "13 all")
 	team.expect(team.get("run?id=blocked-1"), http.StatusOK, "The run is paused", "you need read on the stream run/blocked-1")

@@ -67,21 +67,31 @@ func (s scheduleRow) Zoned(t time.Time) zonedTime {
 // Zone returns the name of the schedule's zone.
 func (s scheduleRow) Zone() string { return s.zone.String() }
 
-type scheduleList struct {
-	Rows []scheduleRow
-	Next string
+var scheduleListing = listing[client.Schedule]{
+	noun:   "schedule",
+	cursor: func(r client.Schedule) string { return r.Name },
+	columns: []column[client.Schedule]{
+		byValue("name", func(r client.Schedule) string { return r.Name }),
+		byValue("state", explain.ScheduleState),
+		byTime("next", nextFire),
+		byValue("fired", func(r client.Schedule) uint64 { return r.Fired }),
+		byValue("missed", func(r client.Schedule) uint64 { return r.Missed }),
+		byValue("failed", func(r client.Schedule) uint64 { return r.Failed }),
+	},
+}
+
+// nextFire returns the zero time for a paused schedule.
+func nextFire(s client.Schedule) time.Time {
+	if s.Paused {
+		return time.Time{}
+	}
+	return s.Next
 }
 
 func loadSchedules(v *visit) (any, error) {
-	var list scheduleList
-	schedules, more, err := take(v.client.SchedulesAfter(v.ctx, v.query.Get("prefix"), v.query.Get("after"), client.Linearizable), pageSize)
-	for _, s := range schedules {
-		list.Rows = append(list.Rows, newScheduleRow(s))
-	}
-	if more {
-		list.Next = schedules[len(schedules)-1].Name
-	}
-	return list, err
+	schedules, more, err := take(v.client.SchedulesAfter(v.ctx, v.query.Get("prefix"), v.query.Get("after"), client.Linearizable), listWindow)
+	p := scheduleListing.page(v, schedules, more)
+	return listPage[scheduleRow]{rowsOf(p.Rows, newScheduleRow), p.List}, err
 }
 
 type schedulePage struct {

@@ -37,6 +37,14 @@ func sectionName(path string) string {
 	return sections[max(0, slices.IndexFunc(sections, func(s section) bool { return s.Path == path }))].Name
 }
 
+// hasAlarm reports whether alarms of a kind count for the section's badge.
+func (s section) hasAlarm(kind string) bool {
+	if kind == "failure" {
+		kind = "workflow"
+	}
+	return s.alarms != "" && kind == s.alarms
+}
+
 // entry is a section as one user sees it.
 type entry struct {
 	section
@@ -59,7 +67,7 @@ func (v *visit) menu(current string) (entries []entry) {
 		}
 		e := entry{section: s, Current: s.Path == current, Tone: "warn"}
 		for _, a := range found.Alarms {
-			if a.Kind == s.alarms && s.alarms != "" {
+			if s.hasAlarm(a.Kind) {
 				e.Alarms++
 				if !a.Warning {
 					e.Tone = "bad"

@@ -40,21 +40,30 @@ type streamRow struct {
 
 type streamsPage struct {
 	Rows []streamRow
-	Next string
+	List listFrame
 
 	Categories []explain.Share
 	Estimated  bool // the categories are from a sample
 	UsageErr   error
 }
 
+var streamListing = listing[client.Stream]{
+	noun:   "stream",
+	cursor: func(r client.Stream) string { return r.Name },
+	columns: []column[client.Stream]{
+		byValue("name", func(r client.Stream) string { return r.Name }),
+		byValue("revision", func(r client.Stream) event.Revision { return r.Revision }),
+		byValue("last", func(r client.Stream) event.Position { return r.Position }),
+	},
+}
+
 func loadStreams(v *visit) (any, error) {
 	prefix, after := v.query.Get("prefix"), v.query.Get("after")
-	p, err := remember(v, fmt.Sprintf("streams %q %q", prefix, after), 10*time.Second, func() (p streamsPage, err error) {
-		streams, more, err := v.client.StreamPage(v.ctx, prefix, after, pageSize)
-		if more && len(streams) > 0 {
-			p.Next = streams[len(streams)-1].Name
-		}
-		for _, s := range streams {
+	p, err := remember(v, "streams "+v.query.Encode(), 10*time.Second, func() (p streamsPage, err error) {
+		streams, more, err := v.client.StreamPage(v.ctx, prefix, after, listWindow)
+		listed := streamListing.page(v, streams, more)
+		p.List = listed.List
+		for _, s := range listed.Rows {
 			row := streamRow{Stream: s}
 			first, found, err := v.oneEvent(client.Query{Stream: s.Name, To: s.Position})
 			if err != nil && event.CodeOf(err) != event.CodeCompacted {

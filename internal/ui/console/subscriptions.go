@@ -2,6 +2,7 @@ package console
 
 import (
 	"slices"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -43,28 +44,26 @@ func newSubscriptionState(s client.SubscriptionInfo) subscriptionState {
 	return row
 }
 
-type subscriptionList struct {
-	Rows []subscriptionState
-	Next string
+var subscriptionListing = listing[subscriptionState]{
+	noun:   "subscription",
+	cursor: func(r subscriptionState) string { return r.Name },
+	columns: []column[subscriptionState]{
+		byValue("name", func(r subscriptionState) string { return r.Name }),
+		byValue("state", func(r subscriptionState) string { return r.Status.Text }),
+		byValue("behind", func(r subscriptionState) uint64 { return r.Behind }),
+		byValue("pending", func(r subscriptionState) int { return r.Pending }),
+		byTime("oldest", func(r subscriptionState) time.Time { return r.OldestStamp }),
+		byValue("dead", func(r subscriptionState) int { return r.Dead }),
+	},
 }
 
 func loadSubscriptions(v *visit) (any, error) {
-	var list subscriptionList
-	troubled, read, last := v.query.Get("show") == "troubled", 0, ""
-	for s, err := range v.client.SubscriptionsAfter(v.ctx, v.query.Get("prefix"), v.query.Get("after"), client.Linearizable) {
-		if err != nil {
-			return nil, err
-		}
-		if len(list.Rows) == pageSize || read == subscriptionsSearched {
-			list.Next = last
-			break
-		}
-		read, last = read+1, s.Name
-		if row := newSubscriptionState(s); !troubled || row.Error != "" || s.Dead > 0 || s.Blocked || s.Paused {
-			list.Rows = append(list.Rows, row)
-		}
+	l := subscriptionListing
+	if v.query.Get("show") == "troubled" {
+		l.keep = func(s subscriptionState) bool { return s.Error != "" || s.Dead > 0 || s.Blocked || s.Paused }
 	}
-	return list, nil
+	subscriptions, more, err := take(v.client.SubscriptionsAfter(v.ctx, v.query.Get("prefix"), v.query.Get("after"), client.Linearizable), listWindow)
+	return l.page(v, rowsOf(subscriptions, newSubscriptionState), more), err
 }
 
 type subscriptionPage struct {
@@ -78,6 +77,7 @@ type subscriptionPage struct {
 	DeadShown   int
 	NextDead    string
 	DeadErr     error
+	DeadRange   listFrame
 }
 
 type pendingRow struct {
@@ -116,6 +116,7 @@ func loadSubscription(v *visit) (any, error) {
 		}
 	}
 	if s.Dead > 0 {
+		p.DeadRange = listFrame{TimeLabel: "Gave up", Query: v.query, Path: v.request.URL.Path}
 		p.DeadErr = p.loadDeadLetters(v)
 	}
 	return p, nil
@@ -126,25 +127,21 @@ func (p *subscriptionPage) loadDeadLetters(v *visit) error {
 	if err != nil {
 		return err
 	}
-	byGist := map[string]*deadGroup{}
+	within, err := timeRangeOf(v.query)
+	if err != nil {
+		return err
+	}
+	read := 0
 	for d, err := range v.client.DeadLettersAfter(v.ctx, p.Name, event.Position(after), client.Linearizable) {
 		if err != nil {
 			return err
 		}
-		reason := ""
-		if n := len(d.Attempts); n > 0 {
-			reason = d.Attempts[n-1].Reason
+		read++
+		if within.has(d.Stamp) {
+			p.addDeadLetter(d)
 		}
-		gist := explain.Gist(reason)
-		g := byGist[gist]
-		if g == nil {
-			g = &deadGroup{Gist: gist, Reason: reason, Args: []any{"name", p.Name}}
-			byGist[gist] = g
-			p.Groups = append(p.Groups, g)
-		}
-		g.Letters, g.Args = append(g.Letters, d), append(g.Args, "position", d.Position)
-		if p.DeadShown++; p.DeadShown == deadLettersShown {
-			if p.Dead > deadLettersShown {
+		if p.DeadShown == deadLettersShown || read == listWindow {
+			if p.Dead > read {
 				p.NextDead = d.Position.String()
 			}
 			break
@@ -152,4 +149,21 @@ func (p *subscriptionPage) loadDeadLetters(v *visit) error {
 	}
 	slices.SortStableFunc(p.Groups, func(a, b *deadGroup) int { return len(b.Letters) - len(a.Letters) })
 	return nil
+}
+
+func (p *subscriptionPage) addDeadLetter(d client.DeadLetter) {
+	reason := ""
+	if n := len(d.Attempts); n > 0 {
+		reason = d.Attempts[n-1].Reason
+	}
+	gist := explain.Gist(reason)
+	i := slices.IndexFunc(p.Groups, func(g *deadGroup) bool { return g.Gist == gist })
+	if i < 0 {
+		i = len(p.Groups)
+		p.Groups = append(p.Groups, &deadGroup{Gist: gist, Reason: reason, Args: []any{"name", p.Name}})
+	}
+	g := p.Groups[i]
+	g.Letters = append(g.Letters, d)
+	g.Args = append(g.Args, "position", d.Position)
+	p.DeadShown++
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
@@ -54,9 +55,16 @@ func newTunnelRow(t client.TunnelInfo) tunnelRow {
 	return tunnelRow{t, status{t.State, tone}, explain.TunnelKind(t), explain.DirectionText(t.In), explain.DirectionText(t.Out)}
 }
 
-type tunnelList struct {
-	Rows []tunnelRow
-	Next string
+var tunnelListing = listing[tunnelRow]{
+	noun:      "tunnel",
+	cursor:    func(r tunnelRow) string { return r.ID.String() },
+	time:      func(r tunnelRow) time.Time { return r.Opened },
+	timeLabel: "Opened",
+	columns: []column[tunnelRow]{
+		byValue("opened", func(r tunnelRow) event.Position { return r.ID }),
+		byValue("type", func(r tunnelRow) string { return r.Type }),
+		byValue("state", func(r tunnelRow) string { return r.State }),
+	},
 }
 
 func loadTunnels(v *visit) (any, error) {
@@ -64,15 +72,8 @@ func loadTunnels(v *visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var list tunnelList
-	tunnels, more, err := take(v.client.TunnelsAfter(v.ctx, event.Position(after), v.query.Get("ended") != ""), pageSize)
-	for _, t := range tunnels {
-		list.Rows = append(list.Rows, newTunnelRow(t))
-	}
-	if more {
-		list.Next = tunnels[len(tunnels)-1].ID.String()
-	}
-	return list, err
+	tunnels, more, err := take(v.client.TunnelsAfter(v.ctx, event.Position(after), v.query.Get("ended") != ""), listWindow)
+	return tunnelListing.page(v, rowsOf(tunnels, newTunnelRow), more), err
 }
 
 func loadTunnel(v *visit) (any, error) {

@@ -87,8 +87,16 @@ func selectsType(f *event.Filter, name string) (may, must bool) {
 type typeList struct {
 	Rows []typeRow
 	Sets []client.TypeSet
-	Next string
+	List listFrame
 	Cut  bool // there are more subscriptions than were searched
+}
+
+var typeListing = listing[client.EventType]{
+	noun: "type",
+	columns: []column[client.EventType]{
+		byValue("name", func(r client.EventType) string { return r.Name }),
+		byValue("set", func(r client.EventType) string { return r.Set }),
+	},
 }
 
 func loadTypes(v *visit) (any, error) {
@@ -99,8 +107,9 @@ func loadTypes(v *visit) (any, error) {
 	subscriptions, cut, err := take(v.client.Subscriptions(v.ctx, "", client.Linearizable), subscriptionsSearched)
 	list := typeList{Sets: slices.DeleteFunc(sets, func(s client.TypeSet) bool { return len(s.Closed) == 0 }), Cut: cut}
 	types = slices.DeleteFunc(types, func(t client.EventType) bool { return !strings.HasPrefix(t.Name, v.query.Get("prefix")) })
-	types, list.Next = pageAfter(types, v.query.Get("after"), func(t client.EventType) string { return t.Name })
-	for _, t := range types {
+	listed := typeListing.page(v, types, false)
+	list.List = listed.List
+	for _, t := range listed.Rows {
 		list.Rows = append(list.Rows, newTypeRow(t, subscriptions))
 	}
 	return list, err

@@ -1,8 +1,8 @@
 package console
 
 import (
-	"fmt"
 	"slices"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -15,9 +15,18 @@ func init() {
 
 type workersPage struct {
 	runsHead
-	Rows  []client.ConnectedWorker
-	Count int // on all pages
-	Next  string
+	listPage[client.ConnectedWorker]
+}
+
+var workerListing = listing[client.ConnectedWorker]{
+	noun:      "worker",
+	time:      func(r client.ConnectedWorker) time.Time { return r.Joined },
+	timeLabel: "Connected",
+	columns: []column[client.ConnectedWorker]{
+		byValue("name", func(r client.ConnectedWorker) string { return r.Name }),
+		byValue("runs", func(r client.ConnectedWorker) uint64 { return r.Runs }),
+		byTime("connected", func(r client.ConnectedWorker) time.Time { return r.Joined }),
+	},
 }
 
 func loadWorkers(v *visit) (_ any, err error) {
@@ -35,9 +44,6 @@ func loadWorkers(v *visit) (_ any, err error) {
 			return !slices.ContainsFunc(w.Workflows, func(served workflows.Workflow) bool { return served.Type == workflow })
 		})
 	}
-	p.Count = len(workers)
-	p.Rows, p.Next = pageAfter(workers, v.query.Get("after"), func(w client.ConnectedWorker) string {
-		return fmt.Sprintf("%s\t%d", w.Name, w.Joined.UnixNano())
-	})
+	p.listPage = workerListing.page(v, workers, false)
 	return p, err
 }

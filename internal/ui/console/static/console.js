@@ -448,7 +448,7 @@ const onClick = {
 document.addEventListener("click", (event) => {
   // The second click of a double click does nothing. It may hit the button of a dialog that the first has opened.
   if (event.detail > 1 && event.target.closest("button")) return event.preventDefault();
-  closeMenus(event.target.closest("summary")?.parentElement);
+  closeMenus(event.target.closest("summary, [data-copy]")?.closest(".menu")); // a button says in its place that it has copied
   for (const [selector, handle] of Object.entries(onClick)) {
     const element = event.target.closest(selector);
     if (element) return void handle(element);
