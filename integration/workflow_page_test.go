@@ -25,7 +25,7 @@ func TestCommandsThatRepairARunWork(t *testing.T) {
 			commands = append(commands, b.Lines...)
 		}
 	}
-	outcomes := []string{"paid", "paid", "wired", "receipt 4711", "receipt 4711", "the card was stolen"}
+	outcomes := []string{"paid", "paid", "paid", "wired", "receipt 4711", "receipt 4711", "the card was stolen"}
 	if len(commands) != len(outcomes) {
 		t.Fatalf("the page has the commands %q, want %d", commands, len(outcomes))
 	}
@@ -69,7 +69,8 @@ func TestCommandsThatRepairARunWork(t *testing.T) {
 	for i, command := range commands {
 		hang := strings.HasPrefix(command, "edri workflow complete ")
 		flow, id := orders, "order-7"
-		if !strings.Contains(command, id) {
+		inBulk := strings.HasPrefix(command, "edri workflow retry-all fulfil ")
+		if !inBulk && !strings.Contains(command, id) {
 			flow, id = imports, "nightly"
 		}
 		if strings.Contains(command, "wire") {
@@ -86,6 +87,13 @@ func TestCommandsThatRepairARunWork(t *testing.T) {
 			}
 		} else if _, err := run.Result(ctx); err == nil {
 			t.Fatal("the run did not fail")
+		}
+		if inBulk {
+			failures, err := c.Failures(ctx, "fulfil")
+			if err != nil || len(failures.Groups) != 1 {
+				t.Fatalf("got the failures %+v, %v, want one group", failures, err)
+			}
+			command = strings.Replace(command, "5e0c9a41d27b83f6", failures.Groups[0].ID, 1)
 		}
 		bankIsDown.Store(false)
 		s.run(t, []string{command})
