@@ -68,6 +68,7 @@ type container struct {
 	host
 	image *image
 	root  string
+	dir   string // the working directory
 	log   string
 	env   []string
 	user  syscall.Credential
@@ -80,7 +81,7 @@ func (n *network) newContainer(im *image, search string, mounts []mount) (*conta
 		return nil, err
 	}
 	dir := filepath.Join(os.TempDir(), h.name)
-	c := &container{host: h, image: im, root: dir + "/root", log: dir + "/log", env: slices.Clone(im.Config.Env)}
+	c := &container{host: h, image: im, root: dir + "/root", dir: "/" + im.Config.WorkingDir, log: dir + "/log", env: slices.Clone(im.Config.Env)}
 	if _, err := fmt.Sscanf(im.Config.User, "%d:%d", &c.user.Uid, &c.user.Gid); err != nil {
 		return nil, fmt.Errorf("the image's user %q: %w", im.Config.User, err)
 	}
@@ -107,7 +108,7 @@ func (c *container) program(words []string) *exec.Cmd {
 		}
 	}
 	return &exec.Cmd{
-		Path: path, Args: words, Env: c.env, Dir: "/" + c.image.Config.WorkingDir,
+		Path: path, Args: words, Env: c.env, Dir: c.dir,
 		SysProcAttr: &syscall.SysProcAttr{Chroot: c.root, Credential: &c.user, Cloneflags: syscall.CLONE_NEWPID},
 	}
 }

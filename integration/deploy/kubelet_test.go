@@ -34,6 +34,7 @@ type pod struct {
 type containerSpec struct {
 	Name, Image   string
 	RestartPolicy string
+	WorkingDir    string
 	Command, Args []string
 	Env           []struct {
 		Name, Value string
@@ -246,6 +247,9 @@ func (k *kubelet) containerOf(p *runningPod, spec containerSpec, mounts []mount)
 	c, err := k.newContainer(k.image, "search "+namespace+".svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5", mounts)
 	if err != nil {
 		return nil, err
+	}
+	if spec.WorkingDir != "" {
+		c.dir = spec.WorkingDir
 	}
 	security := p.Spec.SecurityContext
 	if security.RunAsUser != 0 {

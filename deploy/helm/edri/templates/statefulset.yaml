@@ -65,6 +65,7 @@ spec:
           image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           command: [edri, certs, copy, "/etc/edri/all-tls/$(POD_NAME)", "/etc/edri/tls/$(POD_NAME)", "--follow={{ $follow }}"]
+          workingDir: / # only the image's own user may enter the default
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
