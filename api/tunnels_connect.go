@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -13,7 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/base/pki"
 	"github.com/edri-io/edri/router/tunnels"
 )
 
@@ -36,7 +35,7 @@ func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) err
 	defer s.useTrunks()()
 	c := callerOf(ctx)
 	session := s.cfg.Tunnels.Connect(s.cfg.Node, func(r core.Right) error { return c.needs(r) }, func() bool { return s.isRevoked(c) })
-	defer s.watchAbsentCallers(c, session)()
+	session.RecordCallers(s.cfg.Lifetime, c.credential(), s.cfg.Node)
 	defer func() {
 		session.Recheck()
 		session.Close()
@@ -60,27 +59,15 @@ func (s *service) serveSession(ctx context.Context, stream *packetsStream, sessi
 	})
 }
 
-// watchAbsentCallers ends the kept tunnels that a client has left, when its credential is revoked. Call closed
-// after the session's end. The watch goes on while there are such tunnels, or until the node stops.
-func (s *service) watchAbsentCallers(c caller, session *tunnels.Session) (closed func()) {
-	if c.token == "" && c.cert == nil {
-		return func() {}
+// credential returns the id of the caller's token or key; empty: the cluster cannot revoke it.
+func (c caller) credential() string {
+	switch {
+	case strings.HasPrefix(c.token, access.TokenPrefix):
+		return access.TokenCredential(c.token)
+	case c.token == "" && c.cert != nil:
+		return access.KeyCredential(pki.KeyHash(c.cert))
 	}
-	var over, proposing atomic.Bool
-	c.rechecks.start(func() bool {
-		open := !over.Load()
-		losses, absent := session.AbsentCallers()
-		if len(losses) > 0 && proposing.CompareAndSwap(false, true) {
-			go func() { // ends with the node at the latest
-				defer proposing.Store(false)
-				for _, loss := range losses {
-					_ = s.cfg.Node.Propose(s.cfg.Lifetime, ops.LoseTunnelEnd, loss) // the next check tries again
-				}
-			}()
-		}
-		return (open || absent) && s.cfg.Lifetime.Err() == nil
-	})
-	return func() { over.Store(true) }
+	return ""
 }
 
 // isRevoked reports whether somebody has taken the caller's credential away. An expired token does not count.

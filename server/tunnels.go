@@ -29,7 +29,10 @@ type tunnelRights struct {
 	hasToken map[string]bool
 }
 
-var _ tunnels.Rights = (*tunnelRights)(nil)
+var (
+	_ tunnels.Rights      = (*tunnelRights)(nil)
+	_ tunnels.Credentials = (*tunnelRights)(nil)
+)
 
 // Edition implements tunnels.Rights.
 func (r *tunnelRights) Edition() uint64 {
@@ -51,3 +54,6 @@ func (r *tunnelRights) Allows(principal string, right core.Right) bool {
 	grants, _ := r.rights.GrantsOf(cmp.Or(principal, access.Anonymous))
 	return grants.Allows(right)
 }
+
+// Revoked implements tunnels.Credentials.
+func (r *tunnelRights) Revoked(credential string) bool { return r.rights.CredentialRevoked(credential) }

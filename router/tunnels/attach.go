@@ -78,6 +78,7 @@ func (s *side) replace(ticket string) {
 	}
 	s.attachment++
 	s.ticket, s.batch, s.principal, s.epoch = ticket, 0, "", ""
+	s.credential, s.serial = "", 0
 }
 
 func (s *side) attach(tx *core.Tx, ticket []byte) {

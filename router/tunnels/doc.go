@@ -53,7 +53,7 @@
 //
 // An end whose rights are revoked is lost after 0.3 s. Its node checks the credential of its session, and tells
 // all nodes. That news can be lost, so the leader also checks the principal that has attached.
-// If a kept tunnel's caller is away, its last node watches the credential, and proposes the loss.
+// If a kept tunnel's caller is away, the leader checks the credential of its last join (credential.go).
 //
 //	crash                                   then
 //	a node, a trunk or a connection         both ends join again and resend what the other lacks

@@ -107,6 +107,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // client is a process with a line to one of the nodes.
 type client struct {
+	credential atomic.Value // a string, for its next stream
+
 	*connection
 	c       *cluster
 	line    *frames.Line
@@ -120,7 +122,10 @@ func (c *cluster) newClient(at int) *client {
 	p.connection = c.connect(func() (near, *Session, func()) {
 		n := c.nodes[p.at.Load()]
 		p.line.Reset()
-		return near{p.line.Take, p.line.Wake(), p.line.Accept}, n.tunnels.Connect(n, func(core.Right) error { return nil }, p.revoked.Load), func() {}
+		s := n.tunnels.Connect(n, func(core.Right) error { return nil }, p.revoked.Load)
+		credential, _ := p.credential.Load().(string)
+		s.RecordCallers(c.ctx, credential, c)
+		return near{p.line.Take, p.line.Wake(), p.line.Accept}, s, func() {}
 	})
 	c.clients = append(c.clients, p)
 	return p

@@ -51,6 +51,8 @@ type cluster struct {
 	alarms  sync.Map // by subject
 	// barred is the verb that nobody has any more; nil: all have all rights.
 	barred atomic.Pointer[core.Verb]
+	// revokedCredential is a string. Only a new leader sees its change.
+	revokedCredential atomic.Value
 
 	mu     sync.Mutex
 	log    [][]byte
@@ -262,6 +264,9 @@ func (c *cluster) Edition() uint64 {
 	}
 	return 1
 }
+
+// Revoked implements Credentials.
+func (c *cluster) Revoked(credential string) bool { return c.revokedCredential.Load() == credential }
 
 // Allows implements Rights.
 func (c *cluster) Allows(_ string, r core.Right) bool {

@@ -105,6 +105,7 @@ func (r *relay) checkRights(rights Rights) bool {
 			continue
 		}
 		t.checked = edition
+		r.checkCredentialLocked(t, rights)
 		for side := range t.sides {
 			s := &t.sides[side]
 			if barred := s.ticket != "" && !rights.Allows(s.principal, t.right(side)); barred != t.barred[side] {
@@ -134,6 +135,8 @@ func (t *tunnel) patience(side int) time.Duration {
 		return revokedTime
 	case t.ends[side] != nil:
 		return 0
+	case side == caller && t.credentialRevoked: // a caller that is there may have a newer one
+		return revokedTime
 	case side == caller && !t.Kept:
 		return callerTime
 	case side == handler && t.State == stateAttached:
@@ -176,7 +179,7 @@ func (r *relay) tick(node Leader, now time.Time) (again bool) {
 func (t *tunnel) absence(side int) string {
 	who := [...]string{caller: "caller", handler: "handler"}[side]
 	switch {
-	case t.revoked[side] || t.barred[side]:
+	case t.revoked[side] || t.barred[side] || side == caller && t.credentialRevoked:
 		return "the tunnel's " + who + " has lost its rights"
 	case side == handler && t.State == stateWaiting:
 		return ""

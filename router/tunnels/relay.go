@@ -49,8 +49,6 @@ type relay struct {
 	// local has the ends of this node's own clients, by the numbers under which trunks announce them.
 	local   map[uint64]*end
 	numbers uint64
-	// absent has the sessions that the callers of kept tunnels have left.
-	absent map[event.Position]*Session
 	// early has the announced ends whose attach this node has not applied yet.
 	early  map[event.Position][]*end
 	trunks map[*Trunk]struct{}
@@ -66,7 +64,7 @@ func New(t *timers.Table, r *router.Router, logger *slog.Logger) *Tunnels {
 	return &Tunnels{machine: m, relay: &relay{
 		logger: logger, wake: make(chan struct{}, 1), tunnels: map[event.Position]*tunnel{},
 		local: map[uint64]*end{}, early: map[event.Position][]*end{}, trunks: map[*Trunk]struct{}{},
-		absent: map[event.Position]*Session{}, freed: map[string]int{},
+		freed: map[string]int{},
 	}}
 }
 

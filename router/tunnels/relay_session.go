@@ -19,13 +19,13 @@ type Session struct {
 	needs   func(core.Right) error
 	revoked func() bool
 	member  string
+	// recorder is nil unless RecordCallers was called.
+	recorder *recorder
 	// ready has a token when something was queued, and taken when states have left the queue.
 	ready, taken chan struct{}
 
 	// The relay's mu guards the rest.
 	ends map[uint64]*end // by channel
-	// absent has the attachments of the kept tunnels whose callers have left, see relay_absent.go.
-	absent map[event.Position]uint64
 	queue
 	// stalled has the ends for which a packet was dropped, and readable the ends of kept tunnels for
 	// which there are frames.
@@ -134,6 +134,7 @@ func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
 		e := &end{session: s, channel: p.Channel, id: t.ID, side: side, attachment: t.sides[side].attachment, serial: p.Join.Serial}
 		s.ends[p.Channel] = e
 		r.seatLocked(t, e)
+		s.recordLocked(t, e)
 	case code != event.CodeNotFound && code != event.CodeStaleToken && code != event.CodeDenied:
 		return err
 	case !caughtUp:
@@ -162,9 +163,6 @@ func (r *relay) seatLocked(t *tunnel, e *end) {
 		old.detachLocked(false) // its client has given that stream up
 	}
 	e.tunnel, t.ends[e.side], t.revoked[e.side] = t, e, false
-	if e.side == caller {
-		r.dropAbsentLocked(t.ID)
-	}
 	if e.session.member == "" {
 		r.numbers++
 		e.number, r.local[r.numbers] = r.numbers, e
@@ -214,9 +212,6 @@ func (e *end) detachLocked(revoked bool) {
 // leaveLocked begins the time in which the end may return.
 func (e *end) leaveLocked(revoked bool) {
 	r := e.session.relay
-	if !revoked { // else the leader acts
-		e.noteAbsentLocked()
-	}
 	if e.detachLocked(revoked); e.tunnel != nil {
 		e.tunnel.revoked[e.side] = revoked
 		r.watchLocked(e.tunnel)

@@ -21,6 +21,8 @@ type tunnel struct {
 	// plus 1. Only the leader sets them.
 	barred  [2]bool
 	checked uint64
+	// credentialRevoked is about the caller's credential in the row. Only the leader sets it.
+	credentialRevoked bool
 
 	// taken is the last ack of a live tunnel's handler, for Write; nil: none has come in this round.
 	taken *frames.Ack
@@ -30,9 +32,6 @@ type tunnel struct {
 
 // updateLocked takes a row over, unless it is older than the row in memory.
 func (r *relay) updateLocked(row *Tunnel) {
-	if s := r.absent[row.ID]; s != nil && (row.State == stateEnded || row.Callers() > s.absent[row.ID]) {
-		r.dropAbsentLocked(row.ID)
-	}
 	t := r.tunnels[row.ID]
 	switch {
 	case t == nil && r.watched == nil && len(r.early[row.ID]) == 0:
@@ -48,6 +47,9 @@ func (r *relay) updateLocked(row *Tunnel) {
 	t.Tunnel = row
 	if r.watched != nil && old.State == stateAttached && row.State == stateEnded {
 		r.freed[row.Subscription]++
+	}
+	if row.sides[caller].credential != old.sides[caller].credential {
+		t.credentialRevoked, t.checked = false, 0
 	}
 	for side, e := range t.ends {
 		if row.sides[side].attachment != old.sides[side].attachment {
@@ -72,7 +74,6 @@ func (r *relay) updateLocked(row *Tunnel) {
 }
 
 func (r *relay) forgetLocked(id event.Position) {
-	r.dropAbsentLocked(id)
 	if t := r.tunnels[id]; t != nil {
 		for _, e := range t.ends {
 			if e != nil {
@@ -146,7 +147,7 @@ func (r *relay) watchLocked(t *tunnel) {
 		r.watched[t] = struct{}{}
 		signal(r.wake)
 	}
-	if (t.State == stateEnded || r.watched == nil && t.moved == nil && t.revoked == [2]bool{} && r.absent[t.ID] == nil) && t.ends == [2]*end{} {
+	if (t.State == stateEnded || r.watched == nil && t.moved == nil && t.revoked == [2]bool{}) && t.ends == [2]*end{} {
 		delete(r.tunnels, t.ID)
 	}
 }

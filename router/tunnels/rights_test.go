@@ -71,25 +71,3 @@ func TestTheLeaderFindsARevokedPrincipal(t *testing.T) {
 		}
 	}
 }
-
-func TestANodeWatchesACallerOnlyWhileItIsAway(t *testing.T) {
-	t.Parallel()
-	withPair(t, frames.Config{Kept: true}, func(p *pair) {
-		r := p.nodes[p.from.at.Load()].tunnels.relay
-		p.passes(p.caller, p.handler, "a")
-		p.from.vanish()
-		time.Sleep(time.Second)
-		r.mu.Lock()
-		left := r.absent[p.id]
-		r.mu.Unlock()
-		if losses, absent := left.AbsentCallers(); len(losses) > 0 || !absent {
-			p.Errorf("with a valid token: %d losses, absent %v", len(losses), absent)
-		}
-		p.from.moveTo(int(p.from.at.Load()+1) % len(p.nodes))
-		p.from.down.Store(false)
-		time.Sleep(time.Second)
-		if _, absent := left.AbsentCallers(); absent {
-			p.Errorf("the caller is back at another node, and its old token could still end the tunnel")
-		}
-	})
-}

@@ -48,7 +48,7 @@ func sideOf(isHandler bool) int {
 }
 
 // Tunnel is the row of a tunnel: the version, the uvarints of numbers, the flags as one uvarint, and
-// the texts with their lengths.
+// the texts with their lengths. The caller's serial and credential follow if they were recorded.
 type Tunnel struct {
 	ID           event.Position
 	Type, Stream string // of the opening event
@@ -86,6 +86,9 @@ type side struct {
 	principal, epoch string
 	batch            uint64
 	written          frames.Direction
+	// credential is the token or key with which a kept tunnel's caller has joined, and serial that of the join.
+	credential string
+	serial     uint64
 }
 
 // Written returns what the caller and the handler of a kept tunnel have written.
@@ -154,6 +157,9 @@ func (t *Tunnel) encode() []byte {
 	for _, text := range texts {
 		b = wire.AppendText(b, *text)
 	}
+	if c := &t.sides[caller]; c.credential != "" || c.serial != 0 {
+		b = wire.AppendText(binary.AppendUvarint(b, c.serial), c.credential)
+	}
 	return b
 }
 
@@ -172,6 +178,10 @@ func parseTunnel(row []byte) (*Tunnel, error) {
 	}
 	for _, text := range texts {
 		*text = string(r.Text())
+	}
+	if r.More() {
+		t.sides[caller].serial = r.Uvarint()
+		t.sides[caller].credential = string(r.Text())
 	}
 	return t, r.Done(errRow, "tunnel")
 }
