@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 func (a *app) gatewayCommand() *cobra.Command {
@@ -101,7 +102,7 @@ site needs only a running node. With --login, visitors sign up and log in before
 		if err != nil {
 			return fmt.Errorf("write site: %w", err)
 		}
-		_, err = fmt.Fprintf(a.stdout, "wrote %s: serve it with 'edri gateway run %s'\n", printable(args[0]), printable(args[0]))
+		_, err = fmt.Fprintf(a.stdout, "wrote %s: serve it with '%s'\n", printable(args[0]), shell.Edri("gateway run", args[0]))
 		return wrapWrite(err)
 	})
 	return cmd

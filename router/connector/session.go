@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/router/links"
 )
@@ -202,9 +203,9 @@ func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage
 		g.Join, g.Start, g.From = true, uint64(l.Start), new(edriv1.Start)
 		return proto.Unmarshal([]byte(l.From), g.From)
 	case restored && !l.Resumed && !found.Resumed:
-		return event.Errorf(event.CodeEpochChanged, "the other side was restored; to go on from the last position that both sides share, run 'edri links resume %s'", l.Name)
+		return event.Errorf(event.CodeEpochChanged, "the other side was restored; to go on from the last position that both sides share, run '%s'", shell.Edri("links resume", l.Name))
 	case found.Name == "" && !l.Resumed:
-		return event.Errorf(event.CodeNotFound, "the other side has removed the link; run 'edri links resume %s' to send its backlog, or remove it here too, which drops the backlog", l.Name)
+		return event.Errorf(event.CodeNotFound, "the other side has removed the link; run '%s' to send its backlog, or remove it here too, which drops the backlog", shell.Edri("links resume", l.Name))
 	}
 	g.Join = restored || l.Resumed
 	g.Cursor = proto.Uint64(uint64(min(l.Cursor, l.Peer.Shared(peer))))

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -161,7 +162,7 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	switch {
 	case l.Epoch != c.cfg.Node.Epoch() && !l.Paused:
 		k.state, k.alarms = statePaused, true
-		k.reason = fmt.Sprintf("this cluster was restored; unless it is a copy and the original still runs, run 'edri links resume %s'", l.Name)
+		k.reason = fmt.Sprintf("this cluster was restored; unless it is a copy and the original still runs, run '%s'", shell.Edri("links resume", l.Name))
 	case l.Paused:
 		k.state, k.reason = statePaused, l.Note
 	case l.PeerPaused:
@@ -190,7 +191,7 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 			k.alarms, k.reason = true, fmt.Sprintf("events wait, and none has arrived for %v", stalled.Round(time.Minute))
 		}
 		k.since = slices.MaxFunc([]time.Time{k.since, sentAt, receivedAt}, time.Time.Compare)
-		k.refused(sent, received, "with 'edri links skip "+l.Name+"'")
+		k.refused(sent, received, "with '"+shell.Edri("links skip", l.Name).String()+"'")
 	}
 	return k
 }

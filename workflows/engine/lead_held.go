@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 const (
@@ -53,7 +54,7 @@ func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
 		add(troubleAlarm+p.of.Type+": schedule "+held.Schedule, number, 1, func(run string) core.PrivateAlarm {
 			what := "schedule " + held.Schedule + " does not fire as long as its run"
 			return core.PrivateAlarm{
-				Text:   fmt.Sprintf("%s %s is paused: edri workflow show %s says why; resume or terminate the run", what, run, run),
+				Text:   fmt.Sprintf("%s %s is paused: %s says why; resume or terminate the run", what, run, shell.Edri("workflow show", run)),
 				Object: core.Workflows, Name: p.of.Type, Public: what + " is paused",
 			}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
@@ -233,7 +234,7 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 			subject += ", newer workers"
 		}
 		add(subject, q.tasks[0].number, waiting, func(run string) core.PrivateAlarm {
-			why := "no worker has this version: start one, or see edri workflow versions " + of.Type
+			why := "no worker has this version: start one, or see " + shell.Edri("workflow versions", of.Type).String()
 			if of.rules >= replayrules.AllInputs {
 				why = "they need a worker built with a newer edri release: start one"
 			}
