@@ -149,7 +149,7 @@ export interface Context {
   /** Returns max in new runs. In a run that passed this place before the change, it returns min. */
   version(change: string, min: number, max: number): number;
   /** Sets attributes of the run. null removes one. */
-  upsert(attributes: Record<string, string | number | boolean | Date | null>): void;
+  upsert(attributes: Record<string, string | number | bigint | boolean | Date | null>): void;
   /** The run's time. It, random and newId give the same values in each replay. */
   now(): Date;
   /** Returns a number from 0 to below 1. */

@@ -177,7 +177,7 @@ export interface StartOptions {
   conflict?: "fail" | "use" | "terminate";
   delayMs?: number;
   timeoutMs?: number;
-  attributes?: Record<string, string | number | boolean | Date>;
+  attributes?: Record<string, string | number | bigint | boolean | Date>;
   memo?: unknown;
   correlation?: string;
   /** Why the run starts, such as an invoice's number. The same cause, workflow and input give the same effect ids. */
