@@ -1,6 +1,9 @@
 package engine
 
 import (
+	"cmp"
+	"fmt"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
@@ -40,9 +43,26 @@ func (w *work) keepActor(r *run, field func(*details) *string, actor string) err
 	return nil
 }
 
+// cancelForParent cancels a child. If somebody has canceled its parent, it names that person and not the worker.
+func (w *work) cancelForParent(parent uint64, child *run, reason []byte) error {
+	d, err := w.details(parent)
+	if err != nil {
+		return err
+	}
+	return w.cancelAs(cmp.Or(d.canceledBy, w.tx.Actor()), child, reason)
+}
+
 func pausedBy(d *details) *string   { return &d.pausedBy }
 func canceledBy(d *details) *string { return &d.canceledBy }
 
 func actOnQueue(done string, name []byte) core.Act {
 	return core.Act{Done: done, Kind: "queue", Name: string(name)}
+}
+
+func deletionOfRun(o noteOp) core.Act {
+	name := string(o.id)
+	if o.number != 0 {
+		name = fmt.Sprintf("%s/%d", o.id, o.number)
+	}
+	return core.Act{Done: "deleted", Kind: "run", Name: name}
 }

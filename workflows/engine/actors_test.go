@@ -91,3 +91,18 @@ func TestAResetKeepsTheSenderOfAnUnreadSignal(t *testing.T) {
 	_, next, _ := strings.Cut(p.actors(), "reset:bob ")
 	equal(t, "actors", next, "signal.received:ann")
 }
+
+func TestChildrenNameWhoCanceledTheirParent(t *testing.T) {
+	t.Parallel()
+	p := begunAt(t, feature.NamedActs)
+	p.stepAsWorker(childRecord(1, &edriv1.StartRun{Id: "by-code", Type: "order"}, closeAbandoned),
+		childRecord(2, &edriv1.StartRun{Id: "by-end", Type: "order"}, closeCanceled))
+	p.mustAs("bob", cancelRunOp("o-1", ""))
+	cancel := ownRecord(workflows.KindChildCanceled, `{"seq":1}`)
+	cancel.Do = &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: 1}}
+	p.stepAsWorker(entryRecord(1), cancel, completeRecord("1"))
+	p.ring()
+	for _, id := range []string{"by-code", "by-end"} {
+		equal(t, id, p.detailsOf(p.run(id).Number).CanceledBy, "bob")
+	}
+}

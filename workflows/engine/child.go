@@ -108,7 +108,7 @@ func (w *work) cancelChild(r *run, c cancelChild) error {
 	if err != nil || child == nil || child.status != statusRunning {
 		return err
 	}
-	return w.cancelRun(child, clone(c.reason))
+	return w.cancelForParent(r.number, child, clone(c.reason))
 }
 
 // tellParent tells the parent of a run that has ended, or who goes on in its place.
@@ -187,7 +187,7 @@ func (w *work) closeChildren(number uint64) error {
 		case closeTerminate:
 			err = w.end(r, stopped(statusTerminated, parentEnded))
 		case closeCancel:
-			err = w.cancelRun(r, []byte(parentEnded))
+			err = w.cancelForParent(number, r, []byte(parentEnded))
 		}
 		if err != nil {
 			return err

@@ -41,7 +41,8 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).NeedsIn(rightsToReset),
 		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(feature.RepairRuns).
 			NeedsIn(func(v *core.View, o completeOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().NeedsIn(controls),
+		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().
+			Audits(deletionOfRun).NeedsIn(controls),
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
 			SinceFor(levelOfAdvance).NeedsIn(m.rightsToAdvance),
 		core.Op(ops.SetQueue, "set_queue", decodeQueue, checkQueue, execute(m, (*work).setQueue)).Since(feature.Queues).

@@ -94,4 +94,6 @@ func TestPagesNamePeopleAndSayWhatIsHidden(t *testing.T) {
 	} {
 		h.await("run?id="+want[0], want[1])
 	}
+	h.must(bob.client.DeleteRun(ctx, client.RunID{ID: "blocked-2"}))
+	h.await("events?stream=edri/audit&actor=token/oncall&type=edri.control.deleted", `{"run":"blocked-2`)
 }
