@@ -29,12 +29,15 @@ func (p *plant) idsOrCode(filter string) string {
 	v := p.View()
 	defer v.Close()
 	page, _, err := List(v, time.Time{}, filter, 100, "")
+	if err != nil {
+		return string(event.CodeOf(err))
+	}
 	var ids []string
 	for _, r := range page {
 		ids = append(ids, r.ID)
 	}
 	slices.Sort(ids)
-	return strings.Join(ids, "") + string(event.CodeOf(err))
+	return strings.Join(ids, "")
 }
 
 func TestWholeNumbersAreExact(t *testing.T) {
