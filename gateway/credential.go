@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"context"
+	"crypto/tls"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,6 +13,12 @@ import (
 
 // credentialInterval is how often a gateway with open sockets asks whether the cluster still knows it.
 const credentialInterval = 500 * time.Millisecond
+
+// credentialTimeout ends such a call. The client retries a refused TLS handshake until then.
+const credentialTimeout = time.Second
+
+// badCertificate is the alert with which a node refuses a revoked key.
+const badCertificate = tls.AlertError(42)
 
 var errCredential = event.Errorf(event.CodeUnavailable, "the cluster refuses the gateway's token or certificate")
 
@@ -49,11 +57,17 @@ func (w *credentialWatch) run(t *tasks, c *client.Client) {
 			return
 		case <-time.After(credentialInterval):
 		}
-		ctx, cancel := context.WithTimeout(t.ctx, 10*credentialInterval)
+		ctx, cancel := context.WithTimeout(t.ctx, credentialTimeout)
 		_, err := c.Identity(ctx)
 		cancel()
-		refused = event.CodeOf(err) == event.CodeUnauthenticated
+		refused = refusesCredential(err)
 	}
+}
+
+// refusesCredential reports whether a node has refused the token or the key. An outage does not count.
+func refusesCredential(err error) bool {
+	last := client.LastTry(err)
+	return event.CodeOf(err) == event.CodeUnauthenticated || last != nil && strings.Contains(last.Message, badCertificate.Error())
 }
 
 // judge ends the sessions if the gateway was refused. It reports whether there are sessions.

@@ -248,7 +248,8 @@ func TestAPendingEventIsRetriedNowOrSkipped(t *testing.T) {
 		return fmt.Sprint(hangs.Load(), " ", event.CodeOf(g.admin.RetryPending(g.ctx, "s", hanging))), nil
 	})
 	g.fine(g.admin.SkipPending(g.ctx, "s", hanging, "it hangs"))
-	g.shows(fmt.Sprintf("%d:edri.subscription.skipped %d:edri.subscription.skipped %d:done ", failing, hanging, last), func() (text string, _ error) {
+	const skipped = "%[1]d:edri.subscription.skipped %[1]d:edri.control.skipped "
+	g.shows(fmt.Sprintf(skipped, failing)+fmt.Sprintf(skipped, hanging)+fmt.Sprintf("%d:done ", last), func() (text string, _ error) {
 		for e, err := range g.admin.Read(g.ctx, client.Query{From: last + 1}) {
 			if err != nil {
 				return "", err

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -103,10 +104,15 @@ func TestARevokedKeyEndsItsSocketsAndTunnels(t *testing.T) {
 			t.Errorf("a handler has %v", err)
 		}
 	}
-	if _, last, err := socket.Read(ctx); !strings.Contains(string(last), "revoked") {
+	// The node may close the connection before the socket has said why.
+	if _, last, err := socket.Read(ctx); ctx.Err() != nil || err == nil && !strings.Contains(string(last), "revoked") {
 		t.Errorf("the worker's socket has %q, %v", last, err)
 	}
-	if _, err := laptop.Identity(ctx); event.CodeOf(err) != event.CodeUnauthenticated { // by this a gateway ends its sockets
-		t.Errorf("the revoked client has %v", err)
+	// By this error a gateway ends its sockets.
+	for err = nil; !strings.Contains(fmt.Sprint(err), "tls: bad certificate"); {
+		u.ok(ctx.Err())
+		short, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+		_, err = laptop.Identity(short)
+		cancel()
 	}
 }

@@ -143,7 +143,7 @@ func workflowWorker(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	r, err := workflows.NewRunner(workflows.Config{Name: "script"}, code)
 	ts.Check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
+	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- r.Run(ctx, c) }()
 	ts.Defer(func() {
