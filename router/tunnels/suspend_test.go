@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -116,4 +117,28 @@ func TestOnlyALackOfSlotsSuspendsATunnel(t *testing.T) {
 			p.Errorf("the tunnel is %s", state)
 		}
 	})
+}
+
+func TestARevocationEndsASuspendedTunnel(t *testing.T) {
+	t.Parallel()
+	for name, revoke := range map[string]func(*pair){
+		"of the right": func(p *pair) { p.barred.Store(new(core.Append)) },
+		"of the token": func(p *pair) { p.revokedCredential.Store("token") },
+	} {
+		withPair(t, keptConfig, func(p *pair) {
+			p.from.credential.Store("token")
+			p.from.moveTo(2)
+			time.Sleep(time.Second)
+			next := p.displace()
+			revoke(p)
+			time.Sleep(time.Second)
+			if row := p.row(p.id); row.State != stateEnded || !strings.Contains(row.message, "lost its rights") {
+				p.Errorf("after the revocation %s, the tunnel is %+v", name, row)
+			}
+			_ = next.Close() // it may have lost its right too
+			if p.to.accept(5*time.Second) != nil {
+				p.Errorf("after the revocation %s, the tunnel got the free slot", name)
+			}
+		})
+	}
 }
