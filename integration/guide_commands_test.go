@@ -13,31 +13,28 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 )
 
-// The test of the guide runs blocks that say "sh" and uses files that have a name. The
-// guide has no other blocks, which the test would pass over.
+// The test of these pages uses only files that have a name.
 func TestGuideHasNoBlockThatIsPassedOver(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(operationsGuide)
-	must(t, err)
 	ran := 0
-	for _, chapter := range chapters {
-		named := 0
-		for _, b := range chapter.Blocks {
-			switch b.Language {
-			case "sh":
-			case "yaml":
-				named++
-			default:
-				t.Errorf("%s:%d: a block of %q is neither run nor used", operationsGuide, b.Line, b.Language)
+	for _, page := range operatorsPages(t) {
+		chapters, err := guide.Read(page)
+		must(t, err)
+		for _, chapter := range chapters {
+			others := 0
+			for _, b := range chapter.Blocks {
+				if b.Language != "sh" {
+					others++
+				}
 			}
+			if files := chapter.Files(); len(files) != others {
+				t.Errorf("%s, %s: %d blocks are no commands, but only %d are files with a name", page, chapter.Title, others, len(files))
+			}
+			ran += len(chapter.Commands())
 		}
-		if files := chapter.Files(); len(files) != named {
-			t.Errorf("%s: of %d files %d have a name of their own in their first line", chapter.Title, named, len(files))
-		}
-		ran += len(chapter.Commands())
 	}
-	if ran < 90 {
-		t.Errorf("the guide has only %d commands: are they found?", ran)
+	if ran < 75 {
+		t.Errorf("the pages have only %d commands: are they found?", ran)
 	}
 }
 
@@ -72,7 +69,7 @@ func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 	var found [][]string
 	pages, err := filepath.Glob("../docs/*.md")
 	must(t, err)
-	for _, page := range pages {
+	for _, page := range append(pages, operatorsPages(t)...) {
 		text, err := os.ReadFile(page)
 		must(t, err)
 		found = append(found, inlineCommand.FindAllStringSubmatch(string(text), -1)...)
@@ -108,16 +105,12 @@ const systemdUnit = "../packaging/files/edri.service"
 // The unit's command line is valid, and systemd, if it is installed, has no objection to the unit.
 func TestSystemdUnitOfTheGuideIsValid(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(operationsGuide)
-	must(t, err)
-	deploy, err := guide.Find(chapters, "Deploy")
-	must(t, err)
 	unit, err := os.ReadFile(systemdUnit)
 	must(t, err)
 	s := newShell(t)
 	here := strings.NewReplacer("/usr/bin", binaries, "/etc/edri", s.dir)
 	s.write(t, "edri.service", here.Replace(string(unit)))
-	s.write(t, "edri.yaml", deploy.Files()["n1.yaml"])
+	s.write(t, "edri.yaml", onLoopback(nodeFile(t, "n1")))
 	commands := []string{"edri certs create n1=127.0.0.1", `$(sed -n 's/^ExecStart=//p' edri.service) --print-config`}
 	if _, err := exec.LookPath("systemd-analyze"); err == nil {
 		// An unknown key is only a warning.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -18,68 +17,84 @@ import (
 
 const (
 	operationsGuide = "../docs/operations.md"
+	productionPage  = "../docs/production.md"
 	referencePage   = "../docs/reference.md"
 	upgradesPage    = "../docs/upgrades.md"
 )
 
-// Each chapter of the operator's guide runs as a person would type it, after the
-// first, which starts three nodes, except that the nodes listen on other ports.
+// operatorsPages returns the pages whose commands need the three nodes of the page on production.
+func operatorsPages(t *testing.T) []string {
+	t.Helper()
+	incidents, err := filepath.Glob("../docs/incidents/*.md")
+	must(t, err)
+	return append(incidents, operationsGuide, referencePage, upgradesPage)
+}
+
+// Each chapter gets three new nodes, so it cannot depend on another.
 func TestCommandsOfTheOperationsGuideRun(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(operationsGuide)
-	must(t, err)
-	deploy, err := guide.Find(chapters, "Deploy")
-	must(t, err)
-	for _, page := range []string{referencePage, upgradesPage} {
-		more, err := guide.Read(page)
+	turns := make(chan struct{}, 3) // a few clusters at a time
+	for _, page := range operatorsPages(t) {
+		chapters, err := guide.Read(page)
 		must(t, err)
-		chapters = append(chapters, more...)
-	}
-	// A few at a time: each has three nodes.
-	turns := make(chan struct{}, 3)
-	for _, chapter := range chapters {
-		if len(chapter.Commands()) == 0 || chapter.Title == threeMachines {
-			continue
+		for _, chapter := range chapters {
+			if len(chapter.Commands()) == 0 {
+				continue
+			}
+			t.Run(strings.TrimSpace(filepath.Base(page)+" "+chapter.Title), func(t *testing.T) {
+				t.Parallel()
+				turns <- struct{}{}
+				defer func() { <-turns }()
+				runChapter(t, chapter)
+			})
 		}
-		t.Run(chapter.Title, func(t *testing.T) {
-			t.Parallel()
-			turns <- struct{}{}
-			defer func() { <-turns }()
-			began := time.Now()
-			runChapter(t, deploy, chapter)
-			t.Logf("%d commands in %v", len(chapter.Commands()), time.Since(began).Round(time.Millisecond))
-		})
 	}
 }
 
-// isBuild reports whether a command builds a binary, which the shell has already.
-func isBuild(command string) bool { return strings.HasPrefix(command, "go build ") }
+var (
+	machinePort    = regexp.MustCompile(`10\.0\.0\.(\d):(\d+)`)
+	machineAddress = regexp.MustCompile(`10\.0\.0\.\d`)
+)
 
-func runChapter(t *testing.T, deploy, chapter guide.Chapter) {
+// onLoopback gives the ports of all machines distinct names on this one, for freeAddressesFor.
+func onLoopback(text string) string {
+	return machineAddress.ReplaceAllString(machinePort.ReplaceAllString(text, "127.0.0.1:$1$2"), "127.0.0.1")
+}
+
+// pathsOf replaces the paths of a machine by those of testdata/nodes.sh.
+func pathsOf(host, text string) string {
+	return strings.NewReplacer("/etc/edri/edri.yaml", host+".yaml", "/etc/edri/tls", "certs/"+host, "/var/lib/edri", host).Replace(text)
+}
+
+// nodeFile returns the configuration of the page on production, for a node of testdata/nodes.sh.
+func nodeFile(t *testing.T, host string) string {
 	t.Helper()
-	commands := deploy.Commands()
-	if chapter.Title != deploy.Title {
-		commands = append(commands, chapter.Commands()...)
-	}
-	if config, ok := chapter.Files()["prometheus.yaml"]; ok {
+	return pathsOf(host, settingsOf(host, chapterOf(t, productionPage, threeMachines).Files()["/etc/edri/edri.yaml"]))
+}
+
+// runChapter types the commands for three machines on this one.
+func runChapter(t *testing.T, chapter guide.Chapter) {
+	t.Helper()
+	commands := append([]string{". ./nodes.sh", "deploy"}, onHosts(chapter.Blocks, func(host, command string) string {
+		return "host=" + host + "; " + pathsOf(host, command)
+	})...)
+	files := chapter.Files()
+	if config, ok := files["prometheus.yaml"]; ok {
 		commands = append(commands, scrapesOf(t, config)...)
 	}
-	commands = slices.DeleteFunc(commands, isBuild)
-	texts := slices.Clone(commands)
-	files := map[string]string{}
-	for _, c := range []guide.Chapter{deploy, chapter} {
-		for name, text := range c.Files() {
-			files[name] = text
-			texts = append(texts, text)
-		}
+	script, err := os.ReadFile("testdata/nodes.sh")
+	must(t, err)
+	files["nodes.sh"] = string(script)
+	for _, host := range []string{"n1", "n2", "n3", "n4"} {
+		files[host+".yaml"] = nodeFile(t, host)
 	}
-	free := freeAddressesFor(t, texts...)
+	free := freeAddressesFor(t, onLoopback(fmt.Sprint(commands, files)))
 	s := newShell(t)
 	for name, text := range files {
-		s.write(t, name, free.Replace(text))
+		s.write(t, name, free.Replace(onLoopback(text)))
 	}
 	for i := range commands {
-		commands[i] = free.Replace(commands[i])
+		commands[i] = free.Replace(onLoopback(commands[i]))
 	}
 	s.run(t, commands)
 	if t.Failed() {
@@ -114,8 +129,7 @@ func scrapesOf(t *testing.T, config string) (commands []string) {
 	return commands
 }
 
-// So do those of the pages for users, each with a node of its own. The pages say how to
-// build binaries that the shell has already.
+// So do those of the pages for users, each with a node of its own.
 func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 	t.Parallel()
 	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "push", "queues", "schedules", "types", "webhooks", "workflows"} {
@@ -143,7 +157,6 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 			if len(commands) < before+5 {
 				t.Fatalf("found only %d commands", len(commands)-before)
 			}
-			commands = slices.DeleteFunc(commands, isBuild)
 			if _, err := exec.LookPath("python3"); err != nil && page == "push" {
 				t.Skipf("the receiver needs Python: %v", err)
 			} else if err != nil {

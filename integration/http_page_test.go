@@ -68,7 +68,7 @@ func TestCommandsOfTheHTTPPageGetTheAnswersShown(t *testing.T) {
 		t.Logf("its commands are left out: %v", noGRPCurl)
 	}
 	examples := slices.DeleteFunc(httpExamples(t), func(e httpExample) bool {
-		return strings.HasPrefix(e.command, "go build ") || noGRPCurl != nil && strings.HasPrefix(e.command, "grpcurl ")
+		return noGRPCurl != nil && strings.HasPrefix(e.command, "grpcurl ")
 	})
 	s := newShell(t)
 	node := start(t, 1).Nodes()[0]

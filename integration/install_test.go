@@ -3,7 +3,6 @@ package integration
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,68 +10,71 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 )
 
-const installPage = "../docs/install.md"
-
-// The page runs in one shell, on other ports and without the network.
-func TestInstallPageLeadsToAWorkflowAndASubscription(t *testing.T) {
+// Each page runs in one shell, on other ports and without the network. make dist-check runs the
+// other chapters of docs/install.md.
+func TestFirstStepsRun(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skipf("the page needs Python: %v", err)
-	}
 	root, err := filepath.Abs("..")
 	must(t, err)
-	commands, outputs := readInstallPage(t)
-	free := freeAddressesFor(t, commands...)
-	if commands[0] != "make build" {
-		t.Fatalf("the page begins with %q", commands[0])
-	}
-	commands = commands[1:] // TestMain has built the programs
-	for i, command := range commands {
-		commands[i] = free.Replace(strings.Replace(command, `CHECKOUT="$PWD"`, "CHECKOUT='"+root+"'", 1))
-	}
-	s := newShell(t)
-	api, raft := free.Replace("127.0.0.1:7420"), free.Replace("127.0.0.1:7421")
-	s.env = append(s.env, "EDRI_LISTEN="+api, "EDRI_RAFT_LISTEN="+raft, "EDRI_URL=http://"+api,
-		"GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "CGO_ENABLED=0", "PYTHONDONTWRITEBYTECODE=1")
-	s.run(t, commands)
-
-	printed, err := os.ReadFile(filepath.Join(s.dir, "commands.log"))
-	must(t, err)
-	rest, found := string(printed), false
-	for _, want := range outputs {
-		if _, rest, found = strings.Cut(rest, want+"\n"); !found {
-			t.Fatalf("%s is missing or out of order in:\n%s", want, printed)
-		}
+	for page, title := range map[string]string{"install.md": "Start a node", "go.md": "", "three-nodes.md": ""} {
+		t.Run(page, func(t *testing.T) {
+			t.Parallel()
+			commands, outputs := readFirstSteps(t, chapterOf(t, "../docs/"+page, title))
+			const api, raft = "127.0.0.1:7420", "127.0.0.1:7421"
+			free := freeAddressesFor(t, append(commands, api, raft)...)
+			for i, command := range commands {
+				commands[i] = free.Replace(strings.Replace(command, `checkout="$PWD"`, "checkout='"+root+"'", 1))
+			}
+			s := newShell(t)
+			s.limit *= 5 // it may compile
+			s.env = append(s.env, "EDRI_LISTEN="+free.Replace(api), "EDRI_RAFT_LISTEN="+free.Replace(raft), "EDRI_URL=http://"+free.Replace(api),
+				"GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "CGO_ENABLED=0")
+			s.run(t, commands)
+			printed, err := os.ReadFile(filepath.Join(s.dir, "commands.log"))
+			must(t, err)
+			for _, want := range outputs {
+				if !strings.Contains(string(printed), want+"\n") {
+					t.Errorf("%s is missing in:\n%s", want, printed)
+				}
+			}
+		})
 	}
 }
 
-// readInstallPage returns the page's commands and the ends of lines that it says they print.
-// Each program becomes a command that saves it under the name in its first line.
-func readInstallPage(t *testing.T) (commands, outputs []string) {
+// readFirstSteps returns a chapter's commands and the ends of lines that it says they print.
+func readFirstSteps(t *testing.T, chapter *guide.Chapter) (commands, outputs []string) {
 	t.Helper()
-	chapters, err := guide.Read(installPage)
-	must(t, err)
-	for _, chapter := range chapters {
-		if chapter.Title == "Archives" {
-			break // make dist-check runs the rest
-		}
-		for _, b := range chapter.Blocks {
-			switch b.Language {
-			case "sh":
-				alone := guide.Chapter{Blocks: []guide.Block{b}}
-				commands = append(commands, alone.Commands()...)
-			case "go", "python":
-				name := strings.TrimLeft(b.Lines[0], "/# ")
-				commands = append(commands, fmt.Sprintf("cat >%s <<'EOF'\n%s\nEOF", name, strings.Join(b.Lines, "\n")))
-			case "text":
-				outputs = append(outputs, b.Lines...)
-			default:
-				t.Errorf("%s:%d: a block of %q is neither run nor checked", installPage, b.Line, b.Language)
-			}
+	for _, b := range chapter.Blocks {
+		switch b.Language {
+		case "sh":
+			commands = append(commands, b.Commands()...)
+		case "go":
+			commands = append(commands, saves(b))
+		case "text":
+			outputs = append(outputs, b.Lines...)
+		default:
+			t.Errorf("line %d: a block of %q is neither run nor checked", b.Line, b.Language)
 		}
 	}
-	if len(commands) < 30 || len(outputs) < 5 {
-		t.Fatalf("found only %d commands and %d lines of output", len(commands), len(outputs))
+	if len(commands) < 5 {
+		t.Fatalf("found only %d commands", len(commands))
 	}
 	return commands, outputs
+}
+
+// saves returns a command that saves a program under the name in its first line.
+func saves(b guide.Block) string {
+	return fmt.Sprintf("cat >%s <<'EOF'\n%s\nEOF", strings.TrimLeft(b.Lines[0], "/# "), strings.Join(b.Lines, "\n"))
+}
+
+func TestTheFirstWorkflowIsDeployed(t *testing.T) {
+	t.Parallel()
+	typed := func(lines ...string) guide.Block { return guide.Block{Language: "sh", Lines: lines} }
+	program := chapterOf(t, "../docs/python-workflows.md", "Write one").Blocks[0]
+	blocks := []guide.Block{typed("export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH='"+pythonSDK(t)+"'", saves(program))}
+	for _, b := range chapterOf(t, productionPage, "Deploy a worker").Blocks {
+		blocks = append(blocks, b, typed("settle"))
+	}
+	blocks = append(blocks, typed("edri events query --stream ledger --actor client/shop | grep order.charged"))
+	runChapter(t, guide.Chapter{Blocks: blocks})
 }

@@ -17,23 +17,39 @@ var machines = []string{"n1", "n2", "n3"}
 
 // The deployment commands of each page are typed as they stand, on hosts with their own addresses.
 // Then the cluster does some work, loses a node, and is repaired and restored by the commands of
-// the operator's guide. The test only does what the pages say in words: it copies files and destroys nodes.
+// the pages on these incidents.
 func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
 	t.Parallel()
 	security := chapterOf(t, securityPage, threeSecureNodes)
-	operations := chapterOf(t, operationsGuide, threeMachines)
-	work := slices.IndexFunc(onMachines(operations), startsWith("export "))
-	if work < 0 {
+	production := chapterOf(t, productionPage, threeMachines)
+	typed := onHosts(production.Blocks, on)
+	export := slices.IndexFunc(typed, startsWith("export "))
+	if export < 0 {
 		t.Fatal("the pages have other commands than this test expects")
 	}
-	for page, deploy := range map[string][]string{
-		"security":   security.Commands(),
-		"operations": onMachines(operations)[:work],
-	} {
+	incident := func(page, title string) []string {
+		blocks := chapterOf(t, "../docs/incidents/"+page, title).Blocks
+		shown := slices.DeleteFunc(blocks, func(b guide.Block) bool { return b.Hidden })
+		return append(onHosts(shown, on), "until edri cluster ready; do sleep 0.2; done")
+	}
+	work := slices.Concat(typed[export:], []string{
+		"until edri cluster ready; do sleep 0.2; done",
+		"edri subscriptions create billing --type order.placed",
+		"edri events append --type order.placed --stream order/1",
+		"./bin/hello &",
+		"./bin/hello world",
+		"lose n3",
+		"edri subscriptions consume billing --limit 1 | grep order/1",
+		"./bin/hello again",
+	}, incident("lost-disk.md", ""), []string{
+		"edri backup sunday.edri && edri backup monday.edri --since sunday.edri",
+		"lose n1 && lose n2 && lose n3 && cp *.edri hosts/n1/home",
+	}, incident("restore.md", "Restore the cluster"))
+	for page, deploy := range map[string][]string{"security": security.Commands(), "production": typed[:export]} {
 		t.Run(page, func(t *testing.T) {
-			s := newMachines(t, operations.Files()["/etc/edri/edri.yaml"])
+			s := newMachines(t, production.Files()["/etc/edri/edri.yaml"])
 			var commands []string
-			for _, command := range slices.Concat(deploy, onMachines(operations)[work:]) {
+			for _, command := range slices.Concat(deploy, work) {
 				commands = append(commands, withItsActs(command)...)
 			}
 			s.runOnMachines(t, append(commands,
@@ -50,8 +66,6 @@ func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
 // withItsActs returns a command of a page with the acts that the text around it asks for.
 func withItsActs(command string) (commands []string) {
 	switch {
-	case isBuild(command):
-		return nil
 	case strings.Contains(command, "edri certs create "):
 		return []string{command, "for n in n1 n2 n3; do cp -r certs/$n hosts/$n/etc/tls; done"}
 	case strings.HasPrefix(command, "edri-server run "):
@@ -61,12 +75,6 @@ func withItsActs(command string) (commands []string) {
 		return commands
 	case strings.Contains(command, "edri cluster status"): // it tells how things are, and does not wait for a process
 		return []string{"until curl -fs --cacert certs/admin/ca.crt https://10.0.0.1:7420/livez; do sleep 0.1; done", command}
-	case strings.Contains(command, "subscriptions consume "):
-		return []string{"crash n3", command + " | grep order/1"}
-	case strings.HasPrefix(command, "edri cluster replace "):
-		return []string{"lose n3", command}
-	case strings.Contains(command, "edri restore "):
-		return []string{"lose n1 && lose n2 && lose n3", "cp sunday.edri hosts/n1/home", command}
 	}
 	return []string{command}
 }
@@ -102,16 +110,14 @@ func startsWith(prefix string) func(string) bool {
 	return func(s string) bool { return strings.HasPrefix(s, prefix) }
 }
 
-// onMachines returns the commands of a chapter whose blocks say where they are typed: "# on n2 n3".
-func onMachines(chapter *guide.Chapter) (commands []string) {
-	for _, b := range chapter.Blocks {
-		typed := (&guide.Chapter{Blocks: []guide.Block{b}}).Commands()
-		if b.Lines[0] == "# on your machine" {
-			commands = append(commands, typed...)
-			continue
+// onHosts returns the commands of blocks. If a block names hosts, on makes the command for each.
+func onHosts(blocks []guide.Block, on func(host, command string) string) (commands []string) {
+	for _, b := range blocks {
+		if b.Hosts() == nil {
+			commands = append(commands, b.Commands()...)
 		}
-		for _, host := range strings.Fields(strings.TrimPrefix(b.Lines[0], "# on ")) {
-			for _, command := range typed {
+		for _, host := range b.Hosts() {
+			for _, command := range b.Commands() {
 				commands = append(commands, on(host, command))
 			}
 		}

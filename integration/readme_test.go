@@ -37,7 +37,6 @@ func TestCommandsOfTheTourRun(t *testing.T) {
 		t.Logf("the workers are left out: %v", err)
 	}
 	commands = append(append(commands, runs.Commands()...), stop.Commands()...)
-	commands = slices.DeleteFunc(commands, isBuild) // TestMain did
 	const api, raft, payments = "127.0.0.1:7420", "127.0.0.1:7421", "127.0.0.1:7430"
 	free := freeAddressesFor(t, api, raft, payments)
 	s := newShell(t)

@@ -37,6 +37,7 @@ func TestSDK(t *testing.T) {
 		s, dir := checkOutSDK(t, "typescript")
 		skipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
 		s.setenv("npm_config_offline", "true") // npm's cache has the compiler now
+		typeScriptSDK(dir).run(t, "npm", "run", "build")
 		typeSDKPage(t, s, "typescript", "billing.ts")
 		runSDKTests(t, dir, "node", "--test-reporter=spec", "dist/test/all.js")
 	})
@@ -76,6 +77,15 @@ func copySDKFile(t *testing.T, from, to string) {
 	must(t, os.WriteFile(to, text, 0o600))
 }
 
+// installSDK has the commands that stand for the packages of docs/install.md, which make dist-check installs.
+var installSDK = map[string][]string{
+	"python": {`export PYTHONPATH="$PWD/sdk/python"`},
+	"typescript": {
+		"tar -czf edri.tgz -C sdk typescript/package.json typescript/dist/src",
+		`echo '{"dependencies": {"edri": "file:edri.tgz"}}' >package.json`,
+	},
+}
+
 var namesFile = regexp.MustCompile(`^(?:#|//) (\w+\.\w+)$`)
 
 // typeSDKPage types the commands of a page. A block of code is the SDK's example, or names its file in its
@@ -90,7 +100,7 @@ func typeSDKPage(t *testing.T, s *shell, page, example string) {
 		exampleCode, err = os.ReadFile(filepath.Join("..", "sdk", language, "examples", example))
 		must(t, err)
 	}
-	var commands []string
+	commands := slices.Clone(installSDK[language])
 	for _, chapter := range chapters {
 		if chapter.Title == "In a web service" && language == "python" && exec.Command("python3", "-c", "import fastapi, uvicorn").Run() != nil {
 			t.Logf("skipped the chapter %q: it needs FastAPI and uvicorn", chapter.Title)
@@ -100,7 +110,7 @@ func typeSDKPage(t *testing.T, s *shell, page, example string) {
 			text := strings.Join(b.Lines, "\n") + "\n"
 			switch file := namesFile.FindStringSubmatch(b.Lines[0]); {
 			case b.Language == "sh":
-				commands = append(commands, (&guide.Chapter{Blocks: []guide.Block{b}}).Commands()...)
+				commands = append(commands, b.Commands()...)
 			case b.Language == "text":
 				commands[len(commands)-1] += " >printed && diff - printed <<'END'\n" + text + "END"
 			case file != nil:
@@ -118,7 +128,7 @@ func typeSDKPage(t *testing.T, s *shell, page, example string) {
 	s.setenv("EDRI_LISTEN", free[0])
 	s.setenv("EDRI_RAFT_LISTEN", free[1])
 	s.setenv("EDRI_URL", "http://"+free[0])
-	s.run(t, slices.DeleteFunc(commands, isBuild)) // TestMain did
+	s.run(t, commands)
 }
 
 // runSDKTests runs a command beside three nodes with TLS, a worker of the workflow divide, a copied

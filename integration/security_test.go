@@ -12,14 +12,9 @@ import (
 
 const securityPage = "../docs/security.md"
 
-// Each chapter of the page runs after the first of the operator's guide, which starts three nodes
-// with certificates.
+// Each chapter of the page runs on three new nodes with certificates.
 func TestCommandsOfTheSecurityPageRun(t *testing.T) {
 	t.Parallel()
-	operations, err := guide.Read(operationsGuide)
-	must(t, err)
-	deploy, err := guide.Find(operations, "Deploy")
-	must(t, err)
 	chapters, err := guide.Read(securityPage)
 	must(t, err)
 	ran := 0
@@ -36,7 +31,7 @@ func TestCommandsOfTheSecurityPageRun(t *testing.T) {
 					}
 				}
 			}
-			runChapter(t, deploy, chapter)
+			runChapter(t, chapter)
 		})
 	}
 	if ran < 5 {

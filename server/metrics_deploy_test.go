@@ -3,6 +3,7 @@ package server
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -104,29 +105,38 @@ func checkAlerts(t *testing.T, printed series) {
 		Groups []struct {
 			Rules []struct {
 				Alert, Expr string
-				Annotations struct{ Summary string }
+				Annotations struct {
+					Summary string
+					Runbook string `yaml:"runbook_url"`
+				}
 			}
 		}
 	}
 	readDeployed(t, "prometheus/alerts.yaml", &file)
-	var alerts, advised []string
+	var alerts []string
 	for _, group := range file.Groups {
 		for _, rule := range group.Rules {
 			alerts = append(alerts, rule.Alert)
 			if missing := printed.lacks(rule.Expr, rule.Annotations.Summary); len(missing) > 0 {
 				t.Errorf("%s uses %q, which no node prints", rule.Alert, missing)
 			}
+			path := strings.NewReplacer("{{ $externalURL }}/user/", "../", ".html", ".md").Replace(rule.Annotations.Runbook)
+			if page, err := os.ReadFile(path); err != nil || !strings.Contains(string(page), "`"+rule.Alert+"`") {
+				t.Errorf("%s links to %q, which does not name it: %v", rule.Alert, path, err)
+			}
 		}
 	}
-	guide, err := os.ReadFile("../docs/operations.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(Edri\\w+)`").FindAllSubmatch(guide, -1) {
-		advised = append(advised, string(row[1]))
-	}
-	if len(alerts) == 0 || !slices.Equal(advised, alerts) {
-		t.Errorf("the guide has the alerts %v, want %v", advised, alerts)
+	pages, _ := filepath.Glob("../docs/incidents/*.md") // the pattern is valid
+	for _, path := range pages {
+		page, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range regexp.MustCompile(`Edri\w+`).FindAllString(string(page), -1) {
+			if !slices.Contains(alerts, name) {
+				t.Errorf("%s names the alert %s, which does not exist", path, name)
+			}
+		}
 	}
 }
 

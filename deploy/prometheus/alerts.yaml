@@ -1,4 +1,5 @@
-# Alert rules for edri. docs/operations.md, chapter "Alerts", says what to do for each.
+# Alert rules for edri. Each links to its page of docs/incidents, which Prometheus serves if you
+# start it with --web.user-assets=/usr/share/doc/edri/manual.
 # Scrape each cluster as one job whose name begins with "edri".
 groups:
   - name: edri-cluster
@@ -10,6 +11,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/no-leader.html"
           summary: "No reachable node of {{ $labels.job }} leads."
 
       - alert: EdriNodeDown
@@ -17,6 +19,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
 
       - alert: EdriNodeNotReady
@@ -24,6 +27,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "{{ $labels.instance }} is not ready."
 
       - alert: EdriNodeBehind
@@ -33,12 +37,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "{{ $labels.instance }} is over two minutes behind the leader."
 
       - alert: EdriFrequentElections
         expr: max by (job) (changes(edri_term[1h])) > 5
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "{{ $labels.job }} had more than five elections in an hour."
 
       - alert: EdriAlarm
@@ -46,6 +52,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "{{ $labels.instance }} has an alarm. Run edri cluster status."
 
       - alert: EdriClockSkew
@@ -53,12 +60,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "The clock of {{ $labels.member }} is off by more than 500 ms."
 
       - alert: EdriCertificateExpiring
         expr: edri_certificate_end_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "A certificate of {{ $labels.instance }} expires within 30 days."
 
   - name: edri-storage
@@ -68,6 +77,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/full-disk.html"
           summary: "{{ $labels.member }} has less than four times its disk reserve free."
 
       - alert: EdriDiskFull
@@ -75,6 +85,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/full-disk.html"
           summary: "{{ $labels.member }} is below its disk reserve."
 
       - alert: EdriDiskStalled
@@ -82,18 +93,21 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "A write to the Raft log of {{ $labels.member }} hangs."
 
       - alert: EdriDataDamaged
         expr: edri_quarantined_items > 0
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/damage.html"
           summary: "{{ $labels.instance }} has damaged data in its quarantine."
 
       - alert: EdriStateDiverged
         expr: max by (job) (edri_state_diverged) == 1
         labels: {severity: critical}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/damage.html"
           summary: "The nodes of {{ $labels.job }} have different states."
 
   - name: edri-api
@@ -105,6 +119,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "Over 1% of the commits to {{ $labels.job }} take more than 500 ms."
 
       - alert: EdriRequestErrors
@@ -114,6 +129,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "Over 5% of the requests to {{ $labels.job }} fail."
 
       - alert: EdriConnectionsRefused
@@ -121,6 +137,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "{{ $labels.instance }} refuses connections because of {{ $labels.limit }}."
 
       - alert: EdriFileLimit
@@ -128,6 +145,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
           summary: "{{ $labels.instance }} uses over 80% of its file descriptors."
 
   - name: edri-links
@@ -137,6 +155,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/stopped-link.html"
           summary: "Link {{ $labels.link }} is down or stopped."
 
       - alert: EdriLinkLagging
@@ -144,6 +163,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/stopped-link.html"
           summary: "An event has waited for link {{ $labels.link }} for over 15 minutes."
 
   # The part after "or" fires without a name if the scrape does not include the subscription.
@@ -155,6 +175,7 @@ groups:
           or on (job) max by (job) (edri_router_stuck) > 0
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/stuck-subscription.html"
           summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has finished no event for 5 minutes."
 
       - alert: EdriSubscriptionBlocked
@@ -164,6 +185,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/stuck-subscription.html"
           summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has reached max_pending."
 
       - alert: EdriSubscriptionLagging
@@ -171,6 +193,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/stuck-subscription.html"
           summary: "Subscription {{ $labels.subscription }} is {{ $value | humanizeDuration }} behind."
 
       - alert: EdriSubscriptionRetrying
@@ -178,6 +201,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/stuck-subscription.html"
           summary: "Subscription {{ $labels.subscription }} has failed {{ $value }} times at its oldest event."
 
       - alert: EdriDeadLetters
@@ -186,6 +210,7 @@ groups:
           or on (job) sum by (job) (increase(edri_router_dead_letters_total[15m])) > 0
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/dead-letters.html"
           summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has new dead letters."
 
   - name: edri-workflows
@@ -195,6 +220,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"
           summary: "Workflow runs wait for a worker."
 
       - alert: EdriStepsFailing
@@ -202,6 +228,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"
           summary: "Workflow steps keep failing."
 
       - alert: EdriRunsFailed
@@ -209,6 +236,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"
           summary: "Workflow runs have failed, and nobody has retried or dismissed them."
 
       - alert: EdriRunsPaused
@@ -216,10 +244,12 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"
           summary: "A failure has paused workflow runs."
 
       - alert: EdriSchedulesNotFiring
         expr: sum by (job) (increase(edri_schedule_failed_total[15m]) + increase(edri_schedule_missed_total[15m])) > 0
         labels: {severity: warning}
         annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"
           summary: "A schedule failed to fire or missed a due time."

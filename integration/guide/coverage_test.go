@@ -40,10 +40,15 @@ var runBy = map[blocks]string{
 	{"http.md", "sh"}:                    "TestCommandsOfTheHTTPPageGetTheAnswersShown",
 	{"import.md", "plain"}:               "TestCommandsOfTheUsersPagesRun",
 	{"import.md", "sh"}:                  "TestCommandsOfTheUsersPagesRun",
-	{"install.md", "go"}:                 "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "python"}:             "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "sh"}:                 "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "text"}:               "TestInstallPageLeadsToAWorkflowAndASubscription",
+	{"incidents", "sh"}:                  "TestCommandsOfTheOperationsGuideRun",
+	{"production.md", "sh"}:              "TestTheFirstWorkflowIsDeployed",
+	{"production.md", "yaml"}:            "TestThreeSecureNodesWorkOnThreeMachines",
+	{"install.md", "sh"}:                 "TestFirstStepsRun",
+	{"go.md", "go"}:                      "TestFirstStepsRun",
+	{"go.md", "sh"}:                      "TestFirstStepsRun",
+	{"go.md", "text"}:                    "TestFirstStepsRun",
+	{"three-nodes.md", "sh"}:             "TestFirstStepsRun",
+	{"three-nodes.md", "text"}:           "TestFirstStepsRun",
 	{"keys.md", "curl"}:                  "TestHTTPIsAsTheGuidesSay",
 	{"keys.md", "sh"}:                    "TestCommandsOfTheUsersPagesRun",
 	{"links.md", "mermaid"}:              "TestCommandsOfTheLinksPageRun",
@@ -135,6 +140,7 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 		if !ok && name != "README.md" {
 			continue
 		}
+		page, _, _ = strings.Cut(page, "/") // a folder counts as one page
 		chapters, err := parse(text)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)

@@ -3,7 +3,6 @@ package guide
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,8 +10,8 @@ import (
 
 // emptyPackages makes packages with the names and platforms of edri's own.
 const emptyPackages = `
-mkdir -p app/dist package sdk/typescript
-echo '{"name": "edri", "version": "0.1.0"}' | tee sdk/typescript/package.json >package/package.json
+mkdir -p app/dist package
+echo '{"name": "edri", "version": "0.1.0"}' >package/package.json
 tar czf app/dist/edri-0.1.0.tgz package
 for platform in linux-x64 darwin-arm64; do
   printf '{"name": "edri-bin-%s", "version": "0.1.0", "os": ["%s"], "cpu": ["%s"]}' $platform ${platform%-*} ${platform#*-} >package/package.json
@@ -27,21 +26,16 @@ func TestNPMCIWorksOnAnotherPlatformAfterTheDocumentedInstall(t *testing.T) {
 	if _, err := exec.LookPath("npm"); err != nil {
 		t.Skipf("needs npm: %v", err)
 	}
-	installs := regexp.MustCompile(`(?m)^(npm install .*(\.tgz|\.\./sdk/typescript)|echo .*\.npmrc)`)
-	for page, want := range map[string]string{"install.md": "edri-bin-darwin-arm64", "typescript.md": "edri", "typescript-workflows.md": "edri"} {
-		t.Run(page, func(t *testing.T) {
-			t.Parallel()
-			text, err := os.ReadFile(filepath.Join("../..", "docs", page))
-			if err != nil {
-				t.Fatal(err)
-			}
-			script := emptyPackages + strings.Join(installs.FindAllString(string(text), -1), "\n") + "\nnpm ci --os darwin --cpu arm64\nls node_modules/" + want
-			shell := exec.CommandContext(t.Context(), "sh", "-exc", script)
-			shell.Dir = t.TempDir()
-			shell.Env = append(os.Environ(), "npm_config_offline=true", "npm_config_audit=false", "npm_config_update_notifier=false", "npm_config_cache="+t.TempDir())
-			if out, err := shell.CombinedOutput(); err != nil {
-				t.Errorf("%v\n%s", err, out)
-			}
-		})
+	installs := regexp.MustCompile(`(?m)^npm install .*\.tgz`)
+	text, err := os.ReadFile("../../docs/install.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := emptyPackages + strings.Join(installs.FindAllString(string(text), -1), "\n") + "\nnpm ci --os darwin --cpu arm64\nls node_modules/edri-bin-darwin-arm64"
+	shell := exec.CommandContext(t.Context(), "sh", "-exc", script)
+	shell.Dir = t.TempDir()
+	shell.Env = append(os.Environ(), "npm_config_offline=true", "npm_config_audit=false", "npm_config_update_notifier=false", "npm_config_cache="+t.TempDir())
+	if out, err := shell.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -3,6 +3,7 @@ package guide
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 )
 
@@ -13,11 +14,13 @@ type Chapter struct {
 	Tables []Table
 }
 
-// Block is a fenced block.
+// Block is a fenced block, or a hidden command.
 type Block struct {
 	Language string // the word behind the fence
 	Lines    []string
-	Line     int // of the opening fence, from 1
+	Line     int    // of the opening fence, from 1
+	Hidden   bool   // readers do not see it
+	Retry    string // commands with this prefix are repeated until they succeed
 }
 
 // Table is a table without its line of dashes.
@@ -28,6 +31,14 @@ type Table struct {
 }
 
 const fence = "```"
+
+var (
+	hiddenCommand = regexp.MustCompile(`^<!-- (test|wait|retry): (.+) -->$`)
+	exitComment   = regexp.MustCompile(` +# exits with (\d+).*`)
+)
+
+// until returns a command that repeats another until it succeeds.
+func until(command string) string { return "until " + command + "; do sleep 0.2; done" }
 
 // Read returns the chapters of a file. Text before the first heading is a chapter without
 // a title.
@@ -46,17 +57,29 @@ func Read(path string) ([]Chapter, error) {
 func parse(text string) ([]Chapter, error) {
 	chapters := []Chapter{{}}
 	inBlock, inTable := false, false
+	retry := "" // for the next block
 	for i, line := range strings.Split(text, "\n") {
 		at := &chapters[len(chapters)-1]
 		isRow := !inBlock && strings.HasPrefix(line, "|")
+		hidden := hiddenCommand.FindStringSubmatch(line)
 		switch {
 		case strings.HasPrefix(line, fence):
-			if inBlock = !inBlock; inBlock {
-				at.Blocks = append(at.Blocks, Block{Language: strings.TrimPrefix(line, fence), Line: i + 1})
+			inBlock = !inBlock
+			if inBlock {
+				at.Blocks = append(at.Blocks, Block{Language: strings.TrimPrefix(line, fence), Line: i + 1, Retry: retry})
+				retry = ""
 			}
 		case inBlock:
 			block := &at.Blocks[len(at.Blocks)-1]
 			block.Lines = append(block.Lines, line)
+		case hidden != nil && hidden[1] == "retry":
+			retry = hidden[2]
+		case hidden != nil:
+			command := hidden[2]
+			if hidden[1] == "wait" {
+				command = until(command)
+			}
+			at.Blocks = append(at.Blocks, Block{Language: "sh", Lines: []string{command}, Line: i + 1, Hidden: true})
 		case strings.HasPrefix(line, "## "):
 			chapters = append(chapters, Chapter{Title: strings.TrimPrefix(line, "## ")})
 		case isRow && !inTable:
@@ -96,28 +119,49 @@ func Find(chapters []Chapter, words string) (Chapter, error) {
 	return Chapter{}, fmt.Errorf("no chapter %q", words)
 }
 
-// Commands returns the lines of the chapter's shell blocks, each with its
-// continuation lines, without comments. A line continues a command if it is indented
-// or follows a backslash.
+// Commands returns the commands of all blocks.
 func (c *Chapter) Commands() []string {
 	var commands []string
 	for _, b := range c.Blocks {
-		goesOn := false
-		for _, line := range b.Lines {
-			switch {
-			case b.Language != "sh":
-				continue
-			case goesOn, len(commands) > 0 && strings.HasPrefix(line, " "):
-				commands[len(commands)-1] += "\n" + line
-			case line == "" || strings.HasPrefix(line, "#"):
-				continue
-			default:
-				commands = append(commands, line)
-			}
-			goesOn = strings.HasSuffix(line, `\`)
+		commands = append(commands, b.Commands()...)
+	}
+	return commands
+}
+
+// Commands returns the lines of a shell block, each with its continuation lines, without lines of
+// comment. A line continues a command if it is indented or follows a backslash.
+func (b Block) Commands() []string {
+	if b.Language != "sh" {
+		return nil
+	}
+	var commands []string
+	goesOn := false
+	for _, line := range b.Lines {
+		switch {
+		case goesOn, len(commands) > 0 && strings.HasPrefix(line, " "):
+			commands[len(commands)-1] += "\n" + line
+		case line == "" || strings.HasPrefix(line, "#"):
+			continue
+		default:
+			commands = append(commands, line)
+		}
+		goesOn = strings.HasSuffix(line, `\`)
+	}
+	for i, command := range commands {
+		commands[i] = exitComment.ReplaceAllString(command, "; test $$? -eq $1")
+		if b.Retry != "" && strings.HasPrefix(command, b.Retry) {
+			commands[i] = until(commands[i])
 		}
 	}
 	return commands
+}
+
+// Hosts returns the machines on which a block is typed, if its first line is like "# on n2 n3".
+func (b Block) Hosts() []string {
+	if len(b.Lines) == 0 || !strings.HasPrefix(b.Lines[0], "# on n") {
+		return nil
+	}
+	return strings.Fields(b.Lines[0])[2:]
 }
 
 // Files returns the text of the chapter's YAML blocks by the name that their

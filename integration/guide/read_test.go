@@ -51,3 +51,15 @@ func TestABlockWithoutEndIsRefused(t *testing.T) {
 		t.Error("found a chapter where there is none")
 	}
 }
+
+func TestHiddenCommandsAreTypedInTheirPlace(t *testing.T) {
+	t.Parallel()
+	chapters, err := parse("<!-- test: a -->\n<!-- retry: c -->\n```sh\nb  # exits with 4\nc 1\n```\n<!-- wait: d -->\n```sh\nc 2\n```")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"a", "b; test $? -eq 4", "until c 1; do sleep 0.2; done", "until d; do sleep 0.2; done", "c 2"}
+	if got := chapters[0].Commands(); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

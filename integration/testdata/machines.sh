@@ -39,7 +39,7 @@ serve() {
 
 # systemctl start edri runs the command of the unit in $UNIT.
 systemctl() {
-  [ "$*" = "start edri" ] && serve $(sed -n 's,^ExecStart=/usr/bin/,,p' "$UNIT")
+  [[ "$*" = "start edri" || "$*" = "enable --now edri" ]] && serve $(sed -n 's,^ExecStart=/usr/bin/,,p' "$UNIT")
 }
 export -f serve systemctl
 

@@ -1,0 +1,75 @@
+package guide
+
+import (
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestTheIndexListsEveryPageOnce(t *testing.T) {
+	t.Parallel()
+	pages := readFiles(t, repository, ".md")
+	listed := map[string]int{"docs/README.md": 1}
+	for _, match := range regexp.MustCompile(`(?m)^- \[.+\]\((.+)\)$`).FindAllStringSubmatch(pages["docs/README.md"], -1) {
+		listed[path.Join("docs", match[1])]++
+	}
+	for name := range pages {
+		if isManual(name) && listed[name] != 1 {
+			t.Errorf("docs/README.md lists %s %d times, want once", name, listed[name])
+		}
+	}
+}
+
+func isManual(name string) bool {
+	return strings.HasPrefix(name, "docs/") && !strings.HasPrefix(name, "docs/adr/")
+}
+
+// The whole pages count, with their code and tables.
+func TestTheWayToADeployedWorkflowIsShort(t *testing.T) {
+	t.Parallel()
+	pages := readFiles(t, repository, ".md")
+	for _, language := range []string{"python-workflows.md", "typescript-workflows.md", "go.md"} {
+		words, before := 0, "README.md"
+		for _, name := range []string{"install.md", language, "production.md"} {
+			if !strings.Contains(pages["docs/"+before], "]("+name+")") {
+				t.Errorf("%s does not lead to %s", before, name)
+			}
+			words += len(strings.Fields(pages["docs/"+name]))
+			before = name
+		}
+		if words > 4000 {
+			t.Errorf("the way through %s has %d words, want at most 4,000", language, words)
+		}
+	}
+}
+
+var (
+	needsCheckout = regexp.MustCompile(`^(go|make) |\bsdk/|PYTHONPATH`)
+	scaffolding   = regexp.MustCompile(`^(until|sleep) |do sleep |--retry-all-errors|test \$\?`)
+)
+
+func TestReadersNeedNoCheckoutAndSeeNoScaffolding(t *testing.T) {
+	t.Parallel()
+	for name, text := range readFiles(t, repository, ".md") {
+		chapters, err := parse(text)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		for _, chapter := range chapters {
+			for _, b := range chapter.Blocks {
+				if !isManual(name) || b.Language != "sh" || b.Hidden {
+					continue
+				}
+				for _, line := range b.Lines {
+					if needsCheckout.MatchString(line) && name != "docs/go.md" {
+						t.Errorf("%s:%d: %q needs Go or a checkout", name, b.Line, line)
+					}
+					if scaffolding.MatchString(line) {
+						t.Errorf("%s:%d: only a test needs %q: hide it, as doc.go shows", name, b.Line, line)
+					}
+				}
+			}
+		}
+	}
+}
