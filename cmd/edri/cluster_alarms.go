@@ -50,7 +50,7 @@ func (a *app) writeFailedRuns(ctx context.Context, c *client.Client, nodes []exp
 	defer cancel()
 	f, _ := c.Failures(ctx, "") // an older or a slow leader still tells its alarms
 	for _, w := range explain.FailureWarnings(f.Counts) {
-		if _, err := fmt.Fprintf(a.stdout, "FAILURES: %s: %s\n", printable(w.Text), w.Command); err != nil {
+		if _, err := fmt.Fprintf(a.stdout, "FAILURES: %s: %s\n%s", printable(w.Text), w.Command, seePage(w)); err != nil {
 			return wrapWrite(err)
 		}
 	}
@@ -65,15 +65,23 @@ func deadByName(dead []client.SubscriptionInfo) map[string]int {
 	return counts
 }
 
+// seePage returns the line that follows an alarm.
+func seePage(alarm explain.Alarm) string {
+	return "  see " + explain.IncidentPage(alarm.Incident()) + "\n"
+}
+
 // writeAlarms writes all that a person must look at.
 func (a *app) writeAlarms(nodes []explain.Node, dead []client.SubscriptionInfo) error {
+	if status, answered := explain.Members(nodes); answered && status.LeaderID == "" && !explain.IsHidden(status) {
+		a.warn([]string{"no node leads; see " + explain.IncidentPage(explain.NoLeader)})
+	}
 	var out strings.Builder
 	for _, alarm := range explain.Alarms(nodes) {
-		fmt.Fprintf(&out, "ALARM: %s\n", printable(alarm.Text))
+		fmt.Fprintf(&out, "ALARM: %s\n%s", printable(alarm.Text), seePage(alarm))
 	}
 	for _, s := range dead[:min(len(dead), maxDeadTold)] {
 		alarm, _ := explain.DeadLetterAlarm(s)
-		fmt.Fprintf(&out, "DEAD LETTERS: %s: %s\n", printable(alarm.Text), alarm.Command)
+		fmt.Fprintf(&out, "DEAD LETTERS: %s: %s\n%s", printable(alarm.Text), alarm.Command, seePage(alarm))
 	}
 	if others := len(dead) - maxDeadTold; others > 0 {
 		fmt.Fprintf(&out, "DEAD LETTERS: %s some: edri subscriptions ls --failing\n", event.FormatCount(others, "more subscription has", "more subscriptions have"))

@@ -88,6 +88,7 @@ func (v *visit) addFailures(h *health) {
 type overview struct {
 	Sentence, Tone string
 	Alarms         []alarmCard
+	NoLeader       bool
 	Hidden         int // alarms beyond shownAlarms
 	Charts         []chart
 	Nodes          []nodeRow
@@ -128,7 +129,7 @@ func loadOverview(v *visit) (any, error) {
 	o := overview{
 		Sentence: explain.Health(h.Nodes, h.Alarms), Tone: toneOf(h), Version: status.Version,
 		ReadsSubscriptions: v.MaySome(core.Read, core.Subscriptions), SubscriptionsErr: h.Err,
-		Hidden: max(0, len(h.Alarms)-shownAlarms),
+		Hidden: max(0, len(h.Alarms)-shownAlarms), NoLeader: status.LeaderID == "" && !explain.IsHidden(status),
 	}
 	for _, a := range h.Alarms[:len(h.Alarms)-o.Hidden] {
 		o.Alarms = append(o.Alarms, v.alarmCard(a))
