@@ -19,6 +19,9 @@ GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1
 
+# The program that makes the site. By default micromamba installs it.
+export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook
+
 GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go $(BIN)/protoc-gen-connect-go
 GENERATE   := $(BIN)/buf generate api --template api/buf.gen.yaml
 
@@ -35,8 +38,22 @@ help: ## List what can be made
 build: ## Build ./bin/edri and ./bin/edri-server, static
 	$(GO) build -o $(BIN)/ ./cmd/edri ./cmd/edri-server
 
+.PHONY: examples
+examples: ## Build the manual's examples into ./bin
+	$(GO) build -o $(BIN)/ ./examples/...
+
+.PHONY: site
+site: $(MDBOOK) ## Write the manual as a site with search to ./bin/site
+	$(GO) run -C packaging/site . -mdbook $(MDBOOK)
+	@echo "open $(BIN)/site/index.html"
+
+.PHONY: mdbook
+mdbook: $(MDBOOK) ## Install mdBook, with which make test checks the site (needs micromamba)
+$(BIN)/.mdbook/bin/mdbook:
+	micromamba create --yes --quiet --prefix $(BIN)/.mdbook --override-channels --channel conda-forge mdbook=0.5.2
+
 .PHONY: dist
-dist: ## Write archives, Linux packages, images, wheels and npm packages to ./dist (needs git and npm)
+dist: site ## Write archives, Linux packages, images, wheels, npm packages and examples to ./dist (needs git and npm)
 	cd packaging && $(GO) run . -targets '$(TARGETS)'
 
 .PHONY: dist-check
@@ -150,8 +167,9 @@ deploy-check: dist ## Run the compose file and the Helm chart on the image of ma
 	  $(GO) test -count=1 -timeout 1h -v ./integration/deploy $(ARGS)
 
 .PHONY: generate
-generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto
+generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto, and the console's copy of docs/incidents
 	$(GENERATE)
+	$(GO) run -C packaging/site . -console
 
 .PHONY: packages
 packages: ## Write PACKAGES.md from the packages' docs

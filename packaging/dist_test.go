@@ -44,6 +44,7 @@ func TestTheArchiveInstallsWithManualAndCompletions(t *testing.T) {
 	run(t, inCheckout("."), "export HOME="+t.TempDir()+"\n"+installBlocks("Archives")[0]+`
 		[ "$(ls dist | wc -l)" = $(($(wc -l <dist/SHA256SUMS) + 1)) ]
 		cd ~/.local
+		ls share/doc/edri/{manual/index.html,manual/docs/incidents/restore.html,examples/events.ndjson}
 		for program in edri edri-server; do
 			bin/$program --version | grep -F "$program v`+checkout().version+` (revision `+checkout().revision+` of 2"
 			(. share/bash-completion/completions/$program; complete -p $program)
@@ -57,6 +58,17 @@ func TestTheArchiveInstallsWithManualAndCompletions(t *testing.T) {
 		[ "$(ls share/man/man1 | wc -l)" -gt 100 ]
 		lexgrog share/man/man1/* >/dev/null
 		[ -z "$(zcat share/man/man1/* | groff -man -ww -z 2>&1 | tee /dev/stderr)" ]`)
+}
+
+func TestTheTourNeedsNeitherGoNorACheckout(t *testing.T) {
+	run(t, tourFolder(t), `
+		go() { false; }
+		tar --strip-components 1 -xzf `+archiveOf(host)+`
+		PATH=$PWD/bin:$PATH
+		grep -Eoh '(^|[ >(/])(bin|examples|deploy)/[a-z][a-z/.]*[a-z]' manual/docs/{delivery,event-sourcing,http,queues,three-nodes,tour}.html |
+			grep -o '[a-z].*' | grep -v txt$ | xargs ls -d
+		(edri-server dev &)
+	`+tour(), offline...)
 }
 
 // The linker's own record says which modules and which platform a binary has.

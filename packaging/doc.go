@@ -1,4 +1,4 @@
-// Command packaging writes the folder dist: archives, Linux packages, container images, and the
+// Command packaging writes the folder dist: archives, Linux packages, container images, examples, and the
 // packages for Python and Node. `make dist` runs it, and `make dist-check` runs its tests, which
 // install and use what it wrote.
 //

@@ -64,7 +64,11 @@ func (d *dist) linuxPackage(t target, usr []file) (*nfpm.Info, error) {
 		{Destination: "/etc/edri/edri.yaml", Source: d.ownFile("edri.yaml"), Type: files.TypeConfigNoReplace, FileInfo: own("root", "edri", 0o640)},
 		{Destination: "/var/lib/edri", Type: files.TypeDir, FileInfo: own("edri", "edri", 0o750)},
 		{Destination: "/usr/lib/systemd/system/edri.service", Source: d.ownFile("edri.service"), FileInfo: own("root", "root", 0o644)},
-		{Destination: "/usr/share/doc/edri", Type: files.TypeDir, FileInfo: own("root", "root", 0o755)},
+	}
+	for _, f := range withFolders(usr) { // rpm removes only the folders that it owns
+		if f.folder && strings.HasPrefix(f.path, "share/doc/edri") {
+			contents = append(contents, &files.Content{Destination: "/usr/" + f.path, Type: files.TypeDir, FileInfo: own("root", "root", 0o755)})
+		}
 	}
 	for _, f := range usr {
 		contents = append(contents, &files.Content{

@@ -17,8 +17,10 @@ type dist struct {
 	source
 	out  string // the folder that is written
 	work string // a temporary folder
-	// shared are the completions, manual pages and licences, with paths below a prefix such as /usr.
+	// shared are the completions, manual pages and documents, with paths below a prefix such as /usr.
 	shared []file
+	// documents are the site, the examples' source and the licences.
+	documents []file
 	// dependencies is the list of dependencies with their licences.
 	dependencies []byte
 }
@@ -53,7 +55,7 @@ func build(root, targetNames string) error {
 	if err := os.Mkdir(d.out, 0o755); err != nil {
 		return err
 	}
-	for _, step := range []func() error{d.writeWheel, d.writeNPMPackage, d.writeDependencies, d.gatherShared} {
+	for _, step := range []func() error{d.writeWheel, d.writeNPMPackage, d.writeDependencies, d.gatherDocuments, d.gatherShared} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -72,7 +74,7 @@ func (d *dist) gatherShared() error {
 	if err != nil {
 		return err
 	}
-	d.shared = []file{{path: "share/doc/edri/" + dependenciesFile, mode: 0o644, data: d.dependencies}}
+	d.shared = under("share/doc/edri", d.documents)
 	for _, name := range programs {
 		program := filepath.Join(folder, name)
 		scripts, err := completions(program)
@@ -102,7 +104,7 @@ func (d *dist) writeTarget(t target) error {
 			return err
 		}
 	}
-	return nil
+	return d.writeExamples(t)
 }
 
 // writeArchive writes one folder that is laid out like /usr/local.

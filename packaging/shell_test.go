@@ -55,14 +55,14 @@ func installBlocks(heading string) []string {
 	return blocks(hostWords.Replace(page("install.md")), heading, "sh")
 }
 
-// tour returns the tour's commands for a node that runs already, and with the examples built.
+// tour returns the tour's commands for a node that runs already.
 func tour() string {
 	lines := strings.Split(strings.Join(blocks(page("tour.md"), "", "sh"), ""), "\n")
 	lines = slices.DeleteFunc(lines, func(line string) bool {
-		return line == "edri-server dev &" || line == "rm -r edri-dev" || strings.HasPrefix(line, "go build ")
+		return line == "edri-server dev &" || line == "rm -r edri-dev"
 	})
 	// Show that the commands had their effects.
-	return strings.Join(lines, "\n") + `
+	return "await 'edri cluster ready'\n" + strings.Join(lines, "\n") + `
 		edri events query --stream invoices | grep invoice.made
 		edri workflow show o-1 | grep completed
 	`
@@ -72,11 +72,8 @@ func tour() string {
 func tourFolder(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	run(t, inCheckout("."), `
-		cp -r examples `+dir+`
-		go build -trimpath -buildvcs=false -o `+dir+`/bin/ ./examples/invoices ./examples/orders
-		chmod -R a+rX `+dir)
-	return dir
+	run(t, dir, "ln -s "+inCheckout("dist")+"\n"+installBlocks("Examples and manual")[0]+"chmod -R a+rX ..")
+	return filepath.Join(dir, "edri-examples")
 }
 
 // offline runs a command in a network of its own, which has only the loopback interface. Its

@@ -1,0 +1,107 @@
+package main
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+//go:embed book.toml manual.css
+var settings embed.FS
+
+// buildSite replaces the folder out.
+func buildSite(mdbook, out string) error {
+	b := &book{checkout: os.DirFS(root), files: files{}}
+	b.addPages()
+	if b.err != nil {
+		return b.err
+	}
+	out, err := filepath.Abs(out)
+	if err != nil {
+		return err
+	}
+	work, err := os.MkdirTemp("", "edri-site-*")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	if err := errors.Join(os.CopyFS(work, settings), b.files.write(filepath.Join(work, "src"))); err != nil {
+		return err
+	}
+	if printed, err := exec.Command(mdbook, "build", "--dest-dir", out, work).CombinedOutput(); err != nil {
+		return fmt.Errorf("run %s: %w\n%s", mdbook, err, printed)
+	}
+	site, err := readFolder(out)
+	if err != nil {
+		return err
+	}
+	if broken := brokenLinks(site); len(broken) > 0 {
+		return fmt.Errorf("these links lead nowhere:\n%s", strings.Join(broken, "\n"))
+	}
+	return nil
+}
+
+// book gathers the input of mdBook.
+type book struct {
+	checkout fs.FS
+	files    files
+	err      error // of all files that could not be read
+}
+
+var indexEntry = regexp.MustCompile(`^- \[(.+)\]\((.+)\)$`)
+
+// addPages adds the pages of the index, and the decisions below its last entry.
+func (b *book) addPages() {
+	summary := []string{b.addPage("edri", "README.md"), b.addPage("All pages", "docs/README.md")}
+	indent := ""
+	for line := range strings.SplitSeq(b.read("docs/README.md"), "\n") {
+		switch entry := indexEntry.FindStringSubmatch(line); {
+		case strings.HasPrefix(line, "## "):
+			summary = append(summary, "", line[1:], "")
+			indent = ""
+		case strings.HasPrefix(line, "### "):
+			summary = append(summary, "- ["+line[4:]+"]()")
+			indent = "  "
+		case entry != nil:
+			summary = append(summary, indent+"- "+b.addPage(entry[1], path.Join("docs", entry[2])))
+		}
+	}
+	decisions, _ := fs.Glob(b.checkout, "docs/adr/[0-9]*.md") // the pattern is valid
+	for _, name := range decisions {
+		title, _, _ := strings.Cut(strings.TrimPrefix(b.read(name), "# "), "\n")
+		summary = append(summary, "  - "+b.addPage(title, name))
+	}
+	b.files["SUMMARY.md"] = strings.Join(summary, "\n") + "\n"
+}
+
+// addPage adds a page with its pictures and the source files that it links to. It returns a link to the page.
+func (b *book) addPage(title, name string) string {
+	b.files[name] = forReaders(b.read(name), func(l link) string {
+		target := path.Join(path.Dir(name), l.file)
+		switch info, err := fs.Stat(b.checkout, target); {
+		case err == nil && info.IsDir():
+			return l.text // a site has no lists of files
+		case path.Ext(target) == ".md":
+		case path.Ext(target) == ".png", path.Ext(target) == ".svg":
+			b.files[target] = b.read(target)
+		default:
+			b.files[target+".txt"] = b.read(target) // which a browser shows, and go test ignores
+			l.file += ".txt"
+		}
+		return l.String()
+	})
+	return link{text: title, file: name}.String()
+}
+
+func (b *book) read(name string) string {
+	text, err := fs.ReadFile(b.checkout, name)
+	b.err = errors.Join(b.err, err)
+	return string(text)
+}
