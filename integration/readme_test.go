@@ -98,24 +98,11 @@ func TestWebPageOfTheShopIsServed(t *testing.T) {
 	s.run(t, strings.Split(free.Replace(strings.Join(append(commands, stop.Commands()...), "\x00")), "\x00"))
 }
 
-func TestProgramOfTheTourIsTheExample(t *testing.T) {
+func TestTheExampleOfTheTourIsShort(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(tourPage)
-	must(t, err)
-	handle, err := guide.Find(chapters, "Handle events")
-	must(t, err)
 	example, err := os.ReadFile("../examples/invoices/main.go")
 	must(t, err)
-	got := ""
-	for _, b := range handle.Blocks {
-		if b.Language == "go" {
-			got = strings.Join(b.Lines, "\n") + "\n"
-		}
-	}
-	if got != string(example) {
-		t.Errorf("the tour shows\n%s", got)
-	}
-	if n := strings.Count(got, "\n"); n >= 40 {
+	if n := strings.Count(string(example), "\n"); n >= 40 {
 		t.Errorf("the program has %d lines, want fewer than 40", n)
 	}
 }

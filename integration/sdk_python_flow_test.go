@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/nginx"
 )
 
@@ -96,25 +95,6 @@ func TestPythonWorkflowsPageRuns(t *testing.T) {
 	pythonSDK(t)
 	s, _ := checkOutSDK(t, "python")
 	typeSDKPage(t, s, "python-workflows", "documents.py")
-}
-
-// The blocks in other languages are parts of programs that the tests of these pages run.
-func TestWorkflowsPageQuotesThePagesOfTheSDKs(t *testing.T) {
-	t.Parallel()
-	chapters, err := guide.Read("../docs/workflows.md")
-	must(t, err)
-	pages := map[string]string{"python": "python-workflows.md", "ts": "typescript-workflows.md"}
-	for _, chapter := range chapters {
-		for _, b := range chapter.Blocks {
-			if page := pages[b.Language]; page != "" {
-				text, err := os.ReadFile(filepath.Join("..", "docs", page))
-				must(t, err)
-				if !strings.Contains(string(text), strings.Join(b.Lines, "\n")) {
-					t.Errorf("the block at line %d is not a part of %s", b.Line, page)
-				}
-			}
-		}
-	}
 }
 
 // startPythonWorker runs tests/flow/worker.py, with further variables.

@@ -24,6 +24,7 @@ func TestCommandsOfTheSecurityPageRun(t *testing.T) {
 		}
 		ran++
 		t.Run(chapter.Title, func(t *testing.T) {
+			t.Parallel()
 			for _, b := range chapter.Blocks {
 				for i, line := range b.Lines {
 					if strings.HasPrefix(line, "edri certs trust ") || strings.HasPrefix(line, "edri certs renew ") {

@@ -10,29 +10,29 @@ import (
 	"testing"
 )
 
-// curl finds a request of a guide: procedure, body, and the least that the answer has.
+// curl finds a request of a transcript: procedure, body, and the least that the answer has.
 var curl = regexp.MustCompile(`(?m)^curl -s http://127\.0\.0\.1:7420(/edri\.v1\.\w+/\w+) -H 'content-type: application/json' \\\n  -d '(.*)'\n# (.*)$`)
 
-func TestHTTPIsAsTheGuidesSay(t *testing.T) {
+func TestHTTPCallsGetTheirAnswers(t *testing.T) {
 	t.Parallel()
-	for _, guide := range []string{"keys", "workflows-reference"} {
-		t.Run(guide, func(t *testing.T) {
+	for _, transcript := range []string{"keys", "workflows"} {
+		t.Run(transcript, func(t *testing.T) {
 			t.Parallel()
-			holdToGuide(t, "../docs/"+guide+".md")
+			playTranscript(t, "testdata/http/"+transcript+".txt")
 		})
 	}
 }
 
-// holdToGuide makes the requests of a guide, in its order.
-func holdToGuide(t *testing.T, path string) {
+// playTranscript makes the requests of a transcript, in its order.
+func playTranscript(t *testing.T, path string) {
 	t.Helper()
-	guide, err := os.ReadFile(path)
+	transcript, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	requests := curl.FindAllStringSubmatch(string(guide), -1)
-	if n := strings.Count(string(guide), "curl -s"); n == 0 || n != len(requests) {
-		t.Fatalf("%d of %d requests of the guide are understood", len(requests), n)
+	requests := curl.FindAllStringSubmatch(string(transcript), -1)
+	if n := strings.Count(string(transcript), "curl -s"); n == 0 || n != len(requests) {
+		t.Fatalf("%d of %d requests of the transcript are understood", len(requests), n)
 	}
 	s := start(t, single(t))
 	s.get(t, "/readyz", isOK) // it has a leader
@@ -55,7 +55,7 @@ func holdToGuide(t *testing.T, path string) {
 			continue
 		}
 		if err := json.Unmarshal([]byte(r[3]), &want); err != nil {
-			t.Fatalf("the guide has %s: %v", r[3], err)
+			t.Fatalf("the transcript has %s: %v", r[3], err)
 		}
 		if !includes(got, want) {
 			t.Errorf("%s %s: got %s, want at least %s", r[1], r[2], body, r[3])

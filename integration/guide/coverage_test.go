@@ -49,7 +49,6 @@ var runBy = map[blocks]string{
 	{"go.md", "text"}:                    "TestFirstStepsRun",
 	{"three-nodes.md", "sh"}:             "TestFirstStepsRun",
 	{"three-nodes.md", "text"}:           "TestFirstStepsRun",
-	{"keys.md", "curl"}:                  "TestHTTPIsAsTheGuidesSay",
 	{"keys.md", "sh"}:                    "TestCommandsOfTheUsersPagesRun",
 	{"links.md", "mermaid"}:              "TestCommandsOfTheLinksPageRun",
 	{"links.md", "sh"}:                   "TestCommandsOfTheLinksPageRun",
@@ -95,11 +94,8 @@ var runBy = map[blocks]string{
 	{"webhooks.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
 	{"webhooks.md", "yaml"}:              "TestCommandsOfTheUsersPagesRun",
 	{"worker-protocol.md", "plain"}:      "TestConversationOfTheGuideIsTrue",
-	{"workflows-reference.md", "curl"}:   "TestHTTPIsAsTheGuidesSay",
 	{"workflows-operating.md", "sh"}:     "TestCommandsOfTheUsersPagesRun",
 	{"workflows-operating.md", "edri"}:   "TestCommandsThatRepairARunWork",
-	{"workflows.md", "python"}:           "TestWorkflowsPageQuotesThePagesOfTheSDKs",
-	{"workflows.md", "ts"}:               "TestWorkflowsPageQuotesThePagesOfTheSDKs",
 	{"workflows.md", "sh"}:               "TestCommandsOfTheUsersPagesRun",
 }
 

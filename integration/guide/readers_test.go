@@ -46,7 +46,7 @@ func TestTheWayToADeployedWorkflowIsShort(t *testing.T) {
 
 var (
 	needsCheckout = regexp.MustCompile(`^(go|make) |\bsdk/|PYTHONPATH`)
-	scaffolding   = regexp.MustCompile(`^(until|sleep) |do sleep |--retry-all-errors|test \$\?`)
+	scaffolding   = regexp.MustCompile(`^(until|sleep) |do sleep |--retry-all-errors|test \$[?(]`)
 )
 
 func TestReadersNeedNoCheckoutAndSeeNoScaffolding(t *testing.T) {

@@ -62,7 +62,7 @@ back_up_and_lose_all() {
 
 fill_disks() {
   for node in n2 n3; do
-    restart $node --disk-reserve 1024TiB || return
+    restart $node --disk-reserve 1024GiB || return
     await "edri cluster status | grep -A1 'ALARM: $node.*below its reserve' | grep docs/incidents/full-disk.md"
   done
   await '! edri events append --type order.placed --timeout 2s'
