@@ -56,7 +56,7 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`for a canceled run to end; the first schedule is (.+?), its run `), "schedule", "", "edri schedule show"},
 	{regexp.MustCompile(`^an abandoned step of workflow (.+?) has `), "workflow", "Undo the work of that step if the run has not.", ""},
 	{regexp.MustCompile(`^the clock of `), "node", "Synchronize the clocks of the machines.", ""},
-	{regexp.MustCompile(` MiB free, `), "node", "Free some space, enlarge the disk, or set retention.", "edri retention usage"},
+	{regexp.MustCompile(` MiB free, `), "node", "Free some space, enlarge the disk, or set retention.", "edri retention show"},
 	{regexp.MustCompile(`but its log has been stuck `), "node", "Look at the disk and the log of that node.", ""},
 }
 
