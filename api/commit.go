@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -47,10 +48,9 @@ func (s *service) execute(ctx context.Context, commit []byte) ([]byte, error) {
 		return result, err
 	}
 	until := time.Now().Add(lookPatience)
-	for pause := time.Millisecond; engine.IsLooking(err) && time.Now().Before(until); pause = min(2*pause, 20*time.Millisecond) {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+	pauses := timing.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
+	for engine.IsLooking(err) && time.Now().Before(until) {
+		if timing.Sleep(ctx, pauses.Next()) != nil {
 			return nil, err
 		}
 		result, err = s.submit(ctx, commit)

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 const (
@@ -150,14 +151,14 @@ func (f *inFlight) admit(ctx context.Context, n int) error {
 // finish says that a request's result is queued for flush. It never blocks, so apply may call it.
 func (f *inFlight) finish() {
 	f.finished.Add(1)
-	signal(f.ready)
+	wakeup.Send(f.ready)
 }
 
 // release removes n requests whose results were sent.
 func (f *inFlight) release(n int64) {
 	if n > 0 {
 		f.open.Add(-n)
-		signal(f.room)
+		wakeup.Send(f.room)
 	}
 }
 
@@ -214,11 +215,4 @@ func reuse(b []byte) []byte {
 		return nil
 	}
 	return b[:0]
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -104,9 +105,7 @@ func (s *service) awaitLoops(ctx context.Context) {
 		if id, _ := s.cfg.Node.Leader(); id != s.cfg.Node.ServerID() || s.cfg.Node.Paused() != nil {
 			return
 		}
-		select {
-		case <-time.After(loopsLook):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, loopsLook) != nil {
 			return
 		}
 	}

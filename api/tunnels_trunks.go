@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -77,7 +78,7 @@ func (s *service) keepTrunks() {
 				stop()
 			}
 		}
-		pause(all, trunksLook)
+		_ = timing.Sleep(all, trunksLook)
 	}
 }
 
@@ -87,7 +88,7 @@ func (s *service) keepTrunk(ctx context.Context, serverID string) {
 	for ctx.Err() == nil {
 		err := s.runTrunk(ctx, client)
 		s.cfg.Logger.Debug("a trunk of tunnels has ended", "member", serverID, "error", err)
-		pause(ctx, trunkPause)
+		_ = timing.Sleep(ctx, trunkPause)
 	}
 }
 
@@ -127,12 +128,4 @@ func (s *service) runTrunk(ctx context.Context, client *connect.Client[packetsFr
 	receiving.Wait()
 	_ = stream.CloseResponse()
 	return context.Cause(ctx)
-}
-
-// pause waits for a time, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -101,7 +102,7 @@ func answer(ctx context.Context, c *client.Client, cfg GatewayConfig) (stop func
 		}
 	}()
 	stop = func() { cancel(); <-ended }
-	for deadline := time.Now().Add(cfg.Cluster.GiveUpAfter); ; pause(ctx, errorPause) {
+	for deadline := time.Now().Add(cfg.Cluster.GiveUpAfter); ; timing.Sleep(ctx, errorPause) {
 		_, err := c.Call(ctx, "", event.Event{Source: "/bench", Type: "bench.unrecorded"}, client.CallOptions{})
 		if err == nil {
 			return stop, nil

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // The disk's own limit, "limit3": the best rate on this disk for any store that syncs
@@ -201,10 +203,7 @@ func (l *diskLimit) close() error {
 	}
 	l.closed = true
 	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(l.wake)
 	<-l.stopped
 	var errs []error
 	for _, f := range l.files {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -117,7 +118,7 @@ func (d *deliverRun) appendAtRate(ctx context.Context, n int, times *liveTimes) 
 	defer appends.Wait()
 	for i := range n {
 		if wait := time.Until(began.Add(time.Duration(i) * interval)); wait > 0 {
-			pause(ctx, wait)
+			_ = timing.Sleep(ctx, wait)
 		}
 		if ctx.Err() != nil {
 			break

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // errorPause keeps a producer whose operations fail at once from spinning.
@@ -58,7 +60,7 @@ func closedLoop(ctx context.Context, k int, warmup, duration time.Duration, do o
 				switch {
 				case err != nil:
 					failures[producer].add(err)
-					pause(ctx, errorPause)
+					_ = timing.Sleep(ctx, errorPause)
 				case done.After(end), done.Before(start):
 				default:
 					latencies[producer] = append(latencies[producer], done.Sub(began))
@@ -71,16 +73,6 @@ func closedLoop(ctx context.Context, k int, warmup, duration time.Duration, do o
 	}
 	wg.Wait()
 	return summarize(latencies, failures, duration)
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	}
 }
 
 type failure struct {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -177,7 +178,7 @@ func (w *workflowRun) ready(ctx context.Context) error {
 		if event.CodeOf(err) != event.CodeNotFound || ctx.Err() != nil {
 			return err
 		}
-		pause(ctx, errorPause)
+		_ = timing.Sleep(ctx, errorPause)
 	}
 }
 

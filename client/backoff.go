@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // Bounds of the wait before another try. Writes are quicker: a failover takes
@@ -25,21 +26,23 @@ const noticeAfter = 3 * time.Second
 // backoff is how long to wait between tries: doubling, with jitter, and how long
 // it has been without success.
 type backoff struct {
-	max    time.Duration
+	pauses timing.Backoff
 	giveUp time.Duration // 0: never
 	vain   func() bool   // to try again: then it gives up earlier, if at all
 	logger *slog.Logger
-	wait   time.Duration
 	since  time.Time // of the first failure since the last success
 	told   bool      // the log, since then
 }
 
 func (c *Client) newBackoff(max time.Duration) backoff {
-	return backoff{max: max, giveUp: c.cfg.GiveUpAfter, vain: c.servers.allRefuse, logger: c.cfg.Logger}
+	return backoff{pauses: timing.Backoff{First: firstWait, Max: max}, giveUp: c.cfg.GiveUpAfter, vain: c.servers.allRefuse, logger: c.cfg.Logger}
 }
 
 // succeeded starts over.
-func (b *backoff) succeeded() { b.wait, b.since, b.told = 0, time.Time{}, false }
+func (b *backoff) succeeded() {
+	b.pauses.Reset()
+	b.since, b.told = time.Time{}, false
+}
 
 // callLength says how long a working node may hold a call.
 type callLength bool
@@ -55,24 +58,18 @@ func (b *backoff) try(ctx context.Context, n *server, length callLength, call fu
 	if length == brief || b.since.IsZero() {
 		return call(ctx, n)
 	}
-	every := longEnough
+	looks := timing.Backoff{First: longEnough, Max: maxWatch}
 	if b.giveUp > 0 {
-		every = min(every, b.giveUp/2+1)
+		looks.First = min(longEnough, b.giveUp/2+1)
 	}
 	held, answered := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	asking.Go(func() {
-		for {
-			select {
-			case <-held.Done():
-				return
-			case <-time.After(every):
-			}
+		for timing.Sleep(held, looks.Next()) == nil {
 			if n.knowsLeader(held) {
 				b.succeeded()
 				return
 			}
-			every = min(2*every, maxWatch)
 		}
 	})
 	defer asking.Wait()
@@ -94,24 +91,13 @@ func (b *backoff) pause(ctx context.Context, err *event.Error) bool {
 		b.told = true
 		b.logger.Warn("no server serves yet, trying again", "error", err)
 	}
-	if b.wait == 0 {
-		b.wait = firstWait
-	}
 	// Half fixed, half random, so that clients that failed together part.
-	wait := b.wait/2 + rand.N(b.wait/2+1)
+	wait := timing.Jitter(b.pauses.Next())
 	if asked := min(err.RetryAfter, maxAskedWait); asked > 0 {
 		wait = max(wait, asked+rand.N(asked/4+1))
 	}
 	if b.giveUp > 0 {
 		wait = min(wait, b.giveUp-now.Sub(b.since)) // the last try is at its end
 	}
-	b.wait = min(2*b.wait, b.max)
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
+	return timing.Sleep(ctx, wait) == nil
 }

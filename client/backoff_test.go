@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 func TestTheLogIsToldOnceThatNoServerServes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		pause := backoff{max: maxReadWait, logger: slog.New(slog.NewTextHandler(&log, nil))}
+		pause := backoff{pauses: timing.Backoff{First: firstWait, Max: maxReadWait}, logger: slog.New(slog.NewTextHandler(&log, nil))}
 		for range 2 {
 			began := time.Now()
 			for time.Since(began) < 2*noticeAfter {
@@ -36,7 +37,7 @@ func TestAnOverloadedServerSaysHowLongToWait(t *testing.T) {
 		for asked, most := range map[time.Duration]time.Duration{
 			0: firstWait, 2 * time.Second: 3 * time.Second, 24 * time.Hour: 2 * maxAskedWait, -1: firstWait,
 		} {
-			pause := backoff{max: maxReadWait, logger: slog.New(slog.DiscardHandler)}
+			pause := backoff{pauses: timing.Backoff{First: firstWait, Max: maxReadWait}, logger: slog.New(slog.DiscardHandler)}
 			busy := event.Errorf(event.CodeOverloaded, "too much")
 			busy.RetryAfter = asked
 			began := time.Now()

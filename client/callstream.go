@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 type (
@@ -102,7 +103,7 @@ func (c *calls) join(request []byte) (id uint64, result chan callResult) {
 	result = make(chan callResult, 1)
 	c.open[c.lastID] = result
 	c.out = wire.AppendCall(c.out, c.lastID, request)
-	c.signal()
+	wakeup.Send(c.wake)
 	return c.lastID, result
 }
 
@@ -118,21 +119,14 @@ func (c *calls) giveUp(id uint64) {
 	if c.open[id] != nil {
 		delete(c.open, id)
 		c.out = wire.AppendCancelledCall(c.out, id)
-		c.signal()
-	}
-}
-
-func (c *calls) signal() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
+		wakeup.Send(c.wake)
 	}
 }
 
 // run is the goroutine of a stream, until it breaks or there are no calls.
 func (c *calls) run() {
 	ctx, abort := context.WithCancelCause(c.client.ctx)
-	unused := newAlarm(c.signal)
+	unused := newAlarm(func() { wakeup.Send(c.wake) })
 	defer unused.stop()
 	c.end(runDuplex(ctx, abort, requestsCallStream.open(ctx, c.server), duplexUser{
 		take: c.take, wake: c.wake, accept: c.accept,

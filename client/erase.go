@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const clusterErase unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1connect.ClusterEraseProcedure
@@ -53,9 +54,7 @@ func (c *Client) WaitErased(ctx context.Context, position event.Position, waitin
 			waiting(left)
 			told = len(left)
 		}
-		select {
-		case <-time.After(erasedPoll):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, erasedPoll) != nil {
 			return ended(ctx, event.Errorf(event.CodeUnavailable, "%s: events are not erased yet", strings.Join(left, ", ")))
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // fakeSubscription hands events out as the router does: one lease each, a settlement
@@ -204,7 +205,7 @@ func (c *fakeCluster) part(sub *fakeSubscription, m *fakeMember, left bool) {
 
 func (s *fakeSubscription) signalAll() {
 	for m := range s.members {
-		m.signal()
+		wakeup.Send(m.wake)
 	}
 }
 

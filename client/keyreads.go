@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 const (
@@ -86,18 +87,11 @@ func (r *keyReads) submit(read *keyRead) {
 		return
 	}
 	r.waiting = append(r.waiting, read)
-	r.signal()
+	wakeup.Send(r.wake)
 }
 
 func notSentErr() error {
 	return withCause(event.Errorf(event.CodeUnavailable, "not sent"), ErrClosed)
-}
-
-func (r *keyReads) signal() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
 }
 
 // take moves the waiting reads into a batch, and appends the GetManyKeysRequest for it to
@@ -147,7 +141,7 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 		}
 		batch[i].settle(&found[i])
 	}
-	r.signal()
+	wakeup.Send(r.wake)
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // Limits of a lane's unanswered calls. The cluster keeps 256 results and 64 KiB of results
@@ -76,13 +77,6 @@ func newLane(c *Client, producer string) *lane {
 	}
 }
 
-func (l *lane) signal() {
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
-}
-
 // offer puts the call into the queue if there is room.
 func (l *lane) offer(c *call) bool {
 	l.mu.Lock()
@@ -94,7 +88,7 @@ func (l *lane) offer(c *call) bool {
 	l.queue = append(l.queue, c)
 	l.ops += c.n
 	l.bytes += len(c.ops)
-	l.signal()
+	wakeup.Send(l.wake)
 	return true
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -110,10 +111,8 @@ func (c *Client) keepLearning() {
 		if status, err := n.askStatus(c.ctx); err == nil && c.servers.heed(n, status) == nil {
 			wait = maxWatch
 		}
-		select {
-		case <-c.ctx.Done():
+		if timing.Sleep(c.ctx, wait) != nil {
 			return
-		case <-time.After(wait):
 		}
 	}
 }
@@ -154,12 +153,11 @@ func (c *Client) lost(n *server, err *event.Error, answered bool) {
 // watch returns the leader's URL when it is another than n's and answers, empty
 // when ctx ends.
 func (l *lane) watch(ctx context.Context, n *server) string {
-	interval, seen := l.client.watchEvery, l.sequence()
+	looks := timing.Backoff{First: l.client.watchEvery, Max: maxWatch}
+	seen := l.sequence()
 	for {
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, looks.Pause()) != nil {
 			return ""
-		case <-time.After(interval):
 		}
 		now := l.sequence()
 		if now == seen {
@@ -177,6 +175,6 @@ func (l *lane) watch(ctx context.Context, n *server) string {
 		if _, err := l.client.consult(ctx, leader); err == nil {
 			return leader.url
 		}
-		interval = min(2*interval, maxWatch)
+		looks.Next()
 	}
 }

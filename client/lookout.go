@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -150,29 +151,24 @@ func (l *lookout) needed() bool {
 
 // run asks one witness after the other. Older nodes do not know the question, so the pauses grow.
 func (l *lookout) run() {
-	for turn, pause := 0, firstLook; ; {
-		select {
-		case <-time.After(pause):
-		case <-l.client.ctx.Done():
-			return
-		}
-		if !l.needed() {
-			return
-		}
+	pauses := timing.Backoff{First: firstLook, Max: maxWatch}
+	turn := 0
+	for timing.Sleep(l.client.ctx, pauses.Next()) == nil && l.needed() {
 		began := time.Now()
 		loss := l.awaitLoss(l.client.servers.witness(l.server, turn))
-		if pause *= 2; time.Since(began) > lossWait/5 {
-			pause = firstLook
+		if time.Since(began) > lossWait/5 {
+			pauses.Reset()
 		}
 		switch {
 		case loss == nil:
-			turn, pause = turn+1, min(pause, maxWatch)
+			turn++
+			pauses.Max = maxWatch
 		case l.mayBeAmong(loss.Lost) && !l.hears(l.patience()):
 			l.client.servers.leave(l.server, loss.LeaderUrl)
 			l.failAll()
-			pause = firstLook
+			pauses.Reset()
 		default:
-			pause = min(pause, maxLostPause)
+			pauses.Max = maxLostPause
 		}
 	}
 }

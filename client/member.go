@@ -9,6 +9,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/managers"
 )
@@ -53,7 +55,7 @@ type member struct {
 	// now, again after a pause.
 	unanswered map[uint64]*delivery
 	out, again []*delivery
-	setbacks   int // times that settlements were written again since the last result
+	setbacks   timing.Backoff // grows while settlements are written again, since the last result
 	lastID     uint64
 	credits    int // out on this stream
 	extend     []*delivery
@@ -87,7 +89,8 @@ type delivery struct {
 
 func newMember(c *Client, asked, life context.Context, subscription string, k managers.Consumer) *member {
 	m := &member{
-		client: c, subscription: subscription, consumer: k, asked: asked, life: life, epoch: k.Epoch,
+		setbacks: timing.Backoff{First: againPause, Max: longestPause},
+		client:   c, subscription: subscription, consumer: k, asked: asked, life: life, epoch: k.Epoch,
 		wake:       make(chan struct{}, 1),
 		held:       make(map[event.Position]*delivery),
 		unanswered: make(map[uint64]*delivery),
@@ -95,13 +98,6 @@ func newMember(c *Client, asked, life context.Context, subscription string, k ma
 	}
 	m.base, m.stopHandles = context.WithCancelCause(life)
 	return m
-}
-
-func (m *member) signal() {
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
 }
 
 // end lets nothing more begin.
@@ -113,7 +109,7 @@ func (m *member) end() {
 		m.giveBackLocked(m.waiting[0])
 	}
 	m.endIdleLocked()
-	m.signal()
+	wakeup.Send(m.wake)
 }
 
 // endingLocked reports whether nothing more begins: no credit leaves after asked has
@@ -226,7 +222,7 @@ func (m *member) writeAgain() {
 	}
 	clear(m.again)
 	m.again = m.again[:0]
-	m.setbacks++
+	m.setbacks.Next()
 }
 
 // minLook is how often leases are looked after at most.

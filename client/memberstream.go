@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
@@ -51,7 +52,8 @@ func (m *member) serve() (progress bool, f failure) {
 	}
 	copy(m.epoch[:], epoch)
 	ctx, abort := context.WithCancelCause(m.life)
-	s := &memberStream{member: m, abort: abort, again: newAlarm(m.signal), leases: newAlarm(m.signal)}
+	wake := func() { wakeup.Send(m.wake) }
+	s := &memberStream{member: m, abort: abort, again: newAlarm(wake), leases: newAlarm(wake)}
 	defer s.again.stop()
 	defer s.leases.stop()
 	conn := subscriptionsDeliver.open(ctx, n)
@@ -117,5 +119,5 @@ func (m *member) pause() time.Duration {
 	if len(m.again) == 0 {
 		return 0
 	}
-	return min(againPause<<min(m.setbacks, 10), longestPause)
+	return m.setbacks.Pause()
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -37,10 +38,7 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 		return p, nil
 	}
 	p.lane.onRoom = func() {
-		select {
-		case p.room <- struct{}{}:
-		default:
-		}
+		wakeup.Send(p.room)
 	}
 	c.mu.Lock()
 	if c.closed {

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -122,10 +123,7 @@ func (s *waitStream) wait(ctx context.Context, run RunID) (*edriv1.RunOutcome, e
 	s.waits[tag] = done
 	s.out = wire.AppendMessage(s.out, 1, request)
 	s.mu.Unlock()
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(s.wake)
 	select {
 	case got := <-done:
 		if got.err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // resolve settles the calls that the results answer. A non-nil error asks for another
@@ -35,7 +36,7 @@ func (l *lane) resolve(results [][]byte, r *wire.CommitResult) (progress bool, e
 	l.dropLocked()
 	room := len(l.queue) < before // a session that ends makes room too
 	if l.draining {
-		l.signal()
+		wakeup.Send(l.wake)
 	}
 	if err != nil {
 		l.draining = true // a commit written now would only be written again

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -37,14 +38,14 @@ func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []
 		// Refused may take long, and the worker cannot begin another delivery meanwhile.
 		m.mu.Unlock()
 		d.ctx.cancel(nil)
-		m.signal()
+		wakeup.Send(m.wake)
 		m.consumer.Refused(d.Delivery, err)
 		m.mu.Lock()
 	}
 	m.releaseLocked(w)
 	m.mu.Unlock()
 	d.ctx.cancel(nil)
-	m.signal()
+	wakeup.Send(m.wake)
 }
 
 // queueLocked makes the settlement be written.
@@ -90,7 +91,7 @@ func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error
 		bad = worse
 	}
 	if len(frame.Results) > 0 || len(frame.Lost) > 0 || len(deliveries) > 0 {
-		m.signal() // for credits, leases and the end
+		wakeup.Send(m.wake) // for credits, leases and the end
 	}
 	for _, r := range refused {
 		m.consumer.Refused(r.delivery, r.err)
@@ -183,7 +184,7 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 		}
 	}
 	if progress {
-		m.setbacks = 0
+		m.setbacks.Reset()
 	}
 	return refused, progress, bad
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // stream is one CommitStream of a lane.
@@ -30,7 +31,7 @@ func (l *lane) stream(ctx context.Context, n *server) (progress bool, _ failure)
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		s.moved <- l.watch(ctx, n)
-		l.signal()
+		wakeup.Send(l.wake)
 	})
 	callCtx, unsent := l.client.watchConnection(ctx)
 	err := runDuplex(ctx, abort, eventsCommitStream.open(callCtx, n), duplexUser{

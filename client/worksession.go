@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -97,13 +98,6 @@ func (s *workSession) take(dst []byte) (frame []byte, ok bool) {
 	return dst, ok
 }
 
-func (s *workSession) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
-
 // Receive implements workflows.Session.
 func (s *workSession) Receive() ([]workflows.Message, error) {
 	select {
@@ -150,7 +144,7 @@ func (s *workSession) Send(r workflows.Reply) {
 	}
 	s.alive = s.alive || r.Alive
 	s.mu.Unlock()
-	s.signal()
+	wakeup.Send(s.wake)
 }
 
 // refuse answers a reply that cannot be encoded, as the cluster would have.
@@ -180,5 +174,5 @@ func (s *workSession) Close(graceful bool) {
 		return
 	}
 	s.late = time.AfterFunc(farewell, func() { s.abort(nil) })
-	s.signal()
+	wakeup.Send(s.wake)
 }

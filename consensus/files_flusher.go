@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 const (
@@ -90,10 +92,7 @@ func (f *files) flushSome() (more bool, err error) {
 
 // flushSoon wakes the flusher before its time; it never waits.
 func (f *files) flushSoon() {
-	select {
-	case f.flushNow <- struct{}{}:
-	default:
-	}
+	wakeup.Send(f.flushNow)
 }
 
 // compactLoop takes a snapshot, which only truncates the raft log since the

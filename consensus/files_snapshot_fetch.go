@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
@@ -44,10 +45,8 @@ func (f *files) fetchSegment(ctx context.Context, s transport.Segment, sources [
 		if !errors.Is(err, transport.ErrSegmentBusy) || ctx.Err() != nil {
 			return size, err
 		}
-		select {
-		case <-time.After(busyPause):
-		case <-ctx.Done():
-			return 0, context.Cause(ctx)
+		if err := timing.Sleep(ctx, busyPause); err != nil {
+			return 0, err
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // health is the part of a node that asks the other members for their pulses, tells them its
@@ -235,10 +236,7 @@ func (h *health) pulseOf(member raft.ServerID, reports map[raft.ServerID]report,
 
 // pulseSoon wakes the exchange before its time; it never waits.
 func (h *health) pulseSoon() {
-	select {
-	case h.pulseNow <- struct{}{}:
-	default:
-	}
+	wakeup.Send(h.pulseNow)
 }
 
 // Now is the time of the cluster, by which timers are due, in nanoseconds since

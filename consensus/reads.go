@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // reads is the part of a node that knows from when on it may answer a read.
@@ -201,9 +202,7 @@ func (r *reads) localReadIndex(ctx context.Context) (uint64, error) {
 		if err == nil || own == nil || own.State() != raft.Leader || r.leads() || event.CodeOf(err) != event.CodeUnavailable {
 			return index, err
 		}
-		select {
-		case <-time.After(establishPoll):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, establishPoll) != nil {
 			return 0, ctx.Err()
 		}
 	}

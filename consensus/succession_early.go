@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // If the leader's process ends, its host closes its connections and refuses new ones. A follower
@@ -45,10 +46,7 @@ type earlyElector interface{ Stand() }
 // HungUp is told by the network that another node has ended a connection on which its Raft
 // called this one.
 func (sc *succession) HungUp() {
-	select {
-	case sc.hungUp <- struct{}{}:
-	default:
-	}
+	wakeup.Send(sc.hungUp)
 }
 
 // watchLeader checks the leader whenever a connection has ended.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // credentialInterval is how often a gateway with open sockets asks whether the cluster still knows it.
@@ -52,10 +53,8 @@ func (w *credentialWatch) add(s *session, c *client.Client) (remove func()) {
 func (w *credentialWatch) run(t *tasks, c *client.Client) {
 	defer t.done()
 	for refused := false; w.judge(refused); {
-		select {
-		case <-t.ctx.Done():
+		if timing.Sleep(t.ctx, credentialInterval) != nil {
 			return
-		case <-time.After(credentialInterval):
 		}
 		ctx, cancel := context.WithTimeout(t.ctx, credentialTimeout)
 		_, err := c.Identity(ctx)

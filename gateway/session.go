@@ -6,10 +6,10 @@ import (
 	"errors"
 	"net/http"
 	"sync"
-	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // Reasons for which the gateway ends a connection. The client should connect again.
@@ -110,10 +110,8 @@ func (s *session) close() {
 // keepAdmitted asks the guard again and again, until it refuses the client or ctx ends.
 func (x *exchange) keepAdmitted(ctx context.Context, rt *route) error {
 	for {
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, x.recheckInterval) != nil {
 			return nil
-		case <-time.After(x.recheckInterval):
 		}
 		if err := x.admitAgain(ctx, rt); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -82,7 +83,7 @@ func (p *pool) supervise(ctx context.Context, n int) {
 	// one must last as long as the child, see procgroup.Attributes.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	wait := firstRestart
+	pauses := timing.Backoff{First: firstRestart, Max: maxRestart}
 	for {
 		i := newInstance(p, n)
 		err := i.run(ctx)
@@ -90,27 +91,15 @@ func (p *pool) supervise(ctx context.Context, n int) {
 			return
 		}
 		if i.hasServed() {
-			wait = firstRestart
+			pauses.Reset()
 		}
-		p.logger.Warn("worker process ended", "worker", i.name(), "instance", n, "error", err, "restart_in", wait)
-		if !pause(ctx, wait) {
+		p.logger.Warn("worker process ended", "worker", i.name(), "instance", n, "error", err, "restart_in", pauses.Pause())
+		if timing.Sleep(ctx, pauses.Pause()) != nil {
 			return
 		}
 		if !i.diedOfEvent() {
-			wait = min(2*wait, maxRestart)
+			pauses.Next()
 		}
-	}
-}
-
-// pause reports whether the time passed before ctx ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 const (
@@ -102,7 +103,7 @@ func (m *Member) stopWaiting() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closeFetch(m)
-	signal(d.inbox.wake)
+	wakeup.Send(d.inbox.wake)
 }
 
 // fetched notes a delivery to a fetch, whose answer now has size bytes.

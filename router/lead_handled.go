@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // Handled says how a subscription stands to the events up to a position.
@@ -77,7 +78,7 @@ func (r *Router) watch(name string, to event.Position) (w *watch, held []event.P
 		return nil, nil, event.Errorf(event.CodeOverloaded, "%d callers wait for subscriptions, as many as may", maxWatches)
 	}
 	d.watches = append(d.watches, w)
-	signal(d.inbox.wake) // what it waits for may have come since the last step
+	wakeup.Send(d.inbox.wake) // what it waits for may have come since the last step
 	return w, nil, nil
 }
 

@@ -3,6 +3,8 @@ package router
 import (
 	"slices"
 	"sync"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // inbox takes the notes of the goroutine that applies, and the outcomes of operations,
@@ -43,14 +45,14 @@ func (b *inbox) put(index uint64, notes []any) {
 		b.append(notes)
 	}
 	b.mu.Unlock()
-	signal(b.wake)
+	wakeup.Send(b.wake)
 }
 
 func (b *inbox) add(o outcome) {
 	b.mu.Lock()
 	b.notes = append(b.notes, o)
 	b.mu.Unlock()
-	signal(b.wake)
+	wakeup.Send(b.wake)
 }
 
 // begin drops the notes up to this index, which the caller's view shows. It keeps later
@@ -96,11 +98,4 @@ func (b *inbox) take() []any {
 	notes := b.notes
 	b.notes = nil
 	return notes
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

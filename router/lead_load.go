@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // load makes the queues of all subscriptions from the state, as a new leader.
@@ -163,7 +164,7 @@ func (d *dispatcher) enqueue(q *queue) {
 		q.queued = true
 		d.work = append(d.work, q)
 	}
-	signal(d.inbox.wake)
+	wakeup.Send(d.inbox.wake)
 }
 
 func pop(p *positions) event.Position { return heap.Pop(p).(event.Position) }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/log"
@@ -280,14 +281,14 @@ func (m *Member) deliver(d *Delivery) {
 		m.dispatcher.fetched(m, size)
 		return
 	}
-	signal(m.ready)
+	wakeup.Send(m.ready)
 }
 
 func (m *Member) lose(h Held) {
 	m.mu.Lock()
 	m.lost = append(m.lost, h)
 	m.mu.Unlock()
-	signal(m.ready)
+	wakeup.Send(m.ready)
 }
 
 // loseAll tells the member that it has nothing of a queue any more.
@@ -310,5 +311,5 @@ func (m *Member) end(err error) {
 	m.mu.Lock()
 	m.err = err
 	m.mu.Unlock()
-	signal(m.ready)
+	wakeup.Send(m.ready)
 }

@@ -1,12 +1,11 @@
 package router
 
+import "github.com/edri-io/edri/internal/base/wakeup"
+
 // TargetsChanged gets a token when Targets may yield something else. It has one receiver. The token of
 // a snapshot comes before views show the snapshot, so make a linearizable read first.
 func (r *Router) TargetsChanged() <-chan struct{} { return r.targets }
 
 func (r *Router) tellTargets() {
-	select {
-	case r.targets <- struct{}{}:
-	default:
-	}
+	wakeup.Send(r.targets)
 }

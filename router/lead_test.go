@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -73,7 +74,7 @@ func (p *post) do(what func()) {
 	p.mu.Lock()
 	p.work = append(p.work, what)
 	p.mu.Unlock()
-	signal(p.wake)
+	wakeup.Send(p.wake)
 }
 
 // await is do, and waits.

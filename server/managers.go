@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -109,10 +110,8 @@ func (s *Server) runAgain(ctx context.Context, subject string, run func() error)
 			Object: core.Cluster, Name: core.PartMetrics, // for those who operate the node
 		})
 		s.logger.Debug("service ended", "service", subject, "error", err, "again_in", managersWait)
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, managersWait) != nil {
 			return
-		case <-time.After(managersWait):
 		}
 	}
 }

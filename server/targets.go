@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/push"
@@ -141,10 +142,8 @@ func (t *targets) keepServing(ctx context.Context, m *targetMember) {
 		if event.CodeOf(err) != event.CodeNotFound { // then follow is about to stop the member
 			t.fail(m, err)
 		}
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, targetAgain) != nil {
 			return
-		case <-time.After(targetAgain):
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -19,6 +18,8 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -80,17 +81,14 @@ func (u *uploader) UploadTraces(ctx context.Context, batch []*otlp.ResourceSpans
 	if u.grpc != nil {
 		send = u.call
 	}
-	for pause := firstRetry; ; pause *= 2 {
+	pauses := timing.Backoff{First: firstRetry, Max: u.timeout}
+	for {
 		err := send(ctx, &otlp.TracesData{ResourceSpans: batch})
 		if err == nil {
 			return nil
 		}
-		if t, ok := err.(temporary); ok {
-			select {
-			case <-time.After(max(t.after, pause/2+rand.N(pause))):
-				continue
-			case <-ctx.Done():
-			}
+		if t, ok := err.(temporary); ok && timing.Sleep(ctx, max(t.after, timing.Jitter(pauses.Next()))) == nil {
+			continue
 		}
 		return fmt.Errorf("send spans to %s by %s: %w", u.url.Host, u.protocol, err)
 	}

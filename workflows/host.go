@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -74,24 +74,23 @@ func (h *host) work(ctx context.Context) error {
 	h.base, h.stop = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer h.stop(errShutdown)
 	defer h.leave()
-	wait := firstRetry
+	pauses := timing.Backoff{First: firstRetry, Max: longestRetry}
 	for ctx.Err() == nil {
 		s, end, err := h.connect(ctx)
 		switch {
 		case err == nil:
-			wait = firstRetry
+			pauses.Reset()
 			h.serve(ctx, s)
 			end()
 		case ctx.Err() != nil:
 		case hopeless(err):
 			return fmt.Errorf("work: %w", err)
 		default:
-			h.warn("cluster is not reached", "error", err, "retry_in", wait)
+			h.warn("cluster is not reached", "error", err, "retry_in", pauses.Pause())
 		}
-		if !sleep(ctx, wait/2+rand.N(wait/2)) {
+		if timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
 			return nil
 		}
-		wait = min(2*wait, longestRetry)
 	}
 	return nil
 }
@@ -113,18 +112,6 @@ func hopeless(err error) bool {
 		return true
 	}
 	return false
-}
-
-// sleep reports whether the time passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }
 
 // connect begins a session. Once there is one, it lasts until end is called: it outlives

@@ -4,12 +4,12 @@ import (
 	"container/list"
 	"fmt"
 	"iter"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
@@ -51,13 +51,13 @@ type live struct {
 
 	recording idRecording
 
-	sent     *Advance
-	batch    []pending // its inputs
-	retry    *time.Timer
-	attempts int  // at loading, or at sending
-	insist   bool // the end was refused once for unread entries
-	waiting  bool // for those entries
-	ahead    int  // signals that went ahead of the end, see carry.go
+	sent    *Advance
+	batch   []pending // its inputs
+	retry   *time.Timer
+	pauses  timing.Backoff // between tries at loading, or at sending
+	insist  bool           // the end was refused once for unread entries
+	waiting bool           // for those entries
+	ahead   int            // signals that went ahead of the end, see carry.go
 
 	// See ask.go. asking: the leader is asked for entries; asked and sure are how many results
 	// wait for the answer, and may be fed by the last. mailed: the run has had signals that the
@@ -92,6 +92,7 @@ type pending struct {
 
 func newLive(h *host, def *definition, a *Assign) *live {
 	r := &live{h: h, def: def, run: a.Run, tasks: make(map[uint64]*task), steps: 1}
+	r.pauses = timing.Backoff{First: firstRetry, Max: longestRetry}
 	r.run.Rules = a.Run.rules()
 	if def.worker != nil {
 		r.foreign = def.worker.Hold(a.Run.Number, a.Run.ID, def.name, def.version)
@@ -264,7 +265,8 @@ func (r *live) load() bool {
 		return false
 	}
 	m.blocks = nil // they are of the past too
-	r.m, r.events, r.attempts, r.endedBefore = m, nil, 0, m.end != nil
+	r.m, r.events, r.endedBefore = m, nil, m.end != nil
+	r.pauses.Reset()
 	return true
 }
 
@@ -291,9 +293,7 @@ func (r *live) history() iter.Seq2[event.Recorded, error] {
 
 // again posts nothing after a while, so that the run tries once more.
 func (r *live) again(err error) {
-	wait := min(firstRetry<<min(r.attempts, 10), longestRetry)
-	wait = wait/2 + rand.N(wait)
-	r.attempts++
+	wait := timing.Jitter(r.pauses.Next())
 	r.h.cfg.Logger.Warn("run waits", "run", r.run.ID, "error", err, "retry_in", wait)
 	r.later(wait, func() {})
 }

@@ -1,11 +1,11 @@
 package workflows
 
 import (
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -102,7 +102,8 @@ func (r *live) advanced(a *Advanced) {
 
 // settle ends an advance, whatever became of it.
 func (r *live) settle() {
-	r.sent, r.batch, r.attempts, r.insist = nil, nil, 0, false
+	r.sent, r.batch, r.insist = nil, nil, false
+	r.pauses.Reset()
 }
 
 // extend adds the records of a committed advance to the known length of the history.
@@ -131,9 +132,7 @@ func (r *live) refused(err *event.Error) {
 		r.lookFirst() // a person has given the step another result
 	case code == event.CodeOutcomeUnknown, code == event.CodeUnavailable, code == event.CodeNotLeader,
 		code == event.CodeOverloaded, code == event.CodeDeadlineExceeded, code == event.CodeNoSpace:
-		wait := min(firstRetry<<min(r.attempts, 10), longestRetry)
-		r.attempts++
-		r.later(wait/2+rand.N(wait), r.resend)
+		r.later(timing.Jitter(r.pauses.Next()), r.resend)
 	case (code == event.CodeRunEnded || code == event.CodeNotFound) && own:
 		r.h.cfg.Logger.Info("run has ended without its code", "run", r.run.ID)
 		r.give("it has ended")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -152,7 +153,7 @@ func (t *task) run() {
 	growStack()
 	defer close(t.returned)
 	defer t.cancel(nil)
-	if t.after > 0 && !sleep(t.ctx, t.after) {
+	if t.after > 0 && timing.Sleep(t.ctx, t.after) != nil {
 		t.began = t.r.h.clock.now()
 		t.report(nil, context.Cause(t.ctx))
 		return

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/internal/certs"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // copyInterval is how often certs copy --follow compares the files.
@@ -36,10 +37,8 @@ the copy. The Helm chart uses this command to give each node only its own key.`,
 			if err != nil { // the source may be in the middle of a change
 				a.note("cannot copy the certificates: " + printable(err.Error()))
 			}
-			select {
-			case <-ctx.Done():
+			if timing.Sleep(ctx, copyInterval) != nil {
 				return nil
-			case <-time.After(copyInterval):
 			}
 		}
 	})

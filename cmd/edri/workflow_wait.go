@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -97,11 +98,10 @@ func (a *app) awaitRun(ctx context.Context, c *client.Client, run client.RunID) 
 // tellObstacles prints each new obstacle of a run until ctx ends.
 func (a *app) tellObstacles(ctx context.Context, c *client.Client, run client.RunID) {
 	told := ""
-	for pause := firstLook; ; pause = min(2*pause, lastLook) {
-		select {
-		case <-ctx.Done():
+	pauses := timing.Backoff{First: firstLook, Max: lastLook}
+	for {
+		if timing.Sleep(ctx, pauses.Next()) != nil {
 			return
-		case <-time.After(pause):
 		}
 		r, err := c.Run(ctx, run, client.Linearizable)
 		if err != nil {

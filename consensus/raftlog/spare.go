@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/store"
 )
 
@@ -52,10 +53,7 @@ func (s *spare) follow(end int64) {
 	}
 	pieces := (end-s.size/2)*spareSpeed/sparePieceBytes + 1
 	if due := min(pieces*sparePieceBytes, s.size); s.due.Swap(due) != due {
-		select {
-		case s.want <- struct{}{}:
-		default:
-		}
+		wakeup.Send(s.want)
 	}
 }
 

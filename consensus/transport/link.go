@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // ErrNotSent means that a request did not leave this node whole, so that the peer
@@ -107,14 +109,7 @@ func (l *link) send(r *request) {
 		r.done(nil, fmt.Errorf("%w: %w", ErrNotSent, refused))
 		return
 	}
-	l.signal()
-}
-
-func (l *link) signal() {
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(l.wake)
 }
 
 // close ends the link; every request is answered when it returns.
@@ -196,7 +191,7 @@ func (l *link) take(conn net.Conn) ([]*request, []frame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.conn != conn {
-		l.signal()
+		wakeup.Send(l.wake)
 		return nil, nil
 	}
 	requests, now := l.queue, time.Now()

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // A log is busy if each of the last busyEntries entries came within busyGap after the commit before it.
@@ -59,10 +61,7 @@ func (p progress) owed(id raft.ServerID) uint64 {
 
 // ring has the transport look for notices to send.
 func (n *News) ring() {
-	select {
-	case n.bell() <- struct{}{}:
-	default:
-	}
+	wakeup.Send(n.bell())
 }
 
 func (n *News) bell() chan struct{} {

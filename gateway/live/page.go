@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -93,16 +94,14 @@ func (p *page) start() {
 
 // show is the goroutine that renders the page until it is current.
 func (p *page) show() {
-	failed := failedPause
+	failed := timing.Backoff{First: failedPause, Max: maxFailedPause}
 	for p.due() {
 		pause := renderPause
 		if err := p.renderOnce(); err != nil {
 			p.hub.cfg.Logger.Warn("render live blocks", "page", p.name, "error", err)
-			pause, failed = failed, min(2*failed, maxFailedPause)
+			pause = failed.Next()
 		}
-		select {
-		case <-time.After(pause):
-		case <-p.hub.ctx.Done():
+		if timing.Sleep(p.hub.ctx, pause) != nil {
 			return
 		}
 	}

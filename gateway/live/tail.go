@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -38,9 +39,7 @@ func (h *Hub) follow() {
 		if code := event.CodeOf(err); code == event.CodeUnauthenticated || code == event.CodeDenied {
 			h.refuse(err) // only this goroutine replaces it
 		}
-		select {
-		case <-time.After(restartPause):
-		case <-h.ctx.Done():
+		if timing.Sleep(h.ctx, restartPause) != nil {
 			return
 		}
 	}

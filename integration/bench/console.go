@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/ui/console"
 )
 
@@ -183,10 +184,8 @@ func (s *filled) keepOpen(ctx context.Context) error {
 	paths := []string{"", "", "", "events", "events", "subscriptions", "subscription?name=rejects", "runs", "streams", "event?position=" + s.story.String()}
 	return eachBy(openConsoles, openConsoles, func(n int64) error {
 		for wait := refreshEvery * time.Duration(n-1) / openConsoles; ; wait = refreshEvery {
-			select {
-			case <-ctx.Done():
+			if timing.Sleep(ctx, wait) != nil {
 				return nil
-			case <-time.After(wait):
 			}
 			if _, _, err := s.fetch(ctx, int(n), console.Base+paths[int(n)%len(paths)]); err != nil && ctx.Err() == nil {
 				return err

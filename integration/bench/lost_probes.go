@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 	"github.com/edri-io/edri/workflows"
@@ -247,10 +248,7 @@ func (p *probes) openLanguage(lang language) error {
 	p.add(lang.name+", worker", p.runs(name))
 	p.running.Go(func() {
 		for lines := bufio.NewScanner(out); lines.Scan(); {
-			select {
-			case arrived[lines.Text()] <- struct{}{}:
-			default:
-			}
+			wakeup.Send(arrived[lines.Text()])
 		}
 	})
 	return nil

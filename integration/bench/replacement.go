@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -35,7 +36,7 @@ func (b *bench) replacement(ctx context.Context) error {
 		return err
 	}
 	defer load.stop()
-	if err := pause(ctx, normalTime); err != nil {
+	if err := timing.Sleep(ctx, normalTime); err != nil {
 		return err
 	}
 	wiped := time.Now()
@@ -97,7 +98,7 @@ func (b *bench) waitVoters(ctx context.Context) error {
 		if settled == len(b.cluster.Nodes()) {
 			return nil
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := timing.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -107,15 +108,6 @@ func settledAt(ctx context.Context, asking *client.Client, n *cluster.Node) bool
 	s, err := asking.StatusOf(ctx, n.URL())
 	return err == nil && s.Ready && s.Change == nil && len(s.Replacements) == 0 && len(s.Members) == 3 &&
 		!slices.ContainsFunc(s.Members, func(m client.Member) bool { return !m.Voter })
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // steady is a load at a fixed rate, which knows how long each write took.
@@ -151,7 +143,7 @@ func startSteady(ctx context.Context, urls []string) (*steady, error) {
 // as that one's: a client waits for it too.
 func (s *steady) write(ctx context.Context, stream string) {
 	due := time.Now()
-	for n := 0; pause(ctx, time.Until(due)) == nil; n++ {
+	for n := 0; timing.Sleep(ctx, time.Until(due)) == nil; n++ {
 		_, err := s.client.Append(context.WithoutCancel(ctx), stream, event.ExpectAny, event.Event{
 			ID: stream + "-" + strconv.Itoa(n), Source: "/bench/steady", Type: "bench.steady", Data: make([]byte, 256),
 		})

@@ -18,6 +18,8 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const export = "/opentelemetry.proto.collector.trace.v1.TraceService/Export"
@@ -182,9 +184,7 @@ func (c *Collector) Await(ctx context.Context, paths ...string) (trace string, e
 				return s.Trace, nil
 			}
 		}
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, 20*time.Millisecond) != nil {
 			return "", fmt.Errorf("no trace has\n%s\n\nThe traces are\n%s", strings.Join(paths, "\n"), strings.Join(has, "\n"))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -42,11 +43,11 @@ func (d *demo) keep(ctx context.Context, binaries, site, dir string) (err error)
 	defer waiter.Close()
 	load.Go(func() { d.tell(loading, "receipts", sendReceipts(loading, s.client)) })
 	load.Go(func() {
-		for n := 0; w.order(loading, fmt.Sprint("visitor ", n)) == nil && pause(loading, livePace) == nil; n++ {
+		for n := 0; w.order(loading, fmt.Sprint("visitor ", n)) == nil && timing.Sleep(loading, livePace) == nil; n++ {
 		}
 	})
 	load.Go(func() {
-		for n := 0; pause(loading, livePace) == nil; n++ {
+		for n := 0; timing.Sleep(loading, livePace) == nil; n++ {
 			o := &placed{id: fmt.Sprint("live-", n), kind: &orderKinds[0]}
 			if n%5 == 0 { // most orders are shipped
 				o.kind = &orderKinds[n/5%len(orderKinds)]
@@ -59,7 +60,7 @@ func (d *demo) keep(ctx context.Context, binaries, site, dir string) (err error)
 		w.urls[0], join(d.cluster.URLs()))
 	console := exec.CommandContext(ctx, d.cluster.Edri(), "console", "--server", join(d.cluster.URLs()))
 	console.Stdout, console.Stderr = os.Stdout, os.Stderr
-	if err := console.Run(); err != nil && pause(ctx, time.Second) == nil { // Ctrl-C may reach the console first
+	if err := console.Run(); err != nil && timing.Sleep(ctx, time.Second) == nil { // Ctrl-C may reach the console first
 		return fmt.Errorf("run edri console: %w", err)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -123,7 +124,7 @@ func (d *demo) openShop(ctx context.Context, binaries, dir string) (*shop, error
 		if err == nil && len(known) == 2 {
 			return s, nil
 		}
-		if err := pause(ctx, orderPace); err != nil {
+		if err := timing.Sleep(ctx, orderPace); err != nil {
 			return nil, errors.Join(err, s.close())
 		}
 	}
@@ -153,7 +154,7 @@ func (s *shop) placeAll(ctx context.Context) error {
 				errs[n] = fmt.Errorf("order %s: %w", o.id, err)
 			}
 		})
-		if err := pause(ctx, orderPace); err != nil {
+		if err := timing.Sleep(ctx, orderPace); err != nil {
 			break
 		}
 	}
@@ -262,19 +263,8 @@ func (s *shop) awaitCharges(ctx context.Context, least int) error {
 		if err == nil && len(list) >= least {
 			return nil
 		}
-		if ended := pause(ctx, 20*time.Millisecond); ended != nil {
+		if ended := timing.Sleep(ctx, 20*time.Millisecond); ended != nil {
 			return fmt.Errorf("wait for %d lines of the ledger: %w", least, errors.Join(ended, err))
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-timer.C:
-		return nil
 	}
 }

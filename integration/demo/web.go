@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -104,10 +105,10 @@ func (w *web) order(ctx context.Context, name string) error {
 	for try := 0; ; try++ {
 		if w.send(ctx, w.urls[try%len(w.urls)], form) {
 			w.placed.Add(1)
-			return pause(ctx, orderPace)
+			return timing.Sleep(ctx, orderPace)
 		}
 		w.repeated.Add(1)
-		if err := pause(ctx, orderPace); err != nil {
+		if err := timing.Sleep(ctx, orderPace); err != nil {
 			return err
 		}
 	}
@@ -157,7 +158,7 @@ func (w *web) disturb(ctx context.Context) error {
 // await waits until so many more orders are placed.
 func (w *web) await(ctx context.Context, more int64) error {
 	for end := w.placed.Load() + more; w.placed.Load() < end; {
-		if err := pause(ctx, 20*time.Millisecond); err != nil {
+		if err := timing.Sleep(ctx, 20*time.Millisecond); err != nil {
 			return fmt.Errorf("wait for orders: %w", err)
 		}
 	}
@@ -172,7 +173,7 @@ func (w *web) verdict(ctx context.Context) error {
 			return err
 		}
 		if len(steps["order.packed"]) < int(w.placed.Load()) {
-			if err := pause(ctx, orderPace); err != nil {
+			if err := timing.Sleep(ctx, orderPace); err != nil {
 				return fmt.Errorf("wait until all orders are packed: %w", err)
 			}
 			continue

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -148,9 +150,9 @@ func (l *Line) carry(ctx context.Context, end func(), from, to net.Conn, drops f
 			if silent = silent || drops(f); silent {
 				continue
 			}
-			sleep(ctx, time.Until(p.due))
+			_ = timing.Sleep(ctx, time.Until(p.due))
 			if f.BytesPerSecond > 0 {
-				sleep(ctx, time.Duration(len(p.bytes))*time.Second/time.Duration(f.BytesPerSecond))
+				_ = timing.Sleep(ctx, time.Duration(len(p.bytes))*time.Second/time.Duration(f.BytesPerSecond))
 			}
 			n, _ := to.Write(p.bytes) // the other direction notices a receiver that is gone
 			l.bytes.Add(int64(n))
@@ -159,14 +161,4 @@ func (l *Line) carry(ctx context.Context, end func(), from, to net.Conn, drops f
 			end()
 		}
 	})
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -66,7 +67,7 @@ func (c *copier) run(ctx context.Context) error {
 			err = c.narrow(ctx, failed, err)
 		}
 		if event.CodeOf(err) == event.CodeRevisionConflict {
-			err = sleep(ctx, conflictWait)
+			err = timing.Sleep(ctx, conflictWait)
 		}
 		if err != nil {
 			return err
@@ -223,18 +224,4 @@ func printable(text string) string {
 		}
 		return r
 	}, text)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

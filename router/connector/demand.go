@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
@@ -58,7 +59,7 @@ func (c *Connector) follow(ctx context.Context, l *links.Link, take func(d deman
 		if err == nil {
 			take(d, next)
 		}
-		if sleep(ctx, demandPause) == nil && err == nil {
+		if timing.Sleep(ctx, demandPause) == nil && err == nil {
 			select {
 			case <-next.Done:
 			case <-ctx.Done():
@@ -104,7 +105,7 @@ func (s demandedSource) read(ctx context.Context, after event.Position, yield fu
 		// The second look began after the batch came. Later changes must not hold the batch for ever.
 		for range 2 {
 			for change := s.demand.untaken.Load(); change.Applied() != 0 && change == s.demand.untaken.Load(); {
-				if err := sleep(ctx, settleLook); err != nil {
+				if err := timing.Sleep(ctx, settleLook); err != nil {
 					return err
 				}
 			}

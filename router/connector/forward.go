@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -204,10 +205,8 @@ func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorde
 				}
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return response, context.Cause(ctx)
-		case <-time.After(forwardPause):
+		if err := timing.Sleep(ctx, forwardPause); err != nil {
+			return response, err
 		}
 	}
 }

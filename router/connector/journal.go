@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/router/links"
 )
@@ -63,7 +64,7 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 		if looked, err = j.watcher.wait(ctx, f, looked, patience); err != nil {
 			return err
 		}
-		if err := sleep(ctx, gatherTime-time.Since(given)); err != nil {
+		if err := timing.Sleep(ctx, gatherTime-time.Since(given)); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/router/links"
 )
@@ -318,7 +319,7 @@ func (c *Connector) settle(ctx context.Context, name string) (*links.Link, error
 		if settled && (why != nil || c.hasSubscribed(l)) {
 			return l, why
 		}
-		if sleep(ctx, settleLook) != nil {
+		if timing.Sleep(ctx, settleLook) != nil {
 			return nil, nil
 		}
 	}

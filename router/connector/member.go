@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/managers"
@@ -68,11 +68,12 @@ func (m *member) run(ctx context.Context) {
 	alarm := fmt.Sprintf("requests %q of link %q", m.subscription.Name, m.link.Name)
 	mended := func() { m.cfg.Node.ClearAlarms(alarm, nil) }
 	defer mended()
-	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+	pauses := timing.Backoff{First: firstRetry, Max: lastRetry}
+	for {
 		works := time.AfterFunc(greetEvery, mended)
 		err := m.serve(ctx, older)
 		if !works.Stop() {
-			wait = firstRetry
+			pauses.Reset()
 		}
 		switch code := event.CodeOf(err); {
 		case ctx.Err() != nil:
@@ -85,7 +86,7 @@ func (m *member) run(ctx context.Context) {
 			core.PrivateAlarm{Text: fmt.Sprintf("%s: %v", what, err), Object: core.Links, Name: m.link.Name, Public: what}.Raise(m.cfg.Node, alarm)
 		}
 		m.cfg.Logger.Debug("the member of a link has left", "link", m.link.Name, "subscription", m.subscription.Name, "error", err)
-		if sleep(ctx, wait/2+rand.N(wait/2)) != nil {
+		if timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
 			return
 		}
 	}

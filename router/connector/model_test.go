@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -33,7 +34,7 @@ var errLost = event.Errorf(event.CodeOutcomeUnknown, "the answer is lost")
 
 func (s *story) after(d time.Duration, do func()) {
 	s.running.Go(func() {
-		if sleep(s.ctx, d) == nil {
+		if timing.Sleep(s.ctx, d) == nil {
 			do()
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/router/links"
 )
@@ -159,7 +160,7 @@ func (g *gate) awaitTurn(ctx context.Context) error {
 		if pause <= 0 {
 			return nil
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := timing.Sleep(ctx, pause); err != nil {
 			<-g.turns
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/router/links"
 )
@@ -140,7 +141,7 @@ func (r *requests) run(ctx context.Context) (answered []string) {
 // started may have a link that was deleted long ago.
 func (c *Connector) awaitFresh(ctx context.Context) error {
 	for c.fresh(ctx) != nil {
-		if err := sleep(ctx, demandPause); err != nil {
+		if err := timing.Sleep(ctx, demandPause); err != nil {
 			return err
 		}
 	}

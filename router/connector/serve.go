@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pace"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/router/links"
 )
@@ -220,7 +221,7 @@ func (c *Connector) Pull(ctx context.Context, caller consensus.Caller, r *edriv1
 // whileFresh returns when this node is cut off from its cluster, or ctx ends. Such a node gets no new events.
 // Behind a load balancer the other side would not notice, since other nodes answer its greetings.
 func (c *Connector) whileFresh(ctx context.Context) error {
-	for sleep(ctx, contactWithin) == nil {
+	for timing.Sleep(ctx, contactWithin) == nil {
 		within, cancel := context.WithTimeout(ctx, contactWithin)
 		err := c.fresh(within)
 		if cancel(); err != nil && ctx.Err() == nil {

@@ -3,7 +3,6 @@ package connector
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/router/links"
 )
@@ -58,14 +58,15 @@ func (c *Connector) keep(ctx context.Context, l *links.Link) {
 		s.state.enter(statePaused, nil, l.Revision)
 		for !restored && len(l.Peer) > 0 {
 			// The other side raises no alarm once it knows.
-			if _, err := s.greet(ctx); err == nil || sleep(ctx, greetEvery) != nil {
+			if _, err := s.greet(ctx); err == nil || timing.Sleep(ctx, greetEvery) != nil {
 				break
 			}
 		}
 		return
 	}
 	s.state.begin()
-	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+	pauses := timing.Backoff{First: firstRetry, Max: lastRetry}
+	for {
 		at, began := s.line.at.Load(), time.Now()
 		err := s.contact(ctx)
 		if ctx.Err() != nil || errors.Is(err, errRevised) {
@@ -75,9 +76,9 @@ func (c *Connector) keep(ctx context.Context, l *links.Link) {
 		s.line.passOver(at)
 		s.line.close()
 		if time.Since(began) > greetEvery {
-			wait = firstRetry
+			pauses.Reset()
 		}
-		if sleep(ctx, wait/2+rand.N(wait/2)) != nil {
+		if timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
 			return
 		}
 	}
@@ -309,12 +310,12 @@ func (c *Connector) hold(ctx context.Context, l *links.Link, held event.Position
 }
 
 func (s *session) report(ctx context.Context) error {
-	if err := sleep(ctx, provenAfter); err != nil {
+	if err := timing.Sleep(ctx, provenAfter); err != nil {
 		return err
 	}
 	s.state.enter(stateConnected, nil, s.link.Revision)
 	for {
-		if err := sleep(ctx, greetEvery); err != nil {
+		if err := timing.Sleep(ctx, greetEvery); err != nil {
 			return err
 		}
 		if _, err := s.greet(ctx); err != nil {

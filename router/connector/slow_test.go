@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/silence"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -134,7 +135,7 @@ func (l *slowLine) carry(ctx context.Context, cut func(), from, to net.Conn, dir
 				wait += shortRepair
 			}
 		}
-		if sleep(ctx, wait) != nil {
+		if timing.Sleep(ctx, wait) != nil {
 			return
 		}
 		_, _ = to.Write(packet) // the other direction notices a failure

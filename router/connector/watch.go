@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/log"
 )
 
@@ -151,7 +152,7 @@ func (w *watcher) look() (more bool) {
 		}
 	case w.looked/(movePositions/2) != to/(movePositions/2):
 		for _, f := range w.followers {
-			signal(f.wake)
+			wakeup.Send(f.wake)
 		}
 	}
 	w.looked = to
@@ -161,7 +162,7 @@ func (w *watcher) look() (more bool) {
 func (f *follower) found(first, last event.Position) {
 	if f.last = last; f.first == 0 {
 		f.first = first
-		signal(f.wake)
+		wakeup.Send(f.wake)
 	}
 }
 
@@ -181,11 +182,4 @@ func (w *watcher) followersOf(typ []byte) []*follower {
 	}
 	w.byType[string(typ)] = list
 	return list
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/router"
@@ -31,7 +32,7 @@ type connection struct {
 	down, deaf atomic.Bool
 }
 
-func (k *connection) cut() { signal(k.cuts) }
+func (k *connection) cut() { wakeup.Send(k.cuts) }
 
 func (c *cluster) connect(open func() (n near, far *Session, closeNear func())) *connection {
 	k := &connection{cuts: make(chan struct{}, 1)}

@@ -159,10 +159,3 @@ func (ts *Tunnels) Stats() Stats {
 	}
 	return s
 }
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

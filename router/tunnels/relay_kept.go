@@ -3,6 +3,7 @@ package tunnels
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/log"
 )
@@ -33,7 +34,7 @@ func (e *end) askLocked(a *frames.Ack) {
 func (e *end) offerLocked() {
 	if s := e.session; e.room > 0 && !e.listed && e.tunnel.sides[1-e.side].written.Frames > e.sent && s.err == nil {
 		e.listed, s.readable = true, append(s.readable, e)
-		signal(s.ready)
+		wakeup.Send(s.ready)
 	}
 }
 
@@ -58,7 +59,7 @@ func (s *Session) sendKept(send func([]byte) error) error {
 		}
 		e, row, at = s.nextReadable()
 	}
-	signal(s.ready) // more ends may be listed
+	wakeup.Send(s.ready) // more ends may be listed
 	if len(m.bytes) == 0 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/frames"
 )
 
@@ -57,7 +58,7 @@ func (s *Session) appendLocked(p *frames.Packet) {
 		m.told += size
 		s.told += size
 	}
-	signal(s.ready)
+	wakeup.Send(s.ready)
 }
 
 // roomLocked returns how many bytes of live packets the queue still takes.
@@ -133,7 +134,7 @@ func (s *Session) failLocked(err error) {
 		s.err = err
 		s.relay.queued -= s.bytes
 		s.queue, s.stalled, s.readable = queue{}, nil, nil
-		signal(s.ready)
+		wakeup.Send(s.ready)
 	}
 }
 
@@ -161,7 +162,7 @@ func (s *Session) take() (*message, error) {
 	s.messages[0], s.messages = nil, s.messages[1:]
 	s.bytes -= len(m.bytes)
 	if s.told -= m.told; m.told > 0 {
-		signal(s.taken)
+		wakeup.Send(s.taken)
 	}
 	s.relay.queued -= len(m.bytes)
 	return m, nil

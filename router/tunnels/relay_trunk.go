@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/frames"
 )
 
@@ -78,7 +79,7 @@ func (k *Trunk) Accept(message []byte) error {
 func (r *relay) announceLocked(number uint64, revoked bool) {
 	for k := range r.trunks {
 		k.changed[number] = revoked
-		signal(k.ready)
+		wakeup.Send(k.ready)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/frames"
 )
 
@@ -39,7 +40,7 @@ func (r *relay) updateLocked(row *Tunnel) {
 	case t == nil:
 		t = &tunnel{Tunnel: row}
 		r.tunnels[row.ID] = t
-		signal(r.wake)
+		wakeup.Send(r.wake)
 	case row.changes <= t.changes:
 		return
 	}
@@ -145,7 +146,7 @@ func (r *relay) watchLocked(t *tunnel) {
 		delete(r.watched, t)
 	} else {
 		r.watched[t] = struct{}{}
-		signal(r.wake)
+		wakeup.Send(r.wake)
 	}
 	if (t.State == stateEnded || r.watched == nil && t.moved == nil && t.revoked == [2]bool{}) && t.ends == [2]*end{} {
 		delete(r.tunnels, t.ID)

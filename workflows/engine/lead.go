@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
@@ -175,10 +176,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 		case noteVersions:
 			d.versions.changed(n)
 		case noteLook:
-			select {
-			case d.looks <- struct{}{}:
-			default:
-			}
+			wakeup.Send(d.looks)
 		case func():
 			n()
 		}

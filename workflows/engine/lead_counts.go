@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -62,10 +63,7 @@ func (c *counts) opened(v *core.View) error {
 		t.exact.Store(v.Index + 1)
 	}
 	c.tally.Store(t)
-	select {
-	case c.begun <- struct{}{}:
-	default:
-	}
+	wakeup.Send(c.begun)
 	return nil // Count meets a damaged row again, and logs it
 }
 

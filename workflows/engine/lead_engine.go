@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -60,10 +61,7 @@ func (e *Engine) observe(index uint64, notes []any) {
 		d.inbox.Put(index, notes)
 	}
 	if slices.Contains(notes, any(noteBulk{})) {
-		select {
-		case e.bulkBegun <- struct{}{}:
-		default:
-		}
+		wakeup.Send(e.bulkBegun)
 	}
 }
 

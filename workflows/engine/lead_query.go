@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
@@ -80,9 +81,7 @@ func (d *dispatcher) awaitAdvance(ctx context.Context, t target, after uint64) e
 		if err != nil || r.advance > after {
 			return err
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, wait) != nil {
 			return ctx.Err()
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
@@ -121,14 +122,7 @@ func (s *Session) tell(m workflows.Message) {
 	s.mu.Lock()
 	s.out = append(s.out, m)
 	s.mu.Unlock()
-	s.signal()
-}
-
-func (s *Session) signal() {
-	select {
-	case s.ready <- struct{}{}:
-	default:
-	}
+	wakeup.Send(s.ready)
 }
 
 // end ends the session with an error, which the worker learns from Take.
@@ -138,7 +132,7 @@ func (s *Session) end(err error) {
 		s.err = err
 	}
 	s.mu.Unlock()
-	s.signal()
+	wakeup.Send(s.ready)
 }
 
 // Ready has a token when there may be something to take.

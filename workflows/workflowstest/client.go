@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/wire"
@@ -47,9 +48,10 @@ func (c *Cluster) SignalRun(ctx context.Context, run workflows.RunID, s workflow
 
 // QueryRun sends a query to a run's code. It waits for a worker with that code until ctx ends.
 func (c *Cluster) QueryRun(ctx context.Context, run workflows.RunID, name string, input []byte) ([]byte, error) {
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+	pauses := timing.Backoff{First: 10 * time.Millisecond, Max: time.Second}
+	for {
 		answer, err := c.query(ctx, run, name, input)
-		if event.CodeOf(err) != event.CodeUnavailable || !sleep(ctx, pause) {
+		if event.CodeOf(err) != event.CodeUnavailable || timing.Sleep(ctx, pauses.Next()) != nil {
 			return answer, err
 		}
 	}

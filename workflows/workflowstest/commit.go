@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -29,7 +30,8 @@ func (c *Cluster) execute(ctx context.Context, op int32, m proto.Message) (wire.
 // commit executes a commit, and returns the result of its first operation.
 func (c *Cluster) commit(ctx context.Context, encoded []byte) (wire.OpResult, error) {
 	until := time.Now().Add(lookPatience)
-	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
+	pauses := timing.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
+	for {
 		c.mu.Lock()
 		result, refused := c.commitLocked(encoded)
 		c.settleLocked()
@@ -37,7 +39,7 @@ func (c *Cluster) commit(ctx context.Context, encoded []byte) (wire.OpResult, er
 		if refused == nil {
 			refused = failureOf(result)
 		}
-		if refused != nil && engine.IsLooking(refused) && time.Now().Before(until) && sleep(ctx, pause) {
+		if refused != nil && engine.IsLooking(refused) && time.Now().Before(until) && timing.Sleep(ctx, pauses.Next()) == nil {
 			continue
 		}
 		if refused != nil {

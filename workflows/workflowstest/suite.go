@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -83,7 +84,7 @@ func Run(t *testing.T, open func(t *testing.T) Harness) {
 	for { // until the worker has made its workflows known
 		if _, err := first.run("last", "null"); err == nil {
 			break
-		} else if event.CodeOf(err) != event.CodeNotFound || !sleep(ctx, 10*time.Millisecond) {
+		} else if event.CodeOf(err) != event.CodeNotFound || timing.Sleep(ctx, 10*time.Millisecond) != nil {
 			t.Fatal(err)
 		}
 	}
@@ -150,7 +151,7 @@ func (s *scene) end() (string, error) {
 	defer cancel()
 	paused := make(chan string, 1)
 	go func() {
-		for sleep(ctx, 10*time.Millisecond) {
+		for timing.Sleep(ctx, 10*time.Millisecond) == nil {
 			if why := s.pause(); why != "" {
 				paused <- why
 				cancel()

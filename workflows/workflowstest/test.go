@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -38,7 +39,7 @@ func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, w
 			return fate
 		})
 		go func() {
-			for wait := time.Second; sleep(ctx, wait); wait *= 2 {
+			for wait := time.Second; timing.Sleep(ctx, wait) == nil; wait *= 2 {
 				if synctest.Wait(); worker.Stats().Steps == 0 && c.rests() {
 					giveUp(errWaits)
 				}
@@ -55,16 +56,6 @@ func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, w
 		}
 	}, append(with, f)...)
 	return out, err
-}
-
-// sleep reports whether the time passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // Test calls f with a cluster in memory and a worker of the workflows, in a bubble of

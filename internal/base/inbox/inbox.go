@@ -3,6 +3,8 @@ package inbox
 import (
 	"slices"
 	"sync"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // Inbox collects a state machine's notes for a loop that has the earlier rows of the state in
@@ -41,7 +43,7 @@ func (b *Inbox) Put(index uint64, notes []any) {
 		b.notes = append(b.notes, notes...)
 	}
 	b.mu.Unlock()
-	b.signal()
+	wakeup.Send(b.wake)
 }
 
 // Add adds a note of the loop's own, behind the earlier ones.
@@ -49,7 +51,7 @@ func (b *Inbox) Add(what any) {
 	b.mu.Lock()
 	b.notes = append(b.notes, what)
 	b.mu.Unlock()
-	b.signal()
+	wakeup.Send(b.wake)
 }
 
 // Begin drops the notes up to index, and no others: a view as of index shows their changes.
@@ -71,11 +73,4 @@ func (b *Inbox) Take() []any {
 	notes := b.notes
 	b.notes = nil
 	return notes
-}
-
-func (b *Inbox) signal() {
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
 }

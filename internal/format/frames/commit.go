@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -169,10 +170,8 @@ func (e *End) send(ctx context.Context, write []byte, effects Effects) error {
 		default:
 			return cmp.Or(unknown, err)
 		}
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, againTime) != nil {
 			return cmp.Or(unknown, err)
-		case <-time.After(againTime):
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // messageBytes is the size at which a message of packets is full. Ends take turns after each message.
@@ -103,14 +105,14 @@ func (l *Line) remove(channel uint64, joined bool) {
 	if joined {
 		l.left = append(l.left, channel)
 	}
-	l.signal()
+	wakeup.Send(l.wake)
 }
 
 func (l *Line) list(e *End) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ready = append(l.ready, e)
-	l.signal()
+	wakeup.Send(l.wake)
 }
 
 func (l *Line) nextReady() *End {
@@ -122,11 +124,4 @@ func (l *Line) nextReady() *End {
 	e := l.ready[0]
 	l.ready[0], l.ready = nil, l.ready[1:]
 	return e
-}
-
-func (l *Line) signal() {
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
 }

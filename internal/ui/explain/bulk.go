@@ -8,17 +8,17 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
 // FollowBulk calls tell with the progress of a bulk repair, until the repair has ended or tell returns false.
 // It returns the last progress.
 func FollowBulk(ctx context.Context, c *client.Client, workflow string, number uint64, tell func(workflows.BulkProgress) bool) (p workflows.BulkProgress, _ error) {
-	for wait := 20 * time.Millisecond; ; wait = min(2*wait, 500*time.Millisecond) {
-		select {
-		case <-ctx.Done():
-			return p, context.Cause(ctx)
-		case <-time.After(wait):
+	pauses := timing.Backoff{First: 20 * time.Millisecond, Max: 500 * time.Millisecond}
+	for {
+		if err := timing.Sleep(ctx, pauses.Next()); err != nil {
+			return p, err
 		}
 		f, err := c.Failures(ctx, workflow)
 		if err != nil {

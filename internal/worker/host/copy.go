@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -70,10 +71,7 @@ func (c *conn) did(d *foreign.Did) (answers bool, err error) {
 	}
 	k.answers, k.stuck = append(k.answers, d), d.Stuck != nil || d.TooLarge
 	c.keep(d.Bytes)
-	select {
-	case k.ready <- struct{}{}:
-	default:
-	}
+	wakeup.Send(k.ready)
 	return !d.More || len(d.Do) > 0, nil
 }
 

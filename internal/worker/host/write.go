@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 const (
@@ -46,10 +47,7 @@ func (c *conn) queue(pieces ...[]byte) {
 }
 
 func (c *conn) flush() {
-	select {
-	case c.out.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(c.out.wake)
 }
 
 // sendLater queues a message for which nobody waits. The next tick flushes it at the latest.

@@ -1,0 +1,2 @@
+// Package wakeup tells a goroutine that it has work, without waiting for it.
+package wakeup
