@@ -228,9 +228,21 @@ func (c *cluster) Applied() <-chan struct{} {
 	return c.applied
 }
 
-func (c *cluster) Await(ctx context.Context, _ bool, _ event.Position) error {
-	if c.cutOff.Load() {
+func (c *cluster) Await(ctx context.Context, _ bool, position event.Position) error {
+	if position == 0 && c.cutOff.Load() {
 		<-ctx.Done()
+	}
+	for position > 0 && ctx.Err() == nil {
+		applied, v := c.Applied(), c.state.View()
+		last := v.Journal().Last()
+		v.Close()
+		if last >= position {
+			break
+		}
+		select {
+		case <-applied:
+		case <-ctx.Done():
+		}
 	}
 	return ctx.Err()
 }

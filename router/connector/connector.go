@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
 )
@@ -55,7 +56,7 @@ type Config struct {
 // Connector runs and serves the links of one node.
 type Connector struct {
 	cfg          Config
-	watcher      *watcher
+	watcher      *wake.Watcher
 	gate         *gate
 	joining      sync.Map // by cluster id; see claim
 	subscribed   sync.Map // revisions by link; see hasSubscribed
@@ -70,7 +71,7 @@ type Connector struct {
 // New returns the connector of a node. It does nothing until it is called.
 func New(cfg Config) *Connector {
 	return &Connector{
-		cfg: cfg, watcher: &watcher{node: cfg.Node}, gate: newGate(cfg.Node.Waiting), newTransport: (*line).newTransport,
+		cfg: cfg, watcher: wake.New(watchedNode{cfg.Node}), gate: newGate(cfg.Node.Waiting), newTransport: (*line).newTransport,
 		states: map[string]*state{}, demands: map[string]*wanted{},
 	}
 }

@@ -49,9 +49,9 @@
 // # Costs
 //
 // A node without links runs no timer here. One goroutine looks at new events for all readers, and wakes
-// only the readers that want an event (watch.go). A copier has at most 64 batches or 2 MiB under way.
+// only the readers that want an event (package wake). A copier has at most 64 batches or 2 MiB under way.
 //
 // # Concurrency
 //
-// Connector.mu, state.mu, flow.mu, watcher.mu and gate.mu are never held together.
+// Connector.mu, state.mu, flow.mu and gate.mu are never held together.
 package connector

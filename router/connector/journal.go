@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -23,7 +24,7 @@ const (
 // journal is this node's journal as the source of a link.
 type journal struct {
 	node    Node
-	watcher *watcher
+	watcher *wake.Watcher
 	link    string
 	caller  consensus.Caller
 	peer    event.Epoch // the destination's epoch
@@ -33,8 +34,6 @@ type journal struct {
 var _ source = (*journal)(nil)
 
 func (j *journal) read(ctx context.Context, after event.Position, yield func(*batch) error) error {
-	f := j.watcher.follow(&j.selection)
-	defer j.watcher.leave(f)
 	var given time.Time
 	var fit fit
 	size := 0
@@ -61,7 +60,7 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 		if looked > after {
 			patience -= time.Since(given)
 		}
-		if looked, err = j.watcher.wait(ctx, f, looked, patience); err != nil {
+		if looked, err = j.wait(ctx, looked, after+movePositions, patience); err != nil {
 			return err
 		}
 		if err := timing.Sleep(ctx, gatherTime-time.Since(given)); err != nil {

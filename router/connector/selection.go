@@ -48,10 +48,12 @@ func (s *selection) wantsType(typ []byte, stamp int64) bool {
 }
 
 // query returns a query that finds all chosen events, and few others.
-func (s *selection) query() log.Query {
+func (s *selection) query() log.Query { return links.QueryOf(s.streamPrefix, s.patterns()) }
+
+func (s *selection) patterns() []string {
 	patterns := make([]string, len(s.wants))
 	for i, w := range s.wants {
 		patterns[i] = w.pattern
 	}
-	return links.QueryOf(s.streamPrefix, patterns)
+	return patterns
 }

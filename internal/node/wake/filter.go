@@ -2,6 +2,7 @@ package wake
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -63,6 +64,19 @@ func OfSubject(inStream, text string, prefix bool) Filter {
 		{streamAndSubject, prefix, inStream + separator + text},
 		{streamAndSubject, false, inStream + separator},
 	}}}
+}
+
+// OfPatterns selects the records in the streams with a prefix whose type matches a pattern: a type, or its
+// beginning and a star. Without patterns it selects none.
+func OfPatterns(streamPrefix string, patterns []string) Filter {
+	types := make(clause, len(patterns))
+	for i, pattern := range patterns {
+		text, prefix := strings.CutSuffix(pattern, "*")
+		types[i] = term{eventType, prefix, text}
+	}
+	f := Filter{[]clause{types}}
+	f.require(stream, true, streamPrefix)
+	return f
 }
 
 // require adds a clause with a term for each text. An empty text does not restrict, as in a query.
