@@ -43,7 +43,7 @@ func (s *service) callStream(ctx context.Context, stream *connect.BidiStream[cal
 	c := &callStream{service: s, inFlight: newInFlight(maxCalls), next: make(chan func()), cancel: map[uint64]context.CancelFunc{}}
 	defer c.calls.Wait()
 	defer close(c.next)
-	return serveDuplex(ctx, s, stream, duplex{inFlight: c.inFlight, handle: c.handle, flush: c.flush})
+	return serveDuplex(ctx, s, stream, servedStream{inFlight: c.inFlight, handle: c.handle, flush: c.flush})
 }
 
 // handle begins and cancels the calls that a frame names.

@@ -44,7 +44,7 @@ func init() {
 func (s *service) commitStream(ctx context.Context, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {
 	c := &commitStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, flow: flowOf(ctx), inFlight: newInFlight(maxStreamCommits)}
 	c.inFlight.full = c.full
-	return serveDuplex(ctx, s, stream, duplex{inFlight: c.inFlight, handle: c.submit, flush: c.flush})
+	return serveDuplex(ctx, s, stream, servedStream{inFlight: c.inFlight, handle: c.submit, flush: c.flush})
 }
 
 func (c *commitStream) full() bool {

@@ -72,7 +72,7 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 			return err
 		}
 	}
-	return serveDuplex(ctx, s, stream, duplex{inFlight: d.inFlight, handle: d.handle, flush: d.flush, pushed: d.member.Ready(), leave: d.member.Leave})
+	return serveDuplex(ctx, s, stream, servedStream{inFlight: d.inFlight, handle: d.handle, flush: d.flush, pushed: d.member.Ready(), leave: d.member.Leave})
 }
 
 func joinOf(r *wire.DeliverRequest, header http.Header) router.Join {

@@ -24,11 +24,11 @@ const (
 	resetTime = 50 * time.Millisecond
 )
 
-// duplex is the part of a two-way stream that differs between procedures. serveDuplex does the rest.
+// servedStream is the part of a two-way stream that differs between procedures. serveDuplex does the rest.
 //
 //	caller ──▶ handle ── inFlight.admit ─▶ node       in a goroutine of its own
 //	caller ◀── flush ◀── inFlight.finish ◀─┘          in the handler's goroutine
-type duplex struct {
+type servedStream struct {
 	inFlight *inFlight
 	// handle carries out one frame of the caller. ctx ends with the stream, and when the node stops.
 	handle func(ctx context.Context, frame []byte) error
@@ -45,7 +45,7 @@ type duplex struct {
 // serveDuplex runs a two-way stream. It returns nil if the caller has ended its side and all its
 // results were sent. It returns an error after a bad frame, if the caller is gone, and when the node
 // stops. handle is not running any more when serveDuplex returns.
-func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.BidiStream[wire.Frame[In], wire.Frame[Out]], d duplex) error {
+func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.BidiStream[wire.Frame[In], wire.Frame[Out]], d servedStream) error {
 	ctx, cancel := s.untilStop(ctx)
 	received := make(chan error, 1)
 	unsure := d.leave != nil && stream.RequestHeader().Get(abort.Header) == ""
@@ -65,7 +65,7 @@ func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.B
 
 // receive handles frames until the stream ends. It returns nil if the caller has ended its side.
 // unsure says that such an end may be the first step of an abort.
-func (d *duplex) receive(ctx context.Context, unsure bool, next func() ([]byte, error)) error {
+func (d *servedStream) receive(ctx context.Context, unsure bool, next func() ([]byte, error)) error {
 	for {
 		frame, err := next()
 		switch {
@@ -83,7 +83,7 @@ func (d *duplex) receive(ctx context.Context, unsure bool, next func() ([]byte, 
 }
 
 // send flushes whenever something is queued, until the stream ends. ended says that receive has returned.
-func (d *duplex) send(ctx context.Context, received <-chan error, write func([]byte) error) (ended bool, _ error) {
+func (d *servedStream) send(ctx context.Context, received <-chan error, write func([]byte) error) (ended bool, _ error) {
 	var sent bool
 	send := func(frame []byte) error {
 		sent = true

@@ -43,7 +43,7 @@ func (s *service) getManyKeys(ctx context.Context, f *getManyFrame) (*foundFrame
 // receiving goroutine sends each answer itself, so nothing is ever queued.
 func (s *service) getKeyStream(ctx context.Context, stream *connect.BidiStream[getManyFrame, foundFrame]) error {
 	var g getMany
-	return serveDuplex(ctx, s, stream, duplex{
+	return serveDuplex(ctx, s, stream, servedStream{
 		inFlight: new(inFlight),
 		flush:    func(func([]byte) error) error { return nil },
 		handle: func(ctx context.Context, request []byte) error {

@@ -136,7 +136,7 @@ func (s *service) pushLink(ctx context.Context, stream *connect.BidiStream[wire.
 		}
 		return r
 	}
-	return serveDuplex(ctx, s, stream, duplex{
+	return serveDuplex(ctx, s, stream, servedStream{
 		inFlight: flight,
 		handle: func(ctx context.Context, frame []byte) error {
 			push, err := (&wire.Frame[edriv1.LinkPush]{Bytes: frame}).Message()

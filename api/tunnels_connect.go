@@ -54,7 +54,7 @@ func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) err
 }
 
 func (s *service) serveSession(ctx context.Context, stream *packetsStream, session *tunnels.Session) error {
-	return serveDuplex(ctx, s, stream, duplex{
+	return serveDuplex(ctx, s, stream, servedStream{
 		inFlight: newInFlight(1), handle: session.Handle, borrows: true, flush: session.Flush, pushed: session.Ready(),
 	})
 }

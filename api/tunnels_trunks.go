@@ -7,10 +7,10 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/internal/base/abort"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/duplex"
 )
 
 const (
@@ -96,36 +96,20 @@ func (s *service) keepTrunk(ctx context.Context, serverID string) {
 func (s *service) runTrunk(ctx context.Context, client *connect.Client[packetsFrame, packetsFrame]) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	stream, err := client.CallBidiStream(ctx).Conn()
-	if err != nil {
-		return err
-	}
+	stream := client.CallBidiStream(ctx)
 	stream.RequestHeader().Set(proxiedHeader, s.cfg.Node.ServerID())
 	stream.RequestHeader().Set(principalHeader, Local) // this node has checked the rights of its clients
 	trunk := s.cfg.Tunnels.Trunk()
 	defer trunk.Close()
-	var receiving sync.WaitGroup
-	receiving.Go(func() {
-		var err error
-		for next := borrowFrames[edriv1.TunnelPackets](stream.Receive); err == nil; {
-			var message []byte
-			if message, err = next(); err == nil {
-				err = trunk.Accept(message)
+	opened := false
+	return duplex.Run(ctx, end, stream, duplex.User{
+		Take: func(dst []byte) ([]byte, bool) {
+			if !opened {
+				opened = true
+				return dst, true // the first message is empty
 			}
-		}
-		end(err)
+			return duplex.IfAny(trunk.Take(dst))
+		},
+		Wake: trunk.Ready(), Accept: trunk.Accept, Reuse: 2 * maxSpare,
 	})
-	for f := new(packetsFrame); stream.Send(f) == nil && ctx.Err() == nil; { // the first message is empty
-		for f.Bytes = trunk.Take(f.Bytes[:0]); len(f.Bytes) == 0 && ctx.Err() == nil; f.Bytes = trunk.Take(f.Bytes) {
-			select {
-			case <-trunk.Ready():
-			case <-ctx.Done():
-			}
-		}
-	}
-	end(nil)
-	_ = stream.CloseRequest() // the stream is over, and the reason is known
-	receiving.Wait()
-	_ = stream.CloseResponse()
-	return context.Cause(ctx)
 }

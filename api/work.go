@@ -74,7 +74,7 @@ func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame
 		return err
 	}
 	defer func() { w.session.Leave(err == nil) }()
-	return serveDuplex(ctx, s, stream, duplex{inFlight: w.inFlight, handle: w.handle, flush: w.flush, pushed: w.session.Ready(), leave: w.session.Leave})
+	return serveDuplex(ctx, s, stream, servedStream{inFlight: w.inFlight, handle: w.handle, flush: w.flush, pushed: w.session.Ready(), leave: w.session.Leave})
 }
 
 // addHeader adds to a worker's first frame the fields that come in the header.

@@ -45,7 +45,7 @@ func init() {
 func (s *service) waitMany(ctx context.Context, stream *connect.BidiStream[waitsFrame, outcomesFrame]) error {
 	w := &waitStream{service: s, inFlight: newInFlight(maxWaits)}
 	defer w.waits.Wait()
-	return serveDuplex(ctx, s, stream, duplex{inFlight: w.inFlight, handle: w.handle, flush: w.flush})
+	return serveDuplex(ctx, s, stream, servedStream{inFlight: w.inFlight, handle: w.handle, flush: w.flush})
 }
 
 // handle begins the waits of a frame.

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
 )
 
 type (
@@ -128,16 +129,16 @@ func (c *calls) run() {
 	ctx, abort := context.WithCancelCause(c.client.ctx)
 	unused := newAlarm(func() { wakeup.Send(c.wake) })
 	defer unused.stop()
-	c.end(runDuplex(ctx, abort, requestsCallStream.open(ctx, c.server), duplexUser{
-		take: c.take, wake: c.wake, accept: c.accept,
-		idle: func() bool {
+	c.end(duplex.Run(ctx, abort, requestsCallStream.open(ctx, c.server), duplex.User{
+		Take: c.take, Wake: c.wake, Accept: c.accept,
+		Idle: func() bool {
 			if unused.rang() && c.idle() {
 				abort(nil)
 			}
 			unused.set(callsIdle)
 			return false
 		},
-		silence: silenceWatch{server: c.server, look: c.client.silenceAfter, owes: c.owed},
+		Watch: silenceWatch{server: c.server, look: c.client.silenceAfter, owes: c.owed}.watch,
 	}))
 }
 
@@ -173,7 +174,7 @@ func (c *calls) take(dst []byte) ([]byte, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	dst, c.out = c.out, dst
-	return ifAny(dst)
+	return duplex.IfAny(dst)
 }
 
 // accept hands results to their callers.

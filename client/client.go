@@ -19,7 +19,7 @@ import (
 
 const (
 	eventsCommit       unary[commitFrame, commitResultFrame] = edriv1connect.EventsCommitProcedure
-	eventsCommitStream duplex[commitsFrame, resultsFrame]    = edriv1connect.EventsCommitStreamProcedure
+	eventsCommitStream twoWay[commitsFrame, resultsFrame]    = edriv1connect.EventsCommitStreamProcedure
 )
 
 // Client talks to one cluster. Call Close when you no longer need it.

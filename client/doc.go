@@ -61,7 +61,7 @@
 //
 // # Silent streams
 //
-// One loop, in duplex.go, runs every two-way stream and watches it for silence. Reads of keys and
+// One loop, in package duplex, runs every two-way stream and watches it for silence. Reads of keys and
 // settlements are as patient as commits. A call, a wait for a run and a worker may get no frame for any
 // time. After 12 s without one, the client asks the node for its status. It gives the stream up if the
 // node does not answer or knows no leader, twice in a row.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -96,14 +97,14 @@ func TestSilentStreamsAreGivenUp(t *testing.T) {
 	}
 }
 
-// runsAStream reports whether a goroutine with the test's label is in runDuplex.
+// runsAStream reports whether a goroutine with the test's label is in duplex.Run.
 func runsAStream(t *testing.T) bool {
 	var stacks bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&stacks, 1); err != nil {
 		t.Fatal(err)
 	}
 	for stack := range strings.SplitSeq(stacks.String(), "\n\n") {
-		if strings.Contains(stack, `"`+t.Name()+`"`) && strings.Contains(stack, "runDuplex") {
+		if strings.Contains(stack, `"`+t.Name()+`"`) && strings.Contains(stack, "duplex.Run") {
 			return true
 		}
 	}

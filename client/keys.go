@@ -13,7 +13,7 @@ import (
 
 const (
 	keysGet       unary[edriv1.GetKeyRequest, edriv1.KeyEntry]               = edriv1connect.KeysGetProcedure
-	keysGetStream duplex[getManyFrame, foundFrame]                           = edriv1connect.KeysGetStreamProcedure
+	keysGetStream twoWay[getManyFrame, foundFrame]                           = edriv1connect.KeysGetStreamProcedure
 	keysList      unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]     = edriv1connect.KeysListProcedure
 	keysHistory   unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse] = edriv1connect.KeysHistoryProcedure
 )

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/format/duplex"
 )
 
 // run serves the reads until the client is closed: one stream after another, each when
@@ -49,10 +50,10 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, f failure) {
 	}
 	var found []wire.KeyFound
 	ctx, abort := context.WithCancelCause(ctx)
-	f = streamFailure(n, runDuplex(ctx, abort, keysGetStream.open(ctx, n), duplexUser{
-		take: func(dst []byte) ([]byte, bool) { return ifAny(r.take(dst)) },
-		wake: r.wake,
-		accept: func(frame []byte) (err error) {
+	f = streamFailure(n, duplex.Run(ctx, abort, keysGetStream.open(ctx, n), duplex.User{
+		Take: func(dst []byte) ([]byte, bool) { return duplex.IfAny(r.take(dst)) },
+		Wake: r.wake,
+		Accept: func(frame []byte) (err error) {
 			if found, err = wire.SplitFound(found[:0], frame); err != nil {
 				return err
 			}
@@ -65,7 +66,7 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, f failure) {
 			progress = true
 			return nil
 		},
-		silence: silenceWatch{n, r.client.silenceAfter, r.owed, &r.patience},
+		Watch: silenceWatch{n, r.client.silenceAfter, r.owed, &r.patience}.watch,
 	}))
 	r.client.lost(n, f.err, f.answered)
 	return progress, f

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
@@ -61,9 +62,9 @@ func (m *member) serve() (progress bool, f failure) {
 	if s.onJoin = hosted.Joined(m.life); s.onJoin != nil {
 		conn.RequestHeader().Set(foreign.JoinHeader, "true")
 	}
-	f = streamFailure(n, runDuplex(ctx, abort, conn, duplexUser{
-		take: s.take, wake: m.wake, idle: s.idle, accept: s.accept, reuse: spareFrame,
-		silence: silenceWatch{n, m.client.silenceAfter, m.owed, &m.patience},
+	f = streamFailure(n, duplex.Run(ctx, abort, conn, duplex.User{
+		Take: s.take, Wake: m.wake, Idle: s.idle, Accept: s.accept, Reuse: spareFrame,
+		Watch: silenceWatch{n, m.client.silenceAfter, m.owed, &m.patience}.watch,
 	}))
 	if !m.left() {
 		m.client.lost(n, f.err, f.answered)
@@ -84,7 +85,7 @@ func (s *memberStream) take(dst []byte) ([]byte, bool) {
 	if s.leases.rang() || !s.leases.armed {
 		s.leases.set(m.renew(time.Now()))
 	}
-	return ifAny(m.take(dst))
+	return duplex.IfAny(m.take(dst))
 }
 
 // idle reports whether the member has left. The node then ends the stream.

@@ -19,7 +19,7 @@ import (
 type (
 	unary[Req, Res any]    string // one request, one response
 	download[Req, Res any] string // one request, a stream of responses
-	duplex[Req, Res any]   string // a stream in each direction
+	twoWay[Req, Res any]   string // a stream in each direction
 )
 
 var procedureOptions = connect.WithClientOptions(
@@ -43,7 +43,7 @@ func (p download[Req, Res]) open(ctx context.Context, n *server, request *Req) (
 }
 
 // open returns a stream that is aborted when ctx ends.
-func (p duplex[Req, Res]) open(ctx context.Context, n *server) *connect.BidiStreamForClient[Req, Res] {
+func (p twoWay[Req, Res]) open(ctx context.Context, n *server) *connect.BidiStreamForClient[Req, Res] {
 	stream := clientOf[Req, Res](n, n.over(abort.Client{Next: n.http}), string(p)).CallBidiStream(ctx)
 	stream.RequestHeader().Set(abort.Header, "true")
 	return stream

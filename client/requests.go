@@ -16,7 +16,7 @@ const (
 	requestsSend       unary[sendFrame, edriv1.RequestSent]      = edriv1connect.RequestsSendProcedure
 	requestsCall       unary[sendFrame, outcomeFrame]            = edriv1connect.RequestsCallProcedure
 	requestsAttach     unary[edriv1.AttachRequest, outcomeFrame] = edriv1connect.RequestsAttachProcedure
-	requestsCallStream duplex[callFrame, callResultFrame]        = edriv1connect.RequestsCallStreamProcedure
+	requestsCallStream twoWay[callFrame, callResultFrame]        = edriv1connect.RequestsCallStreamProcedure
 )
 
 // DefaultRequestTimeout is how long responses to a request are accepted by default.

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -92,9 +93,9 @@ func (w *RunWaiter) open(n *server) (*waitStream, error) {
 	s := &waitStream{abort: abort, wake: make(chan struct{}, 1), waits: map[uint64]chan waited{}}
 	w.stream = s
 	go func() {
-		s.end(runDuplex(ctx, abort, workflowsWaitMany.open(ctx, n), duplexUser{
-			take: s.take, wake: s.wake, accept: s.accept,
-			silence: silenceWatch{server: n, look: w.client.silenceAfter, owes: s.owed},
+		s.end(duplex.Run(ctx, abort, workflowsWaitMany.open(ctx, n), duplex.User{
+			Take: s.take, Wake: s.wake, Accept: s.accept,
+			Watch: silenceWatch{server: n, look: w.client.silenceAfter, owes: s.owed}.watch,
 		}))
 	}()
 	return s, nil
@@ -151,7 +152,7 @@ func (s *waitStream) take(dst []byte) ([]byte, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	dst, s.out = s.out, dst
-	return ifAny(dst)
+	return duplex.IfAny(dst)
 }
 
 // waitError is why the cluster cannot wait for a run.

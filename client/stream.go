@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
 )
 
 // stream is one CommitStream of a lane.
@@ -34,10 +35,10 @@ func (l *lane) stream(ctx context.Context, n *server) (progress bool, _ failure)
 		wakeup.Send(l.wake)
 	})
 	callCtx, unsent := l.client.watchConnection(ctx)
-	err := runDuplex(ctx, abort, eventsCommitStream.open(callCtx, n), duplexUser{
-		take: func(dst []byte) ([]byte, bool) { return ifAny(l.take(dst)) },
-		wake: l.wake, idle: s.followLeader, accept: s.accept,
-		silence: silenceWatch{n, l.client.silenceAfter, func() bool { return !l.drained() }, &l.patience},
+	err := duplex.Run(ctx, abort, eventsCommitStream.open(callCtx, n), duplex.User{
+		Take: func(dst []byte) ([]byte, bool) { return duplex.IfAny(l.take(dst)) },
+		Wake: l.wake, Idle: s.followLeader, Accept: s.accept,
+		Watch: silenceWatch{n, l.client.silenceAfter, func() bool { return !l.drained() }, &l.patience}.watch,
 	})
 	watching.Wait()
 	if unsent() {

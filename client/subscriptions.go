@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	subscriptionsDeliver duplex[memberFrame, deliveriesFrame]                                     = edriv1connect.SubscriptionsDeliverProcedure
+	subscriptionsDeliver twoWay[memberFrame, deliveriesFrame]                                     = edriv1connect.SubscriptionsDeliverProcedure
 	subscriptionsCreate  unary[edriv1.CreateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsCreateProcedure
 	subscriptionsUpdate  unary[edriv1.UpdateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsUpdateProcedure
 	subscriptionsDelete  unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]      = edriv1connect.SubscriptionsDeleteProcedure

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
 )
@@ -18,7 +19,7 @@ import (
 type packetsFrame = wire.Frame[edriv1.TunnelPackets]
 
 const (
-	tunnelsConnect duplex[packetsFrame, packetsFrame]        = edriv1connect.TunnelsConnectProcedure
+	tunnelsConnect twoWay[packetsFrame, packetsFrame]        = edriv1connect.TunnelsConnectProcedure
 	tunnelsAttach  unary[edriv1.AttachTunnel, edriv1.Tunnel] = edriv1connect.TunnelsAttachProcedure
 )
 
@@ -141,19 +142,19 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 	})
 	defer linger.stop()
 	heard := false
-	f = streamFailure(n, runDuplex(ctx, abort, tunnelsConnect.open(ctx, n), duplexUser{
-		take: func(dst []byte) ([]byte, bool) { return ifAny(line.Take(dst)) },
-		wake: line.Wake(),
-		idle: func() bool {
+	f = streamFailure(n, duplex.Run(ctx, abort, tunnelsConnect.open(ctx, n), duplex.User{
+		Take: func(dst []byte) ([]byte, bool) { return duplex.IfAny(line.Take(dst)) },
+		Wake: line.Wake(),
+		Idle: func() bool {
 			if linger.rang(); line.Len() == 0 {
 				linger.stop()
 				linger.set(lineLinger)
 			}
 			return false
 		},
-		accept:  func(message []byte) error { heard = true; return line.Accept(message) },
-		reuse:   math.MaxInt,
-		silence: silenceWatch{n, c.silenceAfter, func() bool { return false }, nil},
+		Accept: func(message []byte) error { heard = true; return line.Accept(message) },
+		Reuse:  math.MaxInt,
+		Watch:  silenceWatch{n, c.silenceAfter, func() bool { return false }, nil}.watch,
 	}))
 	if line.Len() > 0 {
 		c.lost(n, f.err, f.answered)

@@ -24,8 +24,8 @@ const (
 	workflowsUpdate          unary[edriv1.UpdateRun, edriv1.UpdateOutcome]                    = edriv1connect.WorkflowsUpdateProcedure
 	workflowsQuery           unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]           = edriv1connect.WorkflowsQueryProcedure
 	workflowsWait            unary[edriv1.WaitRunRequest, edriv1.RunOutcome]                  = edriv1connect.WorkflowsWaitProcedure
-	workflowsWaitMany        duplex[waitsFrame, outcomesFrame]                                = edriv1connect.WorkflowsWaitManyProcedure
-	workflowsWork            duplex[workFrame, workedFrame]                                   = edriv1connect.WorkflowsWorkProcedure
+	workflowsWaitMany        twoWay[waitsFrame, outcomesFrame]                                = edriv1connect.WorkflowsWaitManyProcedure
+	workflowsWork            twoWay[workFrame, workedFrame]                                   = edriv1connect.WorkflowsWorkProcedure
 )
 
 var (

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -66,10 +67,10 @@ func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Sessio
 		return nil, end(err)
 	}
 	go func() {
-		s.ended <- end(runDuplex(life, abort, conn, duplexUser{
-			take: s.take, wake: s.wake, idle: s.drained, accept: s.accept,
+		s.ended <- end(duplex.Run(life, abort, conn, duplex.User{
+			Take: s.take, Wake: s.wake, Idle: s.drained, Accept: s.accept,
 			// A worker always waits for runs.
-			silence: silenceWatch{server: n, look: c.silenceAfter, owes: func() bool { return true }},
+			Watch: silenceWatch{server: n, look: c.silenceAfter, owes: func() bool { return true }}.watch,
 		}))
 	}()
 	return s, nil

@@ -39,6 +39,8 @@ var layers = map[string]string{
 	"internal/ui/...":     "FORMATS SDK core access internal/ui/...",
 	"internal/project":    "",
 
+	"internal/format/duplex": "PROTO",
+
 	// Names and storage.
 	"event":               "",
 	"schema":              "event",
@@ -126,7 +128,7 @@ var external = map[string][]string{
 	"github.com/hashicorp/raft":              {"consensus", "consensus/raftlog", "consensus/transport"},
 	"github.com/hashicorp/raft-wal":          {"consensus/raftlog"},
 	"github.com/hashicorp/raft-boltdb/v2":    {"consensus/raftlog"},
-	"connectrpc.com/connect":                 {"router/connector", "api/edriv1/...", "api", "client", "server", "traces", "integration/collector"},
+	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/edriv1/...", "api", "client", "server", "traces", "integration/collector"},
 	"connectrpc.com/grpcreflect":             {"api"},
 	"github.com/prometheus/client_golang":    {"api", "server"},
 	"github.com/spf13/cobra":                 {"cmd/..."},
@@ -247,13 +249,16 @@ func forbidden(f goFile, own []string, imported string) string {
 		return "production code imports " + imported
 	}
 	for mod, allowed := range external {
-		if matches(mod+"/...", imported) && !matchesAny(allowed, f.dir) {
-			return f.dir + " may not import " + imported
+		if !matches(mod+"/...", imported) {
+			continue
 		}
+		if matchesAny(allowed, f.dir) {
+			return ""
+		}
+		return f.dir + " may not import " + imported
 	}
 	first, _, _ := strings.Cut(imported, "/")
-	if matchesAny(folders("FORMATS schema"), f.dir) && strings.Contains(first, ".") &&
-		!(f.dir == "event" && matches("google.golang.org/protobuf/...", imported)) {
+	if matchesAny(folders("FORMATS schema"), f.dir) && strings.Contains(first, ".") {
 		return f.dir + " may import only the standard library, not " + imported
 	}
 	return ""

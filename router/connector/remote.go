@@ -10,14 +10,11 @@ import (
 	"strings"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/abort"
-	"github.com/edri-io/edri/internal/base/pace"
 )
 
 // The events are compressed already.
@@ -121,46 +118,6 @@ var _ destination = (*remoteDestination)(nil)
 func (d *remoteDestination) cursor(ctx context.Context) (event.Position, error) {
 	welcome, err := d.greet(ctx)
 	return event.Position(welcome.GetCursor()), err
-}
-
-func (d *remoteDestination) open(ctx context.Context) writer {
-	return &pusher{remoteDestination: d, ctx: ctx, pace: pace.New(ctx, d.line.link.Config.Rate, nil)}
-}
-
-// pusher is the writer of a remoteDestination. Its stream begins with the first batch.
-type pusher struct {
-	*remoteDestination
-	ctx    context.Context
-	pace   *pace.Pace
-	stream *connect.BidiStreamForClient[edriv1.LinkPush, edriv1.LinkPushed]
-}
-
-func (p *pusher) send(b *batch) {
-	l := p.line.link
-	if p.stream == nil {
-		call := connect.NewClient[edriv1.LinkPush, edriv1.LinkPushed](abort.Client{Next: p.line.http}, anyServer+edriv1connect.LinksPushProcedure, callOptions)
-		p.stream = call.CallBidiStream(p.ctx)
-		p.stream.RequestHeader().Set(abort.Header, "true")
-	}
-	m := b.message(l.Config.Rate > 0)
-	// If either fails, the stream has ended, and result tells why.
-	_ = p.pace.Wait(b.sent)
-	_ = p.stream.Send(&edriv1.LinkPush{Name: l.PeerName, Epoch: p.epoch[:], Batches: []*edriv1.LinkBatch{m}})
-}
-
-func (p *pusher) result() error {
-	pushed, err := p.stream.Receive()
-	if err != nil {
-		return fromCall(err)
-	}
-	if pushed.Error == nil {
-		return nil
-	}
-	encoded, err := proto.Marshal(pushed.Error)
-	if err != nil {
-		return fromCall(err)
-	}
-	return decodeError(encoded)
 }
 
 func decodeError(encoded []byte) error {
