@@ -62,11 +62,12 @@ dist-check: dist ## Install, use, upgrade and remove what make dist writes (need
 
 # A file system in memory, if it has 6 GiB free and may hold programs.
 MEMORY = $(shell grep -qs ' /dev/shm .*noexec' /proc/mounts || df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 6291456 { print $$6 }')
+CORES  = $(shell getconf _NPROCESSORS_ONLN)
 DISK  := $(or $(TMPDIR),/tmp)
 
 # Tests that inject faults sync very often, and are up to four times as fast in memory. The nodes
 # of ./integration stay on the disk.
-# The slowest packages start first. One more runs than there are processors, since tests often wait.
+# The slowest packages start first. More packages and tests run than there are processors, since tests often wait.
 # go vet is left to make lint, which runs all of its checks.
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 # EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
@@ -77,7 +78,7 @@ test: export EDRI_POISON ?= 1
 test: export TMPDIR = $(or $(MEMORY),$(DISK))
 test: export EDRI_TEST_DISK = $(DISK)
 test: ## Run all tests (about 15 minutes on two cores)
-	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 45m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
+	$(GO) test -vet=off -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2)) -timeout 45m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 15m ./...); done
 
 .PHONY: axe
@@ -155,7 +156,7 @@ pictures: build ## Take the pictures of docs/console.md from the demo's cluster 
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000

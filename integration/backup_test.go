@@ -23,20 +23,20 @@ import (
 // at or behind all that was acknowledged before it began, and nothing else.
 func TestBackupUnderLoadIsRestoredWhole(t *testing.T) {
 	t.Parallel()
-	c := start(t, 3, "--segment-bytes", "512KiB")
-	w, l := load(t, c, 8)
+	c := start(t, 3, "--segment-bytes", "128KiB")
+	w, l := loadAtPace(t, c, 8, 4*time.Millisecond)
 	follower := notLeader(t, c)
 	dir := t.TempDir()
 	first, second, third := filepath.Join(dir, "sunday.edri"), filepath.Join(dir, "monday.edri"), filepath.Join(dir, "tuesday.edri")
 
-	waitLast(t, c, 8_000)
+	waitLast(t, c, 2_000)
 	takeBackup(t, c, follower, first)
-	waitLast(t, c, lastPosition(t, c)+8_000)
+	waitLast(t, c, lastPosition(t, c)+2_000)
 	info := takeBackup(t, c, follower, second, "--since", first)
 	if info.Here >= info.Segments || !slices.Equal(info.Since, []string{"sunday.edri"}) {
 		t.Errorf("the second backup has %d of %d segments, since %v", info.Here, info.Segments, info.Since)
 	}
-	waitLast(t, c, lastPosition(t, c)+8_000)
+	waitLast(t, c, lastPosition(t, c)+2_000)
 	info = takeBackup(t, c, leader(t, c), third, "--since", second) // all nodes have the same segments
 	if info.Here >= info.Segments || len(info.Since) != 2 {
 		t.Errorf("the third backup has %d of %d segments, since %v", info.Here, info.Segments, info.Since)

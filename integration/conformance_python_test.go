@@ -2,7 +2,6 @@ package integration
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 )
@@ -13,7 +12,7 @@ func pythonProgram(t *testing.T) (env []string, file string) {
 	skipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
 	_, sdk := checkOutSDK(t, "python")
 	// The copy keeps its compiled modules, so that a start after a kill is cheap.
-	return []string{"PYTHONPATH=" + sdk, "PYTHONDONTWRITEBYTECODE="}, filepath.Join(sdk, "tests", "conformance.py")
+	return []string{"PYTHONPATH=" + sdk}, filepath.Join(sdk, "tests", "conformance.py")
 }
 
 // runtimes returns the installed versions of a program. It looks on the PATH, in the list
@@ -43,11 +42,7 @@ func TestPythonConforms(t *testing.T) {
 func TestRecordedHistoriesReplayOnEachPython(t *testing.T) {
 	t.Parallel()
 	env, file := pythonProgram(t)
-	for _, python := range runtimes(t, "python3", "EDRI_TEST_PYTHONS", ".pyenv/versions/3.*/bin/python3") {
-		if exec.Command(python, "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))").Run() != nil {
-			t.Logf("%s is not supported", python)
-			continue
-		}
+	for _, python := range installedPythons(t) {
 		replayRecorded(t, "python", env, python, file)
 	}
 }

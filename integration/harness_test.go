@@ -37,9 +37,7 @@ func run(m *testing.M) int {
 		return 1
 	}
 	defer os.RemoveAll(dir)
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-	defer cancel()
-	if err := cluster.Build(ctx, dir); err != nil {
+	if err := errors.Join(cluster.Build(context.Background(), dir), speedUpInterpreters(dir+"/.interpreters")); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
@@ -64,10 +62,13 @@ func otherRole() func() error {
 // soak says whether to run the long campaigns.
 func soak() bool { return os.Getenv("EDRI_SOAK") != "" }
 
-// within returns a context that ends after d, or a moment before the test binary's
-// own limit.
+// within returns a context that ends a test which hangs. d is enough on a machine of its own, as in
+// the long campaigns. Elsewhere the machine may be busy, and a test gets five times as long.
 func within(t *testing.T, d time.Duration) context.Context {
 	t.Helper()
+	if !soak() {
+		d *= 5
+	}
 	ctx, cancel := context.WithTimeoutCause(t.Context(), d, fmt.Errorf("not done within %v", d))
 	t.Cleanup(cancel)
 	return ctx

@@ -25,7 +25,10 @@ const (
 // ways, while leaders are killed. Each has three nodes.
 func TestEventsAndRequestsCrossASwitchOnceDespiteFaults(t *testing.T) {
 	t.Parallel()
-	const events, requests = 100_000, 1000
+	events, requests := 10_000, 160
+	if soak() {
+		events, requests = 100_000, 1000
+	}
 	hub := startSwitch(t)
 	wire, to := hub.line()
 	a, b, c := newLinked(t, "a", 3), newLinked(t, "b", 3), newLinked(t, "c", 3)

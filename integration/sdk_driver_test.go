@@ -52,7 +52,7 @@ type sdkDriver struct {
 
 func pythonDriver(t *testing.T) sdkDriver {
 	skipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
-	return sdkDriver{"python3", "testdata/sdk/driver.py", []string{"PYTHONPATH=../sdk/python", "PYTHONDONTWRITEBYTECODE=1"}}
+	return sdkDriver{"python3", "testdata/sdk/driver.py", []string{"PYTHONPATH=../sdk/python"}}
 }
 
 // packedDriver packs a checkout that was never built, and installs the package offline into a new project.

@@ -2,6 +2,7 @@ package browser
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/integration/cluster"
 )
 
 // programs is the folder of edri, edri-server, shop and tickets.
@@ -21,10 +24,7 @@ func TestMain(m *testing.M) {
 	code := 1
 	dir, err := os.MkdirTemp("", "edri-browser-*")
 	if err == nil {
-		build := exec.Command("go", "build", "-ldflags=-w", "-o", dir+"/", "./cmd/edri", "./cmd/edri-server", "./examples/shop", "./examples/tickets")
-		build.Dir, build.Stderr = "../..", os.Stderr
-		build.Env = append(os.Environ(), "CGO_ENABLED=0")
-		err = build.Run()
+		err = cluster.Build(context.Background(), dir)
 	}
 	if err == nil {
 		programs = dir

@@ -1,26 +1,57 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
+	"strconv"
+	"strings"
 )
 
-// Build compiles edri-server, edri, trial, conformer and the examples bank, hello, invoices, orders and shop
-// into dir, for Config.Binaries. It works from any folder of the module. It leaves out the
-// debugger's tables, which are slow to link.
+// programs are the folders of the binaries that tests run.
+var programs = []string{
+	"./cmd/edri", "./cmd/edri-server", "./integration/trial", "./sdk/conformance/conformer", "./examples/bank", "./examples/hello",
+	"./examples/queues", "./examples/invoices", "./examples/orders", "./examples/shop", "./examples/tickets",
+}
+
+// Build compiles edri-server, edri, trial, conformer and the examples into dir, for Config.Binaries. It works
+// from any folder of the module and of its nested modules. It leaves out the debugger's tables, which are slow to link.
+//
+// Go caches no binaries, but it does not link one that is in its place and current. So Build keeps copies in bin/.test.
 func Build(ctx context.Context, dir string) error {
-	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}").Output()
+	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/edri-io/edri").Output()
 	if err != nil {
 		return fmt.Errorf("find the module's root: %w", err)
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-ldflags=-w", "-o", dir+string(filepath.Separator), "./cmd/edri", "./cmd/edri-server", "./integration/trial", "./sdk/conformance/conformer", "./examples/bank", "./examples/hello", "./examples/queues", "./examples/invoices", "./examples/orders", "./examples/shop")
-	cmd.Dir = string(root[:len(root)-1])
+	root := strings.TrimSpace(string(out))
+	kept := filepath.Join(root, "bin", ".test")
+	copyPrograms(kept, dir)
+	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-ldflags=-w", "-o", dir + string(filepath.Separator)}, programs...)...)
+	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build binaries: %w\n%s", err, out)
 	}
+	copyPrograms(dir, kept)
 	return nil
+}
+
+// copyPrograms copies the binaries that differ, each whole or not at all. A failure only costs the time to link one again.
+func copyPrograms(from, to string) {
+	if os.MkdirAll(to, 0o755) != nil {
+		return
+	}
+	part := filepath.Join(to, "part-"+strconv.Itoa(os.Getpid()))
+	for _, program := range programs {
+		name := path.Base(program)
+		binary, err := os.ReadFile(filepath.Join(from, name))
+		present, _ := os.ReadFile(filepath.Join(to, name))
+		if err == nil && !bytes.Equal(binary, present) && os.WriteFile(part, binary, 0o755) == nil {
+			_ = os.Rename(part, filepath.Join(to, name))
+		}
+	}
 }

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -135,9 +134,7 @@ func TestEachEventHasOneEffectThroughFailuresAnOutageAndAKilledLeader(t *testing
 	defer web.Close()
 	binaries, secrets := t.TempDir(), t.TempDir()
 	must(t, os.WriteFile(filepath.Join(secrets, "billing.key"), []byte(secret+"\r\n"), 0o600))
-	build := exec.CommandContext(ctx, "go", "build", "-ldflags=-w", "-o", binaries, "./cmd/edri-server")
-	build.Dir, build.Stderr = "../..", os.Stderr
-	must(t, build.Run())
+	must(t, cluster.Build(ctx, binaries))
 	nodes, err := cluster.Start(ctx, cluster.Config{Dir: t.TempDir(), Binaries: binaries, Args: []string{"--secrets", secrets, "--push-allow", "127.0.0.1"}})
 	must(t, err)
 	defer nodes.Close()
