@@ -31,17 +31,17 @@ type (
 
 // service is the handlers' common state.
 type service struct {
-	cfg       Config
-	failures  failures
-	metrics   *metrics
-	leader    *http.Client // for calls that only the leader can answer
-	trunks    trunks
-	progress  time.Duration // progressInterval, but in tests
-	files     fileRelay
-	sleepers  *wake.Watcher // has the tails and watches that have read everything
-	parking   parking
-	readiness atomic.Pointer[readiness]
-	epochText atomic.Pointer[string]
+	cfg         Config
+	failures    failures
+	metrics     *metrics
+	leader      *http.Client // for calls that only the leader can answer
+	peerStreams peerStreams
+	progress    time.Duration // progressInterval, but in tests
+	files       fileRelay
+	sleepers    *wake.Watcher // has the tails and watches that have read everything
+	parking     parking
+	readiness   atomic.Pointer[readiness]
+	epochText   atomic.Pointer[string]
 }
 
 // Handler returns the handler of a node's whole HTTP interface.

@@ -32,7 +32,7 @@ func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) err
 		defer session.Close()
 		return s.serveSession(ctx, stream, session)
 	}
-	defer s.useTrunks()()
+	defer s.usePeerStreams()()
 	c := callerOf(ctx)
 	session := s.cfg.Tunnels.Connect(s.cfg.Node, func(r core.Right) error { return c.needs(r) }, func() bool { return s.isRevoked(c) })
 	session.RecordCallers(s.cfg.Lifetime, c.credential(), s.cfg.Node)

@@ -42,7 +42,7 @@ type Client struct {
 	running sync.WaitGroup // lanes, reads of keys, and the watch of the members
 
 	// watchInterval, firstPatience and leastPatience, but in tests.
-	watchEvery, silenceAfter, lookoutPatience time.Duration
+	watchEvery, silenceAfter, monitorPatience time.Duration
 
 	mu       sync.Mutex
 	closed   bool
@@ -61,7 +61,7 @@ func New(cfg Config) (*Client, error) {
 	if checking {
 		callers.network, callers.sockets = &http.Client{Transport: noCluster{}}, nil
 	}
-	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, lookoutPatience: leastPatience}
+	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, monitorPatience: leastPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	c.urgent, c.epochs.logger = urgent, urgent
 	c.pool.client, c.servers.client = c, c

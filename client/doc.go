@@ -69,7 +69,7 @@
 // # Lost hosts
 //
 // The connections to a lost host stay open. So while a request is open at a node, the client asks
-// another node to tell it when the cluster has lost the first; see lookout.go. All requests at that
+// another node to tell it when the cluster has lost the first; see monitor.go. All requests at that
 // node then go on elsewhere, as after a broken connection. If the client reaches no other node, it
 // ends the connection after 4 s without a byte.
 //
@@ -120,6 +120,6 @@
 // # Concurrency
 //
 // Client and Producer may be used from many goroutines, a Reader from one at a
-// time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu and lookout.mu are held
-// with no other, except that lookout.mu comes before Client.mu.
+// time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu and monitor.mu are held
+// with no other, except that monitor.mu comes before Client.mu.
 package client

@@ -112,7 +112,7 @@ func (n *server) over(next connect.HTTPClient) connect.HTTPClient {
 	if n.epochs != nil {
 		next = epochClient{n, next}
 	}
-	return n.lookout.over(next)
+	return n.monitor.over(next)
 }
 
 // Do implements connect.HTTPClient.

@@ -118,10 +118,10 @@ func (c *Client) keepLearning() {
 }
 
 func (n *server) askStatus(ctx context.Context) (*edriv1.StatusResponse, *event.Error) {
-	return askStatusVia(ctx, n, n.lookout.over(n.http))
+	return askStatusVia(ctx, n, n.monitor.over(n.http))
 }
 
-// askStatusVia also tells the node's lookout who has answered, and how soon.
+// askStatusVia also tells the node's monitor who has answered, and how soon.
 func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edriv1.StatusResponse, *event.Error) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()
@@ -130,7 +130,7 @@ func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edri
 	if err := exchange(ctx, own, &edriv1.StatusRequest{}, response); err != nil {
 		return nil, fromRPC(err)
 	}
-	n.lookout.learn(response.NodeId, time.Since(began))
+	n.monitor.learn(response.NodeId, time.Since(began))
 	return response, nil
 }
 

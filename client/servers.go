@@ -46,7 +46,7 @@ type server struct {
 	base string // URL before the procedures' names; for a socket it differs from url
 	// clients has a *connect.Client for each procedure that was called, by name.
 	clients sync.Map
-	lookout *lookout // nil: its requests are not watched
+	monitor *monitor // nil: its requests are not watched
 
 	beginCalls sync.Once
 	calls      *calls // see callsOf
@@ -76,7 +76,7 @@ type servers struct {
 	// level is the feature level that a server has said last, and levelAsked when tracesRuns has asked for it.
 	level      atomic.Uint32
 	levelAsked atomic.Pointer[time.Time]
-	client     *Client // runs the lookouts; nil in tests
+	client     *Client // runs the monitors; nil in tests
 
 	mu    sync.Mutex
 	epoch []byte // of the cluster; nil: no server has said it
@@ -105,7 +105,7 @@ func (s *servers) atLocked(url string) *server {
 	n, ok := s.known[url]
 	if !ok {
 		n = newServer(s.callers, url)
-		n.lookout = newLookout(s.client, n)
+		n.monitor = newMonitor(s.client, n)
 		if s.client != nil {
 			n.epochs = &s.client.epochs
 		}

@@ -27,18 +27,18 @@ var errCredential = event.Errorf(event.CodeUnavailable, "the cluster refuses the
 // messages has no open call that a node could end.
 type credentialWatch struct {
 	mu       sync.Mutex
-	sessions map[*session]struct{} // nil: run is not running
+	sessions map[*guardedConn]struct{} // nil: run is not running
 }
 
 // add watches for a session until remove is called.
-func (w *credentialWatch) add(s *session, c *client.Client) (remove func()) {
+func (w *credentialWatch) add(s *guardedConn, c *client.Client) (remove func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.sessions == nil {
 		if s.tasks.begin() != nil {
 			return func() {} // the gateway stops
 		}
-		w.sessions = map[*session]struct{}{}
+		w.sessions = map[*guardedConn]struct{}{}
 		go w.run(s.tasks, c)
 	}
 	w.sessions[s] = struct{}{}

@@ -21,7 +21,7 @@
 //	page                   cache.go, page.go, functions*.go, number.go, live.go
 //	data under with        read.go, list.go, paging.go, json.go
 //
-// Some routes then keep the connection (session.go), or take files:
+// Some routes then keep the connection (guarded.go), or take files:
 //
 //	socket                 socket*.go, internal/ws
 //	tunnel                 tunnel*.go, tunnel.js

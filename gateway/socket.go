@@ -52,7 +52,7 @@ type socketAnswer struct {
 
 // socket is a client's WebSocket to a route with the option socket.
 type socket struct {
-	*session
+	*guardedConn
 	x     *exchange
 	route *route
 	conn  *ws.Conn
@@ -68,7 +68,7 @@ func (x *exchange) serveSocket(rt *route) error {
 	if err != nil {
 		return err
 	}
-	session, err := x.beginSession(rt)
+	session, err := x.guardConn(rt)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (x *exchange) serveSocket(rt *route) error {
 	if conn == nil {
 		return nil
 	}
-	s := &socket{session: session, x: x, route: rt, conn: conn, slots: make(chan struct{}, maxUnanswered)}
+	s := &socket{guardedConn: session, x: x, route: rt, conn: conn, slots: make(chan struct{}, maxUnanswered)}
 	work, endWork := context.WithCancel(x.r.Context()) // messages outlast the session by up to drainTime
 	defer endWork()
 	read := func() { s.workers.Go(func() { s.end(s.read(work)) }) }

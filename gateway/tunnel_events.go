@@ -41,7 +41,7 @@ func (x *exchange) tunnelByEvents(rt *route, call tunnelCall) error {
 			return err
 		}
 	}
-	s, err := x.beginSession(rt)
+	s, err := x.guardConn(rt)
 	if err != nil {
 		return err
 	}

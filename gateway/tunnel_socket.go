@@ -17,7 +17,7 @@ var errTunnelEnded = closing{ws.Normal, ""}
 
 // tunnelSocket joins a WebSocket to a tunnel.
 type tunnelSocket struct {
-	*session
+	*guardedConn
 	x      *exchange
 	conn   *ws.Conn
 	tunnel *tunnel
@@ -37,7 +37,7 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 	default:
 		call.options.Key, call.options.After, call.resumes = "", 0, false
 	}
-	session, err := x.beginSession(rt)
+	session, err := x.guardConn(rt)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 	if conn == nil {
 		return nil
 	}
-	s := &tunnelSocket{session: session, x: x, conn: conn}
+	s := &tunnelSocket{guardedConn: session, x: x, conn: conn}
 	t, detach, err := x.openTunnel(s.ctx, call)
 	if err != nil {
 		s.end(err)

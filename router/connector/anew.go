@@ -14,7 +14,7 @@ import (
 
 // checkCluster stops a link that finds another cluster at its address. The old link should go last,
 // since it keeps its backlog from retention.
-func (s *session) checkCluster(l *links.Link, found event.Epoch) error {
+func (s *dialedLink) checkCluster(l *links.Link, found event.Epoch) error {
 	if len(l.Peer) == 0 || found == l.Peer.Cluster() {
 		return nil
 	}

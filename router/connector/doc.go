@@ -17,7 +17,7 @@
 // # A contact
 //
 // The dialling side first asks who is at the address, and compares the answer with its row
-// (session.go). If the link is new or was resumed, both sides commit a join, the accepting side
+// (dialed.go). If the link is new or was resumed, both sides commit a join, the accepting side
 // first. Then the copiers run, and a greeting every 5 s exchanges cursors and status.
 //
 // # Slow lines

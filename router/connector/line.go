@@ -47,7 +47,7 @@ type line struct {
 	calls, pulls, pushes transport
 	dialer               func(ctx context.Context, network, address string) (net.Conn, error)
 	conns                *silence.Group
-	// copies says that the line is a session's. The other side must miss the members of subscriptions sooner.
+	// copies says that the line is a dialedLink's. The other side must miss the members of subscriptions sooner.
 	copies bool
 	http   *http.Client
 	at     atomic.Uint32 // counts through the addresses

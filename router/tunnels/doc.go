@@ -37,12 +37,12 @@
 // Each client has one Session, at any node. That node reads a kept tunnel's frames from its own journal.
 // It copies a live tunnel's packets into the queue of the session that has the other end.
 //
-// A node with clients has a Trunk to every other node, and announces its ends there. So every node knows
+// A node with clients has a PeerStream to every other node, and announces its ends there. So every node knows
 // where each end is, and an end of another node is joined in a session like any other. Frames need
 // neither a commit nor the leader.
 //
 //	caller ──▶ node A ── announces the caller ──▶ node B ◀── handler
-//	           node A ◀── the handler's packets ── node B        and a second trunk from B to A
+//	           node A ◀── the handler's packets ── node B        and a second peer stream from B to A
 //
 // The relay never waits for a session: if a queue is full, it drops the packet and later asks both ends
 // to resume. Whenever a node learns of an end or of a new round, it asks both ends to resume. So a packet
@@ -56,7 +56,7 @@
 // If a kept tunnel's caller is away, the leader checks the credential of its last join (credential.go).
 //
 //	crash                                   then
-//	a node, a trunk or a connection         both ends join again and resend what the other lacks
+//	a node, a peer stream or a connection         both ends join again and resend what the other lacks
 //	a handler of a kept tunnel              after 10 s the event is pending; the next attempt begins at the mark
 //	a handler of a live tunnel              after 10 s: broken, or the next attempt if the caller can repeat
 //	a caller of a live tunnel               after 60 s: broken

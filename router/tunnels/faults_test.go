@@ -105,13 +105,13 @@ func TestLiveFramesNeedNoCommit(t *testing.T) {
 	})
 }
 
-func TestALiveTunnelOutlastsTheCutOfEachTrunk(t *testing.T) {
+func TestALiveTunnelOutlastsTheCutOfEachPeerStream(t *testing.T) {
 	t.Parallel()
 	withPair(t, frames.Config{}, func(p *pair) {
-		for _, trunk := range p.trunks {
+		for _, peer := range p.peerStreams {
 			p.ok(errors.Join(frames.Send(p.caller, 0, "in"), frames.Send(p.handler, 0, "out")))
 			time.Sleep(latency + latency/2) // both frames are between the nodes
-			trunk.cut()
+			peer.cut()
 			time.Sleep(time.Second)
 			if in, out := must(frames.Next[string](p.handler)), must(frames.Next[string](p.caller)); in != "in" || out != "out" {
 				p.Errorf("received %q and %q", in, out)

@@ -38,17 +38,17 @@ var testEpoch = event.Epoch{1}
 // cluster is some nodes without Raft, in a synctest bubble. They apply one log, each at its own pace.
 type cluster struct {
 	failer
-	ctx     context.Context
-	cancel  context.CancelFunc
-	running sync.WaitGroup
-	nodes   []*node
-	trunks  []*connection
-	clients []*client
-	depose  func()
-	ahead   atomic.Int64 // of the cluster's time
-	tickets atomic.Int64
-	queue   chan proposal
-	alarms  sync.Map // by subject
+	ctx         context.Context
+	cancel      context.CancelFunc
+	running     sync.WaitGroup
+	nodes       []*node
+	peerStreams []*connection
+	clients     []*client
+	depose      func()
+	ahead       atomic.Int64 // of the cluster's time
+	tickets     atomic.Int64
+	queue       chan proposal
+	alarms      sync.Map // by subject
 	// barred is the verb that nobody has any more; nil: all have all rights.
 	barred atomic.Pointer[core.Verb]
 	// revokedCredential is a string. Only a new leader sees its change.
@@ -115,8 +115,8 @@ func newCluster(t failer, size int) *cluster {
 	for i, from := range c.nodes {
 		for _, to := range c.nodes {
 			if from != to {
-				c.trunks = append(c.trunks, c.connect(func() (near, *Session, func()) {
-					k := from.tunnels.Trunk()
+				c.peerStreams = append(c.peerStreams, c.connect(func() (near, *Session, func()) {
+					k := from.tunnels.PeerStream()
 					return near{k.Take, k.Ready(), k.Accept}, to.tunnels.ConnectMember(to, fmt.Sprint(i)), k.Close
 				}))
 			}
@@ -145,7 +145,7 @@ func (c *cluster) close() {
 	c.running.Wait()
 	time.Sleep(time.Minute) // the last commits of ends give up
 	for _, n := range c.nodes {
-		if r := n.tunnels.relay; len(r.tunnels)+len(r.local)+len(r.early)+len(r.trunks)+r.queued != 0 {
+		if r := n.tunnels.relay; len(r.tunnels)+len(r.local)+len(r.early)+len(r.peerStreams)+r.queued != 0 {
 			c.Errorf("a relay is not empty: %+v", r)
 		}
 		_ = n.state.Close()

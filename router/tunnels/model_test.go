@@ -67,15 +67,15 @@ func (m *model) begin(t *rapid.T) {
 
 func (m *model) step(t *rapid.T) {
 	at := rapid.IntRange(0, 2).Draw(t, "node")
-	switch rapid.SampledFrom([]string{"send", "send", "send", "caller moves", "handler moves", "trunk", "election", "lag", "catch up", "new caller", "new handler"}).Draw(t, "step") {
+	switch rapid.SampledFrom([]string{"send", "send", "send", "caller moves", "handler moves", "peer stream", "election", "lag", "catch up", "new caller", "new handler"}).Draw(t, "step") {
 	case "send":
 		m.release()
 	case "caller moves":
 		m.caller.moveTo(at)
 	case "handler moves":
 		m.handler.moveTo(at)
-	case "trunk":
-		m.trunks[rapid.IntRange(0, len(m.trunks)-1).Draw(t, "trunk")].cut()
+	case "peer stream":
+		m.peerStreams[rapid.IntRange(0, len(m.peerStreams)-1).Draw(t, "peer stream")].cut()
 	case "election":
 		m.elect(at)
 	case "lag":

@@ -38,7 +38,7 @@ type relay struct {
 	wake   chan struct{} // has a token when the leader may have an end to miss
 	lost   atomic.Uint64
 
-	// mu guards the fields below, and all sessions, trunks, tunnels and ends. Apply waits for it.
+	// mu guards the fields below, and all sessions, peer streams, tunnels and ends. Apply waits for it.
 	mu sync.Mutex
 	// tunnels has the tunnels that an end has joined, on any node. The leader also has all open tunnels.
 	tunnels map[event.Position]*tunnel
@@ -46,13 +46,13 @@ type relay struct {
 	watched map[*tunnel]struct{}
 	// freed counts by subscription the attached tunnels that have ended since the leader's last look.
 	freed map[string]int
-	// local has the ends of this node's own clients, by the numbers under which trunks announce them.
+	// local has the ends of this node's own clients, by the numbers under which peer streams announce them.
 	local   map[uint64]*end
 	numbers uint64
 	// early has the announced ends whose attach this node has not applied yet.
-	early  map[event.Position][]*end
-	trunks map[*Trunk]struct{}
-	queued int // bytes of all sessions
+	early       map[event.Position][]*end
+	peerStreams map[*PeerStream]struct{}
+	queued      int // bytes of all sessions
 
 	relayed, dropped uint64
 }
@@ -63,7 +63,7 @@ func New(t *timers.Table, r *router.Router, logger *slog.Logger) *Tunnels {
 	t.Register(m)
 	return &Tunnels{machine: m, relay: &relay{
 		logger: logger, wake: make(chan struct{}, 1), tunnels: map[event.Position]*tunnel{},
-		local: map[uint64]*end{}, early: map[event.Position][]*end{}, trunks: map[*Trunk]struct{}{},
+		local: map[uint64]*end{}, early: map[event.Position][]*end{}, peerStreams: map[*PeerStream]struct{}{},
 		freed: map[string]int{},
 	}}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/format/frames"
 )
 
-// Session is a stream from a client, or the far side of another node's Trunk. One goroutine calls Handle,
+// Session is a stream from a client, or the far side of another node's PeerStream. One goroutine calls Handle,
 // and one calls Flush.
 type Session struct {
 	relay *relay
@@ -55,7 +55,7 @@ func (ts *Tunnels) Connect(node Node, needs func(core.Right) error, revoked func
 	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), taken: make(chan struct{}, 1), ends: map[uint64]*end{}}
 }
 
-// ConnectMember begins the session of another node's Trunk.
+// ConnectMember begins the session of another node's PeerStream.
 func (ts *Tunnels) ConnectMember(node Node, serverID string) *Session {
 	s := ts.Connect(node, nil, func() bool { return false })
 	s.member = serverID
@@ -107,7 +107,7 @@ func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
 	case p.What == frames.IsLeave:
 		e.leaveLocked(p.Revoked && s.member != "" || s.revoked())
 	case s.member != "":
-		return event.Errorf(event.CodeInvalid, "a trunk only announces ends")
+		return event.Errorf(event.CodeInvalid, "a peer stream only announces ends")
 	case !e.tunnel.Kept:
 		e.forwardLocked(p)
 	case p.What == frames.IsAck:

@@ -14,15 +14,15 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// lookout is a cluster at feature level 2 with a run that waits for news from its start on.
-type lookout struct {
+// lookbackScene is a cluster at feature level 2 with a run that waits for news from its start on.
+type lookbackScene struct {
 	*office
 	start uint64 // position
 }
 
-func setupLookout(t *testing.T, before ...string) *lookout {
+func setupLookbackScene(t *testing.T, before ...string) *lookbackScene {
 	t.Helper()
-	o := &lookout{office: setupOffice(t)}
+	o := &lookbackScene{office: setupOffice(t)}
 	o.raw(core.FeatureCommit(2, 0))
 	o.news("too early")
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -41,7 +41,7 @@ func awaitAfter(seq uint64, match string, after uint64) *edriv1.RunRecord {
 }
 
 // news appends an event that the run waits for, where its id does not begin with "other".
-func (o *lookout) news(id string) {
+func (o *lookbackScene) news(id string) {
 	o.Helper()
 	e := cloudEvent(id, "news", "", "")
 	e.Attributes["subject"] = attr("x")
@@ -52,7 +52,7 @@ func (o *lookout) news(id string) {
 }
 
 // looks has the leader look once for all waits.
-func (o *lookout) looks() {
+func (o *lookbackScene) looks() {
 	o.Helper()
 	found, _, err := o.d.look(nil)
 	if err != nil {
@@ -62,7 +62,7 @@ func (o *lookout) looks() {
 }
 
 // got returns the id of the event that the run has, or of which type its error is.
-func (o *lookout) got() string {
+func (o *lookbackScene) got() string {
 	o.Helper()
 	inbox := o.inbox("o-1")
 	for _, name := range []string{`"id":"`, `"type":"edri.`} {
@@ -89,7 +89,7 @@ func TestRunsWaitForEventsFromBefore(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := setupLookout(t, test.before...)
+			o := setupLookbackScene(t, test.before...)
 			o.check1(t)
 			for _, id := range test.during {
 				if id == "elect" {
@@ -115,7 +115,7 @@ func TestRunsWaitForEventsFromBefore(t *testing.T) {
 // A finding that two leaders propose takes effect once.
 func TestWhatALeaderFoundHoldsOnce(t *testing.T) {
 	t.Parallel()
-	o := setupLookout(t, "a")
+	o := setupLookbackScene(t, "a")
 	found, _, err := o.d.look(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -136,16 +136,16 @@ func TestWaitForEventsThatAreGoneFails(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		match string
-		end   func(o *lookout, last event.Position) []byte
+		end   func(o *lookbackScene, last event.Position) []byte
 	}{
-		"by retention": {"", func(_ *lookout, last event.Position) []byte { return core.RetainCommit(last, 0) }},
-		"by a purge": {`{"stream":"s"}`, func(_ *lookout, last event.Position) []byte {
+		"by retention": {"", func(_ *lookbackScene, last event.Position) []byte { return core.RetainCommit(last, 0) }},
+		"by a purge": {`{"stream":"s"}`, func(_ *lookbackScene, last event.Position) []byte {
 			return core.PurgeCommit("s", 4, last, 0)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := setupLookout(t)
+			o := setupLookbackScene(t)
 			o.looks()
 			o.news("a")
 			o.mustStep("o-1", entryRecord(1))
@@ -171,7 +171,7 @@ func TestWaitForEventsThatAreGoneFails(t *testing.T) {
 // The leader does not look through all of a long journal at once.
 func TestLookingFarBackIsDoneInParts(t *testing.T) {
 	t.Parallel()
-	o := setupLookout(t)
+	o := setupLookbackScene(t)
 	o.looks()
 	for n := 0; n < maxLookEvents+500; n += 500 {
 		ops := make([]*edriv1.Op, 500)
@@ -196,7 +196,7 @@ func TestLookingFarBackIsDoneInParts(t *testing.T) {
 func TestWaitsForEventsOfACategory(t *testing.T) {
 	t.Parallel()
 	for _, before := range []bool{true, false} {
-		o := &lookout{office: setupOffice(t)}
+		o := &lookbackScene{office: setupOffice(t)}
 		o.raw(core.FeatureCommit(3, 0))
 		o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 		add := func(stream, id string) { o.must(appendEvent(stream, cloudEvent(id, "news", "", ""))) }

@@ -4,7 +4,7 @@ import "testing"
 
 func TestARunIsToldIfAPurgeTakesTheEventThatItWaitsFor(t *testing.T) {
 	t.Parallel()
-	o := setupLookout(t)
+	o := setupLookbackScene(t)
 	o.looks()
 	o.news("a")
 	o.mustStep("o-1", entryRecord(1))

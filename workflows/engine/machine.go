@@ -65,7 +65,7 @@ func (m *Machine) within(tx *core.Tx, f func(*work) error) error {
 		return err
 	}
 	w := m.work
-	if err := w.dispense(); err != nil {
+	if err := w.grantPermits(); err != nil {
 		return err
 	}
 	w.put()

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A claim goes through these states. Operations only change claims and limits. At the end of each, dispense
+// A claim goes through these states. Operations only change claims and limits. At the end of each, grantPermits
 // grants what has become possible, so a new leader recounts nothing.
 //
 //	ask ──▶ waits ──── its turn ───▶ holds ──▶ release
@@ -70,8 +70,8 @@ func (w *work) ask(q *permitQueue, r *run, c *claim) error {
 	}
 	q.serial++
 	c.arrival, c.since = q.serial, uint64(w.now())
-	if now := w.now(); q.firstWheel() < 0 && k.waiting() == 0 && !r.is(flagPaused) && q.hasRoom(now) && q.hasRoomFor(k, now) {
-		k.lines[c.priority-1].round = q.wheels[c.priority-1].round + 1 // that was its turn
+	if now := w.now(); q.firstPriority() < 0 && k.waiting() == 0 && !r.is(flagPaused) && q.hasRoom(now) && q.hasRoomFor(k, now) {
+		k.lines[c.priority-1].round = q.orders[c.priority-1].round + 1 // that was its turn
 		err = w.grant(q, k, c, r)
 	} else {
 		w.lineUp(q, k, c)
@@ -161,13 +161,13 @@ func (w *work) putKey(q *permitQueue, k *queueKey) {
 	now := w.now()
 	room := q.hasRoomFor(k, now)
 	for i := range k.lines {
-		switch l, wheel := &k.lines[i], &q.wheels[i]; {
+		switch l, order := &k.lines[i], &q.orders[i]; {
 		case (!room || l.waiting == 0) && l.serial != 0:
 			w.endTurn(q, k, i)
 		case room && l.waiting > 0 && l.serial == 0:
 			q.serial++
-			l.round, l.serial = max(l.round, wheel.round+uint64(flag(wheel.serial > wheel.began))), q.serial
-			wheel.turns++
+			l.round, l.serial = max(l.round, order.round+uint64(flag(order.serial > order.began))), q.serial
+			order.turns++
 			w.tx.Put(q.turnRow(i, l.round, l.serial), append([]byte{rowVersion}, k.name...))
 		}
 	}
@@ -194,7 +194,7 @@ func (w *work) putKey(q *permitQueue, k *queueKey) {
 func (w *work) endTurn(q *permitQueue, k *queueKey, i int) {
 	l := &k.lines[i]
 	w.tx.Delete(q.turnRow(i, l.round, l.serial))
-	q.wheels[i].turns--
+	q.orders[i].turns--
 	l.round, l.serial, l.used = l.round+min(l.used, 1), 0, 0
 }
 
@@ -240,22 +240,22 @@ func (p *pace) fired(now int64) {
 	}
 }
 
-// dispense grants the permits that the work's queues have free, and writes their rows.
-func (w *work) dispense() error {
+// grantPermits grants the permits that the work's queues have free, and writes their rows.
+func (w *work) grantPermits() error {
 	left := maxTurns
 	for _, q := range w.queues { // a grant touches no other queue
 		if err := w.sweep(q); err != nil {
 			return err
 		}
-		for ; left > 0 && q.firstWheel() >= 0 && q.hasRoom(w.now()); left-- {
-			if err := w.takeTurn(q, q.firstWheel()); err != nil {
+		for ; left > 0 && q.firstPriority() >= 0 && q.hasRoom(w.now()); left-- {
+			if err := w.takeTurn(q, q.firstPriority()); err != nil {
 				return err
 			}
 		}
 		switch {
 		case len(q.sweep) > 0:
 			w.wake(&q.pace, w.now(), timerQueue, q, nil)
-		case q.firstWheel() >= 0 && !q.paused && !isFull(q.held, q.limits[limitAtOnce]):
+		case q.firstPriority() >= 0 && !q.paused && !isFull(q.held, q.limits[limitAtOnce]):
 			w.wake(&q.pace, max(q.rate().next(q.pace), w.now()), timerQueue, q, nil)
 		}
 		w.tx.Put(nameKey(kindQueue, q.name), q.append(nil))
@@ -266,9 +266,9 @@ func (w *work) dispense() error {
 
 // takeTurn grants a permit to the first key of a priority.
 func (w *work) takeTurn(q *permitQueue, i int) error {
-	wheel := &q.wheels[i]
+	order := &q.orders[i]
 	// Here and below the scan begins behind the deleted rows, which it would have to step over.
-	row, err := w.firstRow(q.turnRow(i, wheel.round, wheel.serial), q.turnRow(i+1, 0, 0))
+	row, err := w.firstRow(q.turnRow(i, order.round, order.serial), q.turnRow(i+1, 0, 0))
 	if err != nil {
 		return err
 	}
@@ -278,10 +278,10 @@ func (w *work) takeTurn(q *permitQueue, i int) error {
 	}
 	defer w.putKey(q, k)
 	l := &k.lines[i]
-	if l.round != wheel.round {
-		wheel.began = q.serial
+	if l.round != order.round {
+		order.began = q.serial
 	}
-	if wheel.round, wheel.serial = l.round, l.serial; !q.hasRoomFor(k, w.now()) {
+	if order.round, order.serial = l.round, l.serial; !q.hasRoomFor(k, w.now()) {
 		return nil // its limit was lowered, and the sweep has not come here yet
 	}
 	c, r, err := w.firstInLine(q, k, i)

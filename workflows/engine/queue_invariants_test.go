@@ -83,7 +83,7 @@ func (c *census) queue(q *permitQueue, claims []*claim) {
 			}
 		}
 	}
-	for i, w := range q.wheels {
+	for i, w := range q.orders {
 		equal(c, "turns", w.turns, turns[i])
 	}
 }

@@ -64,10 +64,10 @@ func (q *permitQueue) hasRoomFor(k *queueKey, now int64) bool {
 	return !isFull(k.held, q.atOnceOf(k)) && q.rateOf(k).next(k.pace) <= now
 }
 
-// firstWheel returns the highest priority, less one, in which a key waits for its turn; -1: none does.
-func (q *permitQueue) firstWheel() int {
-	for i := range q.wheels {
-		if q.wheels[i].turns > 0 {
+// firstPriority returns the highest priority, less one, in which a key waits for its turn; -1: none does.
+func (q *permitQueue) firstPriority() int {
+	for i := range q.orders {
+		if q.orders[i].turns > 0 {
 			return i
 		}
 	}

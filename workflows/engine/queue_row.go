@@ -64,15 +64,15 @@ type permitQueue struct {
 	granted                  uint64
 	serial                   uint64 // the last number of an arrival or a turn
 	pace                     pace
-	wheels                   [priorities]wheel
+	orders                   [priorities]turnOrder
 	// sweep is the key of the next row 'K' to look at after a change of the limits; empty: none.
 	sweep []byte
 }
 
-// wheel orders the turns of one priority. A key that has had its turn goes to the back of the next round.
+// turnOrder orders the turns of one priority. A key that has had its turn goes to the back of the next round.
 // A key that comes joins this round, so that it waits for no key that has had its share. Once one that came has
 // had its turn, the others join the next round. So new keys cannot starve old ones.
-type wheel struct {
+type turnOrder struct {
 	turns         uint64 // rows 'T'
 	round, serial uint64 // of the last turn that was taken; no row is before it
 	began         uint64 // the queue's serial when the round began
@@ -89,8 +89,8 @@ func (q *permitQueue) numbers() []*uint64 {
 	for i := range q.limits {
 		list = append(list, &q.limits[i])
 	}
-	for i := range q.wheels {
-		w := &q.wheels[i]
+	for i := range q.orders {
+		w := &q.orders[i]
 		list = append(list, &w.turns, &w.round, &w.serial, &w.began)
 	}
 	return list

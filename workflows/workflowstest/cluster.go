@@ -36,7 +36,7 @@ type Cluster struct {
 	timers   *timers.Leader
 	leader   *engine.Leader
 	alarm    *time.Timer // when the loops have something to do next
-	sessions []*session
+	sessions []*workerSession
 	onAdv    func(*workflows.Advance) Fate
 	onLoss   func()            // ends the worker of Test; nil: there is none
 	lastID   uint64            // the number in the last ID that a start got

@@ -27,7 +27,7 @@ func (c *Cluster) OnAdvance(f func(*workflows.Advance) Fate) {
 }
 
 // advanceLocked takes an advance and answers it.
-func (c *Cluster) advanceLocked(s *session, a *workflows.Advance) {
+func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
 	var fate Fate
 	if c.onAdv != nil {
 		fate = c.onAdv(a)

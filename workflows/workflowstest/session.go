@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// session is that of a worker.
-type session struct {
+// workerSession is that of a worker.
+type workerSession struct {
 	*engine.Session
 	c     *Cluster
 	ended chan struct{}
@@ -26,7 +26,7 @@ func (c *Cluster) Work(ctx context.Context, w workflows.Worker) (workflows.Sessi
 	if err != nil {
 		return nil, err
 	}
-	s := &session{Session: joined, c: c, ended: make(chan struct{})}
+	s := &workerSession{Session: joined, c: c, ended: make(chan struct{})}
 	c.sessions = append(c.sessions, s)
 	context.AfterFunc(ctx, func() { s.Close(false) })
 	c.settleLocked()
@@ -34,10 +34,10 @@ func (c *Cluster) Work(ctx context.Context, w workflows.Worker) (workflows.Sessi
 }
 
 // Nearby says that the session ends with the worker, which need not say that it lives.
-func (s *session) Nearby() {}
+func (s *workerSession) Nearby() {}
 
 // Receive returns the next messages.
-func (s *session) Receive() ([]workflows.Message, error) {
+func (s *workerSession) Receive() ([]workflows.Message, error) {
 	for {
 		messages, err := s.Take(nil)
 		if len(messages) > 0 {
@@ -58,7 +58,7 @@ func (s *session) Receive() ([]workflows.Message, error) {
 }
 
 // Send takes a reply.
-func (s *session) Send(r workflows.Reply) {
+func (s *workerSession) Send(r workflows.Reply) {
 	c := s.c
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,7 +85,7 @@ func (s *session) Send(r workflows.Reply) {
 }
 
 // Close ends the session.
-func (s *session) Close(graceful bool) {
+func (s *workerSession) Close(graceful bool) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
 	if s.endLocked() {
@@ -95,13 +95,13 @@ func (s *session) Close(graceful bool) {
 }
 
 // endLocked reports whether the session had not ended.
-func (s *session) endLocked() bool {
+func (s *workerSession) endLocked() bool {
 	if s.over {
 		return false
 	}
 	s.over = true
 	close(s.ended)
-	s.c.sessions = slices.DeleteFunc(s.c.sessions, func(o *session) bool { return o == s })
+	s.c.sessions = slices.DeleteFunc(s.c.sessions, func(o *workerSession) bool { return o == s })
 	return true
 }
 

@@ -100,7 +100,7 @@ type conn struct {
 	takesHeld bool
 	held      map[uint64][]claim // attempts from another host, until their run is assigned
 	inboxes   map[uint64]*inbox  // of the assigned runs
-	sessions  map[*session]struct{}
+	sessions  map[*budgetedSession]struct{}
 }
 
 var _ foreign.Worker = (*conn)(nil)
@@ -116,7 +116,7 @@ func (h *Host) Serve(ctx context.Context, socket io.ReadWriteCloser, cluster wor
 	c := &conn{
 		host: h, socket: socket, began: time.Now(), name: rand.Text()[:6], replays: make(chan struct{}, largeReplays), welcomed: make(chan struct{}),
 		copies: map[uint64]*codeCopy{}, calls: map[uint64]*call{}, held: map[uint64][]claim{},
-		inboxes: map[uint64]*inbox{}, sessions: map[*session]struct{}{},
+		inboxes: map[uint64]*inbox{}, sessions: map[*budgetedSession]struct{}{},
 	}
 	c.out.init()
 	c.life, c.end = context.WithCancelCause(context.WithoutCancel(ctx))

@@ -39,7 +39,7 @@ func (h hostedCluster) Work(ctx context.Context, w workflows.Worker) (workflows.
 		return nil, err
 	}
 	h.welcome()
-	s := &session{c: c, owed: w.Credits}
+	s := &budgetedSession{c: c, owed: w.Credits}
 	w.Credits = s.grantLocked()
 	w.Instance, w.Resumes = c.hello.Instance, time.Since(c.began) < resumeTime && len(w.Held) == 0
 	c.mu.Lock()
@@ -70,8 +70,8 @@ func (c *conn) endFor(err error) error {
 	return err
 }
 
-// session is a session of a connection's runner. It passes the runner's credits on as the budget allows.
-type session struct {
+// budgetedSession is a session of a connection's runner. It passes the runner's credits on as the budget allows.
+type budgetedSession struct {
 	workflows.Session
 	c      *conn
 	unlink func() bool
@@ -90,7 +90,7 @@ type inbox struct {
 }
 
 // Receive implements workflows.Session.
-func (s *session) Receive() ([]workflows.Message, error) {
+func (s *budgetedSession) Receive() ([]workflows.Message, error) {
 	messages, err := s.Session.Receive()
 	if err != nil {
 		return nil, s.c.endFor(err)
@@ -141,7 +141,7 @@ func (c *conn) count(in *inbox, bytes int) {
 }
 
 // Send implements workflows.Session.
-func (s *session) Send(r workflows.Reply) {
+func (s *budgetedSession) Send(r workflows.Reply) {
 	c := s.c
 	switch {
 	case c.life.Err() != nil:
@@ -178,7 +178,7 @@ func (c *conn) consumed(a *workflows.Advance) {
 }
 
 // credit adds the runner's new credits, subtracts the used credits, and passes the leader its share.
-func (s *session) credit(added, used int) {
+func (s *budgetedSession) credit(added, used int) {
 	s.mu.Lock()
 	s.owed, s.granted = s.owed+added, s.granted-used
 	n := s.grantLocked()
@@ -189,7 +189,7 @@ func (s *session) credit(added, used int) {
 }
 
 // grantLocked returns how many credits go to the leader now. They go in batches, unless it has few.
-func (s *session) grantLocked() int {
+func (s *budgetedSession) grantLocked() int {
 	c := s.c
 	if s.owed == 0 || s.granted > window*3/4 || c.leaving.Load() {
 		return 0
@@ -224,12 +224,12 @@ func (c *conn) offerCredits() {
 }
 
 // Close implements workflows.Session.
-func (s *session) Close(graceful bool) {
+func (s *budgetedSession) Close(graceful bool) {
 	s.unlink()
 	s.close(graceful)
 }
 
-func (s *session) close(graceful bool) {
+func (s *budgetedSession) close(graceful bool) {
 	s.closed.Do(func() {
 		s.Session.Close(graceful && s.c.life.Err() == nil)
 		s.c.mu.Lock()

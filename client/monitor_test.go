@@ -48,7 +48,7 @@ func (c *fakeCluster) loseFirst() {
 }
 
 // muted is a client's network, in which the first node's answers can be dropped. It has no pings, so
-// only a lookout ends a wait.
+// only a monitor ends a wait.
 type muted struct {
 	address string
 	on      atomic.Bool
@@ -156,7 +156,7 @@ func TestACallThatMustNotRepeatHasAnUnknownOutcomeAtALostNode(t *testing.T) {
 }
 
 // A silent node keeps its requests while its cluster hears it. The client asks one question, and waits.
-func TestALookoutNeitherPollsNorLeavesASlowNode(t *testing.T) {
+func TestAMonitorNeitherPollsNorLeavesASlowNode(t *testing.T) {
 	t.Parallel()
 	cluster, c, network := watchedCluster(t)
 	mustAppend(t, c, "s", "1")
@@ -178,7 +178,7 @@ func TestALookoutNeitherPollsNorLeavesASlowNode(t *testing.T) {
 func TestANodeThatAnswersIsKeptAlthoughItsClusterHasLostIt(t *testing.T) {
 	t.Parallel()
 	cluster, c, _ := watchedCluster(t)
-	c.lookoutPatience = time.Minute
+	c.monitorPatience = time.Minute
 	mustAppend(t, c, "s", "1")
 	cluster.loseFirst()
 	cluster.eventually(t, "several questions", func() bool { return cluster.questions > 2 })

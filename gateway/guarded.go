@@ -55,7 +55,7 @@ func (t *tasks) close() {
 	t.running.Wait()
 }
 
-// rules lasts as long as site.yaml and types.yaml stay the same. A changed page or static file ends no session.
+// rules lasts as long as site.yaml and types.yaml stay the same. A changed page or static file ends no connection.
 type rules struct {
 	ctx context.Context // ends with errNewRules or errStopping
 	end context.CancelCauseFunc
@@ -75,9 +75,9 @@ func (h *Handler) rulesFor(site *Site, old *served) (_ rules, retire func()) {
 	}
 }
 
-// session is a connection that lasts long. Its context ends when the client may no longer have it: the
+// guardedConn is a connection that lasts long. Its context ends when the client may no longer have it: the
 // gateway stops, the site's rules change, or the guard refuses.
-type session struct {
+type guardedConn struct {
 	ctx     context.Context
 	end     context.CancelCauseFunc
 	workers sync.WaitGroup
@@ -85,12 +85,12 @@ type session struct {
 	unlink  func() bool
 }
 
-// beginSession starts a session for the request of a route. Call close when done.
-func (x *exchange) beginSession(rt *route) (*session, error) {
+// guardConn starts a connection for the request of a route. Call close when done.
+func (x *exchange) guardConn(rt *route) (*guardedConn, error) {
 	if err := x.tasks.begin(); err != nil {
 		return nil, err
 	}
-	s := &session{tasks: x.tasks}
+	s := &guardedConn{tasks: x.tasks}
 	s.ctx, s.end = context.WithCancelCause(x.r.Context())
 	s.unlink = context.AfterFunc(x.rules.ctx, func() { s.end(context.Cause(x.rules.ctx)) })
 	if rt.allow != nil || x.user != nil {
@@ -99,8 +99,8 @@ func (x *exchange) beginSession(rt *route) (*session, error) {
 	return s, nil
 }
 
-// close ends the session and waits for its workers.
-func (s *session) close() {
+// close ends the connection and waits for its workers.
+func (s *guardedConn) close() {
 	s.end(nil)
 	s.unlink()
 	s.workers.Wait()

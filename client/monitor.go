@@ -19,25 +19,25 @@ import (
 )
 
 const (
-	// firstLook is the pause before a lookout asks anybody. Short programs have ended by then.
+	// firstLook is the pause before a monitor asks anybody. Short programs have ended by then.
 	firstLook = 100 * time.Millisecond
 	// lossWait is how long a witness holds a question. Proxies often end a request after a minute.
 	lossWait = 50 * time.Second
 	// leastPatience is how long a node may take to show that it lives, besides two round trips.
 	leastPatience = 50 * time.Millisecond
-	// maxLostPause is how seldom a lookout checks a node that lives, although the leader has lost it.
+	// maxLostPause is how seldom a monitor checks a node that lives, although the leader has lost it.
 	maxLostPause = time.Second
 )
 
 var errNodeLost = errors.New("the node is silent, and its cluster has lost it")
 
-// lookout fails all requests at a node when the node's host is lost.
+// monitor fails all requests at a node when the node's host is lost.
 //
-// While any request is open at the node, the lookout keeps a question open at a witness, which is any
+// While any request is open at the node, the monitor keeps a question open at a witness, which is any
 // other node. The witness answers when the cluster has a leader that does not hear the node. If the
 // node does not answer the client either, its requests fail as if the connection had broken. So no
 // caller needs a rule of its own, a slow leader keeps its requests, and an idle client does not poll.
-type lookout struct {
+type monitor struct {
 	client *Client
 	server *server
 	heard  atomic.Uint64 // counts the signs of life
@@ -49,17 +49,17 @@ type lookout struct {
 	roundTrip time.Duration // of the last status
 }
 
-// newLookout returns nil for a client whose server has a name that no host can have (RFC 6761). Its
+// newMonitor returns nil for a client whose server has a name that no host can have (RFC 6761). Its
 // transport chooses the nodes, so a question would not reach the witness.
-func newLookout(c *Client, n *server) *lookout {
+func newMonitor(c *Client, n *server) *monitor {
 	if c == nil || c.checking || strings.HasSuffix(c.cfg.Servers[0], ".invalid") {
 		return nil
 	}
-	return &lookout{client: c, server: n, open: map[*watched]struct{}{}}
+	return &monitor{client: c, server: n, open: map[*watched]struct{}{}}
 }
 
-// over returns a client whose requests the lookout watches.
-func (l *lookout) over(next connect.HTTPClient) connect.HTTPClient {
+// over returns a client whose requests the monitor watches.
+func (l *monitor) over(next connect.HTTPClient) connect.HTTPClient {
 	if l == nil {
 		return next
 	}
@@ -67,28 +67,28 @@ func (l *lookout) over(next connect.HTTPClient) connect.HTTPClient {
 }
 
 type watchedClient struct {
-	lookout *lookout
+	monitor *monitor
 	next    connect.HTTPClient
 }
 
 // Do implements connect.HTTPClient.
 func (c watchedClient) Do(r *http.Request) (*http.Response, error) {
-	w := &watched{lookout: c.lookout}
+	w := &watched{monitor: c.monitor}
 	w.ctx, w.cancel = context.WithCancelCause(r.Context())
-	c.lookout.add(w)
+	c.monitor.add(w)
 	response, err := c.next.Do(r.WithContext(w.ctx))
 	if err != nil {
 		defer w.end()
 		return nil, w.explain(err)
 	}
-	c.lookout.heard.Add(1)
+	c.monitor.heard.Add(1)
 	w.body, response.Body = response.Body, w
 	return response, nil
 }
 
 // watched is an open request, and the body of its response.
 type watched struct {
-	lookout *lookout
+	monitor *monitor
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	body    io.ReadCloser
@@ -98,7 +98,7 @@ type watched struct {
 func (w *watched) Read(p []byte) (int, error) {
 	n, err := w.body.Read(p)
 	if n > 0 {
-		w.lookout.heard.Add(1)
+		w.monitor.heard.Add(1)
 	}
 	if err != nil && err != io.EOF {
 		err = w.explain(err)
@@ -121,12 +121,12 @@ func (w *watched) explain(err error) error {
 
 func (w *watched) end() {
 	w.cancel(nil)
-	w.lookout.mu.Lock()
-	defer w.lookout.mu.Unlock()
-	delete(w.lookout.open, w)
+	w.monitor.mu.Lock()
+	defer w.monitor.mu.Unlock()
+	delete(w.monitor.open, w)
 }
 
-func (l *lookout) add(w *watched) {
+func (l *monitor) add(w *watched) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open[w] = struct{}{}
@@ -136,7 +136,7 @@ func (l *lookout) add(w *watched) {
 }
 
 // needed reports whether a request is open. If none is, run must return.
-func (l *lookout) needed() bool {
+func (l *monitor) needed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for w := range l.open {
@@ -150,7 +150,7 @@ func (l *lookout) needed() bool {
 }
 
 // run asks one witness after the other. Older nodes do not know the question, so the pauses grow.
-func (l *lookout) run() {
+func (l *monitor) run() {
 	pauses := timing.Backoff{First: firstLook, Max: maxWatch}
 	turn := 0
 	for timing.Sleep(l.client.ctx, pauses.Next()) == nil && l.needed() {
@@ -174,7 +174,7 @@ func (l *lookout) run() {
 }
 
 // awaitLoss returns the answer of a witness, or nil if there is none.
-func (l *lookout) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
+func (l *monitor) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 	if witness == nil {
 		return nil
 	}
@@ -182,7 +182,7 @@ func (l *lookout) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 	ctx, cancel := context.WithTimeout(l.client.ctx, lossWait+maxPatience*firstPatience)
 	defer cancel()
 	loss := new(edriv1.AwaitLossResponse)
-	// This request is not watched, or the lookouts of two nodes would keep each other running.
+	// This request is not watched, or the monitors of two nodes would keep each other running.
 	if exchange(ctx, clientOf[anyFrame, anyFrame](witness, witness.http, edriv1connect.FailoverAwaitLossProcedure), request, loss) != nil {
 		return nil
 	}
@@ -191,7 +191,7 @@ func (l *lookout) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 
 // identify returns the node's server id, or "" if it cannot be found out. It tries hard, because a
 // question without an id lets any lost member count against this node.
-func (l *lookout) identify(witness *server) string {
+func (l *monitor) identify(witness *server) string {
 	l.hears(l.patience()) // another node may stand at the URL by now
 	if id := l.nodeID(); id != "" {
 		return id
@@ -206,14 +206,14 @@ func (l *lookout) identify(witness *server) string {
 	return l.nodeID()
 }
 
-func (l *lookout) mayBeAmong(ids []string) bool {
+func (l *monitor) mayBeAmong(ids []string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(ids) > 0 && l.id == "" || slices.Contains(ids, l.id)
 }
 
 // learn records a status of the node.
-func (l *lookout) learn(id string, roundTrip time.Duration) {
+func (l *monitor) learn(id string, roundTrip time.Duration) {
 	if l == nil {
 		return
 	}
@@ -222,22 +222,22 @@ func (l *lookout) learn(id string, roundTrip time.Duration) {
 	l.id, l.roundTrip = id, roundTrip
 }
 
-func (l *lookout) nodeID() string {
+func (l *monitor) nodeID() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.id
 }
 
 // patience is how long the node may take to show that it lives.
-func (l *lookout) patience() time.Duration {
+func (l *monitor) patience() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.client.lookoutPatience + 2*l.roundTrip
+	return l.client.monitorPatience + 2*l.roundTrip
 }
 
 // hears asks the node for its status, and reports whether anything comes from the node in time. A late
 // answer still tells the id, and gives the node more time at the next question.
-func (l *lookout) hears(patience time.Duration) bool {
+func (l *monitor) hears(patience time.Duration) bool {
 	heard, done := l.heard.Load(), make(chan struct{})
 	l.client.launch(func() {
 		defer close(done)
@@ -250,19 +250,19 @@ func (l *lookout) hears(patience time.Duration) bool {
 	return l.heard.Load() != heard
 }
 
-// probeClient sends the lookout's own requests to its node. They are not watched, so failAll spares them.
-type probeClient struct{ lookout *lookout }
+// probeClient sends the monitor's own requests to its node. They are not watched, so failAll spares them.
+type probeClient struct{ monitor *monitor }
 
 // Do implements connect.HTTPClient.
 func (c probeClient) Do(r *http.Request) (*http.Response, error) {
-	response, err := c.lookout.server.http.Do(r)
+	response, err := c.monitor.server.http.Do(r)
 	if err == nil {
-		c.lookout.heard.Add(1)
+		c.monitor.heard.Add(1)
 	}
 	return response, err
 }
 
-func (l *lookout) failAll() {
+func (l *monitor) failAll() {
 	l.client.cfg.Logger.Debug("node is lost", "server", l.server.url)
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -78,15 +78,15 @@ func TestADistantNodeKeepsItsCallsWhileAnotherMemberIsLost(t *testing.T) {
 }
 
 // The first call is failed before the node has answered. That answer must still arrive.
-func TestALookoutLearnsThatItsNodeHasBecomeSlow(t *testing.T) {
+func TestAMonitorLearnsThatItsNodeHasBecomeSlow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, network, longCall := distantCluster(t, "n0", false)
 		n := c.servers.any()
-		n.lookout.learn("n0", time.Millisecond)
+		n.monitor.learn("n0", time.Millisecond)
 		network.delay.Store(int64(600 * time.Millisecond))
 		if longCall(t.Context(), n) == nil {
-			t.Fatal("the lookout has not failed the first call")
+			t.Fatal("the monitor has not failed the first call")
 		}
 		time.Sleep(time.Second)
 		if err := longCall(t.Context(), n); err != nil {
@@ -95,7 +95,7 @@ func TestALookoutLearnsThatItsNodeHasBecomeSlow(t *testing.T) {
 	})
 }
 
-// The lookout has the node's id from the witness, or from any earlier status. So it need not wait for the node.
+// The monitor has the node's id from the witness, or from any earlier status. So it need not wait for the node.
 func TestALostNodeIsLeftAtOnce(t *testing.T) {
 	t.Parallel()
 	for _, aliased := range []bool{false, true} {

@@ -14,28 +14,28 @@ import (
 )
 
 const (
-	// trunksLook is how often a node with trunks looks for new members, and whether it still has clients.
-	trunksLook = time.Second
-	// trunkPause is the wait before a broken trunk is opened again.
-	trunkPause = 100 * time.Millisecond
+	// peerStreamsLook is how often a node with peer streams looks for new members, and whether it still has clients.
+	peerStreamsLook = time.Second
+	// peerStreamPause is the wait before a broken peer stream is opened again.
+	peerStreamPause = 100 * time.Millisecond
 )
 
-// trunks says whether this node needs its trunks to the other members; see tunnels.Trunk. A node without
+// peerStreams says whether this node needs its peer streams to the other members; see tunnels.PeerStream. A node without
 // clients of tunnels has none.
-type trunks struct {
+type peerStreams struct {
 	mu      sync.Mutex
 	clients int
 	running bool
 }
 
-// useTrunks keeps the trunks open until release is called.
-func (s *service) useTrunks() (release func()) {
-	t := &s.trunks
+// usePeerStreams keeps the peer streams open until release is called.
+func (s *service) usePeerStreams() (release func()) {
+	t := &s.peerStreams
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.clients++; !t.running {
 		t.running = true
-		go s.keepTrunks() // until the node stops or has no clients
+		go s.keepPeerStreams() // until the node stops or has no clients
 	}
 	return func() {
 		t.mu.Lock()
@@ -44,9 +44,9 @@ func (s *service) useTrunks() (release func()) {
 	}
 }
 
-// stopIfUnused reports whether keepTrunks is to end. unused is the previous look's result: the trunks
+// stopIfUnused reports whether keepPeerStreams is to end. unused is the previous look's result: the peer streams
 // get that long to announce the last ends that have left.
-func (t *trunks) stopIfUnused(unused *bool) bool {
+func (t *peerStreams) stopIfUnused(unused *bool) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.running = !*unused || t.clients > 0
@@ -54,13 +54,13 @@ func (t *trunks) stopIfUnused(unused *bool) bool {
 	return !t.running
 }
 
-func (s *service) keepTrunks() {
+func (s *service) keepPeerStreams() {
 	var running sync.WaitGroup
 	defer running.Wait()
 	all, cancel := context.WithCancel(s.cfg.Lifetime)
 	defer cancel()
 	open := map[string]context.CancelFunc{}
-	for unused := false; all.Err() == nil && !s.trunks.stopIfUnused(&unused); {
+	for unused := false; all.Err() == nil && !s.peerStreams.stopIfUnused(&unused); {
 		if status, err := s.cfg.Node.Status(); err == nil {
 			former := open
 			open = map[string]context.CancelFunc{}
@@ -71,36 +71,36 @@ func (s *service) keepTrunks() {
 				} else if m.ServerID != s.cfg.Node.ServerID() {
 					ctx, stop := context.WithCancel(all)
 					open[m.ServerID] = stop
-					running.Go(func() { s.keepTrunk(ctx, m.ServerID) })
+					running.Go(func() { s.keepPeerStream(ctx, m.ServerID) })
 				}
 			}
 			for _, stop := range former {
 				stop()
 			}
 		}
-		_ = timing.Sleep(all, trunksLook)
+		_ = timing.Sleep(all, peerStreamsLook)
 	}
 }
 
-func (s *service) keepTrunk(ctx context.Context, serverID string) {
+func (s *service) keepPeerStream(ctx context.Context, serverID string) {
 	client := connect.NewClient[packetsFrame, packetsFrame](
 		abort.Client{Next: s.leader}, "http://"+serverID+memberHost+edriv1connect.TunnelsConnectProcedure, leaderOptions)
 	for ctx.Err() == nil {
-		err := s.runTrunk(ctx, client)
-		s.cfg.Logger.Debug("a trunk of tunnels has ended", "member", serverID, "error", err)
-		_ = timing.Sleep(ctx, trunkPause)
+		err := s.runPeerStream(ctx, client)
+		s.cfg.Logger.Debug("a peer stream of tunnels has ended", "member", serverID, "error", err)
+		_ = timing.Sleep(ctx, peerStreamPause)
 	}
 }
 
-// runTrunk runs one stream, and returns why it has ended.
-func (s *service) runTrunk(ctx context.Context, client *connect.Client[packetsFrame, packetsFrame]) error {
+// runPeerStream runs one stream, and returns why it has ended.
+func (s *service) runPeerStream(ctx context.Context, client *connect.Client[packetsFrame, packetsFrame]) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	stream := client.CallBidiStream(ctx)
 	stream.RequestHeader().Set(proxiedHeader, s.cfg.Node.ServerID())
 	stream.RequestHeader().Set(principalHeader, Local) // this node has checked the rights of its clients
-	trunk := s.cfg.Tunnels.Trunk()
-	defer trunk.Close()
+	peer := s.cfg.Tunnels.PeerStream()
+	defer peer.Close()
 	opened := false
 	return duplex.Run(ctx, end, stream, duplex.User{
 		Take: func(dst []byte) ([]byte, bool) {
@@ -108,8 +108,8 @@ func (s *service) runTrunk(ctx context.Context, client *connect.Client[packetsFr
 				opened = true
 				return dst, true // the first message is empty
 			}
-			return duplex.IfAny(trunk.Take(dst))
+			return duplex.IfAny(peer.Take(dst))
 		},
-		Wake: trunk.Ready(), Accept: trunk.Accept, Reuse: 2 * maxSpare,
+		Wake: peer.Ready(), Accept: peer.Accept, Reuse: 2 * maxSpare,
 	})
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/edri-io/edri/internal/format/frames"
 )
 
-// Trunk is this node's stream to another node. It announces the ends of this node's clients, and brings
+// PeerStream is this node's stream to another node. It announces the ends of this node's clients, and brings
 // the other node's packets for them. The far side is a Session, in which the announced ends are joined.
 // An announcement is a join without a ticket, whose round is the number of the attachment.
-type Trunk struct {
+type PeerStream struct {
 	relay *relay
 	ready chan struct{}
 	// changed has the local ends that have joined or left since the last Take; true: it was revoked. The
@@ -19,31 +19,31 @@ type Trunk struct {
 	changed map[uint64]bool
 }
 
-// Trunk begins a trunk, which first announces all local ends.
-func (ts *Tunnels) Trunk() *Trunk {
+// PeerStream begins a peer stream, which first announces all local ends.
+func (ts *Tunnels) PeerStream() *PeerStream {
 	r := ts.relay
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	k := &Trunk{relay: r, ready: make(chan struct{}, 1), changed: map[uint64]bool{}}
+	k := &PeerStream{relay: r, ready: make(chan struct{}, 1), changed: map[uint64]bool{}}
 	for number := range r.local {
 		k.changed[number] = false
 	}
-	r.trunks[k] = struct{}{}
+	r.peerStreams[k] = struct{}{}
 	return k
 }
 
-// Close ends the trunk.
-func (k *Trunk) Close() {
+// Close ends the peer stream.
+func (k *PeerStream) Close() {
 	k.relay.mu.Lock()
 	defer k.relay.mu.Unlock()
-	delete(k.relay.trunks, k)
+	delete(k.relay.peerStreams, k)
 }
 
 // Ready has a token when Take may have something.
-func (k *Trunk) Ready() <-chan struct{} { return k.ready }
+func (k *PeerStream) Ready() <-chan struct{} { return k.ready }
 
 // Take appends an edri.v1.TunnelPackets with announcements to dst, or nothing.
-func (k *Trunk) Take(dst []byte) []byte {
+func (k *PeerStream) Take(dst []byte) []byte {
 	k.relay.mu.Lock()
 	defer k.relay.mu.Unlock()
 	for number, revoked := range k.changed {
@@ -61,7 +61,7 @@ func (k *Trunk) Take(dst []byte) []byte {
 }
 
 // Accept takes an edri.v1.TunnelPackets from the other node. It does not keep the message, and never waits.
-func (k *Trunk) Accept(message []byte) error {
+func (k *PeerStream) Accept(message []byte) error {
 	return frames.EachPacket(message, func(p *frames.Packet) error {
 		k.relay.mu.Lock()
 		defer k.relay.mu.Unlock()
@@ -77,14 +77,14 @@ func (k *Trunk) Accept(message []byte) error {
 }
 
 func (r *relay) announceLocked(number uint64, revoked bool) {
-	for k := range r.trunks {
+	for k := range r.peerStreams {
 		k.changed[number] = revoked
 		wakeup.Send(k.ready)
 	}
 }
 
 // announcedLocked takes another node's announcement. The end waits if this node is behind, so that a
-// trunk never needs the leader.
+// peer stream never needs the leader.
 func (s *Session) announcedLocked(p *frames.Packet) error {
 	r := s.relay
 	t, err := r.loadLocked(s.node, p.Join.Tunnel)
@@ -120,3 +120,9 @@ func (r *relay) seatEarlyLocked(t *tunnel) {
 		r.seatLocked(t, e)
 	}
 }
+
+// Trunk is another name of PeerStream.
+type Trunk = PeerStream
+
+// Trunk does the same as PeerStream.
+func (ts *Tunnels) Trunk() *Trunk { return ts.PeerStream() }

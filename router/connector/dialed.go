@@ -24,20 +24,20 @@ const (
 	greetWithin   = 2 * time.Minute
 	// A stream that breaks after steadyAfter begins again by itself.
 	steadyAfter = 20 * time.Second
-	provenAfter = time.Second // see session.copied
+	provenAfter = time.Second // see dialedLink.copied
 	// The wait between two contacts doubles from the first to the last.
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
 )
 
 var (
-	// errRevised ends a session whose link has a newer revision.
+	// errRevised ends a dialedLink whose link has a newer revision.
 	errRevised = errors.New("the link has changed")
 	errSelf    = event.Errorf(event.CodeInvalid, "the address is this cluster's, or that of a restored copy of it; give the link another cluster's address")
 )
 
-// session runs one revision of a link that this side dials.
-type session struct {
+// dialedLink runs one revision of a link that this side dials.
+type dialedLink struct {
 	*Connector
 	link  *links.Link // its positions are old
 	line  *line
@@ -51,7 +51,7 @@ type session struct {
 
 // keep runs a link until ctx ends.
 func (c *Connector) keep(ctx context.Context, l *links.Link) {
-	s := &session{Connector: c, link: l, line: c.dial(l), state: c.stateOf(l)}
+	s := &dialedLink{Connector: c, link: l, line: c.dial(l), state: c.stateOf(l)}
 	s.line.copies = true
 	defer s.line.close()
 	if restored := l.Epoch != c.cfg.Node.Epoch(); restored || l.Paused {
@@ -85,7 +85,7 @@ func (c *Connector) keep(ctx context.Context, l *links.Link) {
 }
 
 // contact joins the other side if need be, and then copies until something fails.
-func (s *session) contact(ctx context.Context) error {
+func (s *dialedLink) contact(ctx context.Context) error {
 	doubted := s.copied
 	s.copied = false
 	within, cancel := context.WithTimeout(ctx, contactWithin)
@@ -110,7 +110,7 @@ func (s *session) contact(ctx context.Context) error {
 
 // persist copies one direction. A proxy ends a stream that is quiet for a minute. That must not end the
 // contact, because the other direction may need longer for one event.
-func (s *session) persist(ctx context.Context, direction func(context.Context) error) error {
+func (s *dialedLink) persist(ctx context.Context, direction func(context.Context) error) error {
 	for {
 		began := time.Now()
 		err := direction(ctx)
@@ -124,7 +124,7 @@ func (s *session) persist(ctx context.Context, direction func(context.Context) e
 }
 
 // current returns the link's row and this side's lineage.
-func (s *session) current() (*links.Link, origin.Lineage, error) {
+func (s *dialedLink) current() (*links.Link, origin.Lineage, error) {
 	v := s.cfg.Node.View()
 	defer v.Close()
 	l, err := links.Get(v, s.link.Name)
@@ -140,7 +140,7 @@ func (s *session) current() (*links.Link, origin.Lineage, error) {
 
 // join makes sure that both sides have the link, in their present epochs. If it changes this side's row, it
 // returns errRevised.
-func (s *session) join(ctx context.Context) error {
+func (s *dialedLink) join(ctx context.Context) error {
 	l, own, err := s.current()
 	if err != nil {
 		return err
@@ -245,7 +245,7 @@ func parseLineage(encoded []byte) (origin.Lineage, error) {
 }
 
 // greeting returns the greeting of a link that is joined.
-func (s *session) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGreeting, error) {
+func (s *dialedLink) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGreeting, error) {
 	v := s.cfg.Node.View()
 	defer v.Close()
 	status, err := s.describe(v, l)
@@ -262,7 +262,7 @@ func (s *session) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGreet
 }
 
 // greet tells the other side this side's cursor, and lets retention go on up to the other side's.
-func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
+func (s *dialedLink) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 	l, own, err := s.current()
 	if err != nil {
 		return nil, err
@@ -286,7 +286,7 @@ func (s *session) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 
 // checkJournals stops a link if a side has lost events without a new epoch. The link would pass that side's
 // next events in silence.
-func (s *session) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) error {
+func (s *dialedLink) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) error {
 	v := s.cfg.Node.View()
 	defer v.Close()
 	here, err := wasPutBack(v, event.Position(welcome.Cursor), welcome.Stamp)
@@ -309,7 +309,7 @@ func (c *Connector) hold(ctx context.Context, l *links.Link, held event.Position
 	return c.propose(ctx, &links.Hold{Name: l.Name, Revision: l.Revision, Held: held})
 }
 
-func (s *session) report(ctx context.Context) error {
+func (s *dialedLink) report(ctx context.Context) error {
 	if err := timing.Sleep(ctx, provenAfter); err != nil {
 		return err
 	}
@@ -324,7 +324,7 @@ func (s *session) report(ctx context.Context) error {
 	}
 }
 
-func (s *session) send(ctx context.Context) error {
+func (s *dialedLink) send(ctx context.Context) error {
 	l := s.link
 	from := &journal{node: s.cfg.Node, watcher: s.watcher, link: l.Name, caller: s.maker(l), peer: l.Peer.Current(), selection: sends(l)}
 	return newCopier(from, &remoteDestination{s.line, l.Epoch, s.greet}, s.state.sent).run(ctx)
@@ -336,7 +336,7 @@ func sends(l *links.Link) selection {
 }
 
 // receive copies from the other side, and begins anew whenever the demand changes.
-func (s *session) receive(ctx context.Context) error {
+func (s *dialedLink) receive(ctx context.Context) error {
 	l := s.link
 	to := &receiver{node: s.cfg.Node, gate: s.gate, link: l.Name, prefix: l.Config.Prefix, caller: s.maker(l), peer: l.Peer.Current()}
 	for {
