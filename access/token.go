@@ -183,7 +183,8 @@ func parseToken(key, row []byte) (Token, error) {
 	if ends := int64(r.BE8()); ends != 0 {
 		t.Ends = time.Unix(0, ends)
 	}
-	if t.Name = string(r.Rest()); len(key) != len(t.Hash) {
+	t.Name = string(r.Rest())
+	if len(key) != len(t.Hash) {
 		r.Fail()
 	} else {
 		t.Hash = Key(key)

@@ -56,7 +56,8 @@ func admit(rights Rights, r *http.Request) (caller, *event.Error) {
 // judge is admit by the rights that this node knows now.
 func judge(rights Rights, r *http.Request) (caller, *event.Error) {
 	c, err := identify(rights, r)
-	if c.path = r.URL.Path; err == nil && !isHealth(r) {
+	c.path = r.URL.Path
+	if err == nil && !isHealth(r) {
 		err = c.mayCall()
 	}
 	return c, err

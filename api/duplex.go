@@ -107,7 +107,8 @@ func (d *servedStream) send(ctx context.Context, received <-chan error, write fu
 		case <-d.inFlight.ready:
 		case <-d.pushed:
 		case err := <-received:
-			if ended, received = true, nil; err != nil {
+			ended, received = true, nil
+			if err != nil {
 				return true, err
 			}
 			if d.leave != nil {

@@ -178,7 +178,8 @@ func (r *fileRelay) leave(m *fileMeeting, as fileSide) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.calls[as]--
-	if m.calls--; m.calls == 0 {
+	m.calls--
+	if m.calls == 0 {
 		delete(r.meetings, m.key)
 	}
 }

@@ -24,7 +24,8 @@ func (r *getManyRequest) decode(b []byte) error {
 	for f.Next() {
 		switch f.Number {
 		case 1:
-			if n++; n > maxManyKeys || !f.WantBytes() {
+			n++
+			if n > maxManyKeys || !f.WantBytes() {
 				continue
 			}
 			k, err := decodeKeyPlace(f.Bytes)

@@ -38,7 +38,8 @@ func (s *service) whoAmI(ctx context.Context, f *wire.Frame[edriv1.WhoAmIRequest
 	identity.Everything = grants.Everything()
 	if rights, ok := grants.(*access.Rights); ok {
 		for _, role := range rights.Roles() {
-			if identity.Roles = append(identity.Roles, role.Name); !identity.Everything {
+			identity.Roles = append(identity.Roles, role.Name)
+			if !identity.Everything {
 				identity.Grants = append(identity.Grants, roleMessage(role).Grants...)
 			}
 		}

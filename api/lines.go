@@ -115,7 +115,8 @@ func (s *service) writeText(ctx context.Context, w http.ResponseWriter, scan *sc
 		if err = t.catchUp(ctx); err != nil || scan.over() {
 			break
 		}
-		if err = s.follow(ctx, scan, func() error { return t.send(ctx, nil) }); ctx.Err() != nil {
+		err = s.follow(ctx, scan, func() error { return t.send(ctx, nil) })
+		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
 	}

@@ -63,7 +63,8 @@ func (l *wrongLogins) makeRoomLocked() {
 		if looked == 0 || forgotten.Before(l.from[least]) {
 			least = from
 		}
-		if looked++; looked == failingLookers {
+		looked++
+		if looked == failingLookers {
 			break
 		}
 	}

@@ -105,7 +105,8 @@ func (c *cutOff) check(notReady error) error {
 		*c = 0
 		return nil
 	}
-	if *c++; *c >= maxNotReady {
+	*c++
+	if *c >= maxNotReady {
 		return event.Errorf(event.CodeUnavailable, "the node is cut off from its cluster")
 	}
 	return nil

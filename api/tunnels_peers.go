@@ -33,7 +33,8 @@ func (s *service) usePeerStreams() (release func()) {
 	t := &s.peerStreams
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.clients++; !t.running {
+	t.clients++
+	if !t.running {
 		t.running = true
 		go s.keepPeerStreams() // until the node stops or has no clients
 	}

@@ -38,7 +38,8 @@ func (t *liveTimes) note(times []time.Time, i int) {
 		return
 	}
 	times[i] = now
-	if t.left--; t.left == 0 {
+	t.left--
+	if t.left == 0 {
 		close(t.all)
 	}
 }

@@ -60,7 +60,8 @@ func (m *member) releaseLocked(w worker) {
 		return
 	}
 	m.busy--
-	if m.idle = append(m.idle, w); m.ending {
+	m.idle = append(m.idle, w)
+	if m.ending {
 		m.endIdleLocked()
 	}
 }

@@ -67,7 +67,8 @@ func (c *lazyContext) made() context.Context {
 	switch {
 	case c.child != nil:
 	case c.finished || c.deadline.IsZero():
-		if c.child, c.stop = context.WithCancelCause(c.parent); c.finished {
+		c.child, c.stop = context.WithCancelCause(c.parent)
+		if c.finished {
 			c.stop(nil)
 		}
 	default:

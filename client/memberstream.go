@@ -107,7 +107,8 @@ func (s *memberStream) accept(frame []byte) error {
 		return err
 	}
 	progress, bad := s.member.accept(&s.parts)
-	if s.progress = s.progress || progress; bad != nil {
+	s.progress = s.progress || progress
+	if bad != nil {
 		return bad
 	}
 	return nil

@@ -56,7 +56,8 @@ func specMessage(s ScheduleSpec) (*edriv1.ScheduleSpec, error) {
 // templateMessage makes the message of an event without id, and maybe without source.
 func templateMessage(e event.Event) (*edriv1.CloudEvent, error) {
 	sourced := e.Source != ""
-	if e.ID = placeholder; !sourced {
+	e.ID = placeholder
+	if !sourced {
 		e.Source = placeholder
 	}
 	b, err := event.AppendValid(nil, &e)
@@ -67,7 +68,8 @@ func templateMessage(e event.Event) (*edriv1.CloudEvent, error) {
 	if err := proto.Unmarshal(b, m); err != nil {
 		return nil, event.Errorf(event.CodeInternal, "encode event: %v", err)
 	}
-	if m.Id = ""; !sourced {
+	m.Id = ""
+	if !sourced {
 		m.Source = ""
 	}
 	return m, nil
@@ -77,7 +79,8 @@ func templateMessage(e event.Event) (*edriv1.CloudEvent, error) {
 func templateOf(m *edriv1.CloudEvent) (event.Event, error) {
 	sourced := m.GetSource() != ""
 	m = proto.CloneOf(m)
-	if m.Id = placeholder; !sourced {
+	m.Id = placeholder
+	if !sourced {
 		m.Source = placeholder
 	}
 	b, err := proto.Marshal(m)
@@ -85,7 +88,8 @@ func templateOf(m *edriv1.CloudEvent) (event.Event, error) {
 		return event.Event{}, err
 	}
 	e, err := event.DecodeEvent(b)
-	if e.ID = ""; !sourced {
+	e.ID = ""
+	if !sourced {
 		e.Source = ""
 	}
 	return e, err

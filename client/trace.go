@@ -45,7 +45,8 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 	var first spans.Item
 	count := 0
 	for item := range spans.Items(encoded) {
-		if count++; count == 1 {
+		count++
+		if count == 1 {
 			first = item
 		}
 	}

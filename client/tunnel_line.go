@@ -146,7 +146,8 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 		Take: func(dst []byte) ([]byte, bool) { return duplex.IfAny(line.Take(dst)) },
 		Wake: line.Wake(),
 		Idle: func() bool {
-			if linger.rang(); line.Len() == 0 {
+			linger.rang()
+			if line.Len() == 0 {
 				linger.stop()
 				linger.set(lineLinger)
 			}

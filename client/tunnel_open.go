@@ -74,7 +74,8 @@ func OpenTunnelEvent(ctx context.Context, c *Client, e event.Event, o TunnelOpti
 // after the tunnel's end. The error is not_found if no tunnel of the type has the key. An empty type is any.
 func AttachTunnel[In, Out any](ctx context.Context, c *Client, typ schema.Tunnel[In, Out], key string, options ...TunnelOptions) (*Tunnel[In, Out], error) {
 	o := firstOptions(options)
-	if o.Key = key; key == "" {
+	o.Key = key
+	if key == "" {
 		return nil, event.Errorf(event.CodeInvalid, "the tunnel's key is missing")
 	}
 	return typedTunnel[In, Out](c.openTunnel(ctx, nil, string(typ), o))
@@ -162,7 +163,8 @@ func (c *Client) WriteTunnel(ctx context.Context, key string, m schema.Message, 
 	if end {
 		f, err = frames.Frame{Kind: frames.KindClose}, nil
 	}
-	if f.Number = m.Number; cmp.Or(err, f.Check()) != nil {
+	f.Number = m.Number
+	if cmp.Or(err, f.Check()) != nil {
 		return cmp.Or(err, f.Check())
 	}
 	request := &edriv1.WriteTunnelRequest{Key: key, Frame: &edriv1.TunnelFrame{Number: f.Number, Kind: edriv1.TunnelFrame_Kind(f.Kind), Data: f.Data}}

@@ -68,7 +68,8 @@ func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended b
 					return
 				}
 			}
-			if request.After = page.Next; page.Next == 0 {
+			request.After = page.Next
+			if page.Next == 0 {
 				return
 			}
 		}

@@ -170,7 +170,8 @@ func (s *workSession) Close(graceful bool) {
 	if s.closing {
 		return
 	}
-	if s.closing = true; !graceful {
+	s.closing = true
+	if !graceful {
 		s.abort(nil)
 		return
 	}

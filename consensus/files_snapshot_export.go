@@ -66,7 +66,8 @@ func (f *files) export() (*raft.SnapshotMeta, io.ReadCloser, error) {
 func (f *files) releaseExport(began time.Time, releaseSegments func()) func(sent bool) {
 	return func(sent bool) {
 		releaseSegments()
-		if now := time.Now(); sent {
+		now := time.Now()
+		if sent {
 			f.holdUntil.Store(now.Add(max(2*now.Sub(began), minLogHold)).UnixNano())
 		}
 		f.exporting.Store(false)

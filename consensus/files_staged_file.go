@@ -46,7 +46,8 @@ func (f *stagedFile) Write(p []byte) (int, error) {
 	if err != nil {
 		return n, fmt.Errorf("write staged file: %w: %w", store.ErrIO, err)
 	}
-	if f.unsynced += int64(n); f.unsynced < syncEveryBytes {
+	f.unsynced += int64(n)
+	if f.unsynced < syncEveryBytes {
 		return n, nil
 	}
 	f.unsynced = 0

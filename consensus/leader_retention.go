@@ -74,11 +74,13 @@ func (l *leader) passRules() {
 	}
 	for _, rule := range due {
 		through := rule.Through
-		if rule.Through = 0; through-before[rule] >= core.MaxNeedsLooked {
+		rule.Through = 0
+		if through-before[rule] >= core.MaxNeedsLooked {
 			delete(looks, rule) // the search for needed events may have been cut short: go on at the next tick
 		}
 	}
-	if l.looks = looks; len(due) > 0 {
+	l.looks = looks
+	if len(due) > 0 {
 		for _, loss := range plan.Losses {
 			l.logger.Warn("a rule of retention deletes events that a reader has held for as long as it may",
 				"kind", loss.Kind, "name", loss.Name, "events", loss.Events, "from", uint64(loss.From), "to", uint64(loss.To))

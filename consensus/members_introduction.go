@@ -59,7 +59,8 @@ func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 	if err != nil {
 		return Introduction{}, err
 	}
-	if in.Removed, in.Expected = row.Removed, old != ""; !in.Removed {
+	in.Removed, in.Expected = row.Removed, old != ""
+	if !in.Removed {
 		ms.detectEmptiedDisk(caller)
 	}
 	return in, nil

@@ -39,7 +39,8 @@ func (ms *members) requestJoin() (why string, err error) {
 		if in.Removed {
 			return "", fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory", ErrRemoved, in.ServerID, ms.serverID)
 		}
-		if known = known || in.knows(ms.serverID); len(asked) == 1 {
+		known = known || in.knows(ms.serverID)
+		if len(asked) == 1 {
 			why = "the cluster has no leader"
 		}
 		if asked[in.Leader] {

@@ -101,7 +101,8 @@ func (i *inspector) identity(context.Context) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if i.id = id; err == nil {
+	i.id = id
+	if err == nil {
 		i.ServerID = string(id.ServerID())
 	}
 	return i.note(filepath.Join(i.dir, identityFile), err)

@@ -100,7 +100,8 @@ func (rp *repair) fetchState() error {
 			failures = append(failures, errors.New("no other node is known"))
 		}
 		why := fmt.Sprintf("state or journal was damaged, and no other node gives its own: %v", errors.Join(failures...))
-		if rp.setWaiting(why); why != told {
+		rp.setWaiting(why)
+		if why != told {
 			rp.logger.Warn("waiting for a state", "reason", why)
 			told = why
 		}

@@ -65,7 +65,8 @@ func (rp *repair) scrubLoop() {
 			return
 		}
 		began := time.Now()
-		if err := rp.scrubRound(rp.lifetime); rp.lifetime.Err() == nil {
+		err := rp.scrubRound(rp.lifetime)
+		if rp.lifetime.Err() == nil {
 			rp.scrubbed(began, err)
 		}
 		timer.Reset(max(0, rp.scrubInterval-time.Since(began)))

@@ -17,7 +17,8 @@ const pieceBytes = 64 << 10
 func (s shared) pace(state *core.State, rate func() int64) store.Pace {
 	due := 0 // passed since the last pause
 	return func(ctx context.Context, bytes int) error {
-		if due += bytes; due < pieceBytes {
+		due += bytes
+		if due < pieceBytes {
 			return nil
 		}
 		timer := time.NewTimer(time.Duration(float64(due) / float64(rate()) * float64(time.Second)))

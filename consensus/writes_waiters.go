@@ -143,7 +143,8 @@ func (w *waiters) takeLocked(id uint64) (*submission, int, bool) {
 	delete(w.byID, id)
 	i := int(id - s.first)
 	s.open[i] = owesNothing
-	if s.left--; s.left == 0 {
+	s.left--
+	if s.left == 0 {
 		s.commits = nil
 	}
 	return s, i, true

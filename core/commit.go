@@ -74,7 +74,8 @@ func (c *commit) decode(b []byte, maxOps int) (int, error) {
 			if !f.WantBytes() {
 				break
 			}
-			if n++; n > maxOps {
+			n++
+			if n > maxOps {
 				continue
 			}
 			o, err := decodeOp(f.Bytes)

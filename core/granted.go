@@ -36,7 +36,8 @@ func (g Granted) Reset() Granted { return append(g[:0], grantedVersion) }
 // A caller with the right to all names gets that right, so that any thing that apply finds is covered.
 func (g Granted) With(r Right, allows func(Right) bool) (Granted, bool) {
 	for _, name := range [...]string{"*", r.Name} {
-		if r.Name = name; allows(r) {
+		r.Name = name
+		if allows(r) {
 			if sum := grantOf(r); !g.has(sum) {
 				g = append(g, sum[:]...)
 			}

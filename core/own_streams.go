@@ -59,7 +59,8 @@ func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 	for _, span := range [...][2][]byte{{[]byte(prefix), []byte(prefix + "1")}, {prefixEnd(prefix + "9"), prefixEnd(prefix)}} {
 		it := t.tx.Scan(t.core.tables.streams, span[0], span[1], false)
 		found, err := it.Next(), it.Err()
-		if it.Close(); found || err != nil {
+		it.Close()
+		if found || err != nil {
 			return found, err
 		}
 	}

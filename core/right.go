@@ -206,7 +206,8 @@ func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err err
 		if err != nil {
 			return false, err
 		}
-		if unseen = !found; producer != "" {
+		unseen = !found
+		if producer != "" {
 			ask(Right{Verb: Produce, Object: Producers, Name: producer})
 		}
 	}

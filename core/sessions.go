@@ -91,7 +91,8 @@ const maxIdleKeptBytes = 4 << 10
 func (s *session) dropOldest() {
 	_, rest, _ := nextKept(s.kept[s.head:])
 	s.head = len(s.kept) - len(rest)
-	if s.results--; s.results == 0 {
+	s.results--
+	if s.results == 0 {
 		s.kept, s.head = s.kept[:0], 0
 		if cap(s.kept) > maxIdleKeptBytes {
 			s.kept = nil

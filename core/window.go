@@ -154,7 +154,8 @@ func (w *window) add(f *event.Fingerprint, earlier uint64) {
 	n := w.last/chunkEvents - w.base
 	if n == uint64(len(w.chunks)) {
 		c := w.spare
-		if w.spare = nil; c == nil {
+		w.spare = nil
+		if c == nil {
 			c = w.newChunk()
 		}
 		w.chunks = append(w.chunks, c)
@@ -203,7 +204,8 @@ func (w *window) home(tag uint32) uint64 { return uint64(tag) * uint64(len(w.ind
 
 // next is the slot after i; the first one follows the last.
 func (w *window) next(i uint64) uint64 {
-	if i++; i < uint64(len(w.index)) {
+	i++
+	if i < uint64(len(w.index)) {
 		return i
 	}
 	return 0

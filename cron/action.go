@@ -72,7 +72,8 @@ func decodeAction(b []byte) (action, error) {
 			return nil, event.Errorf(event.CodeInvalid, "action: is given twice")
 		}
 		var body []byte
-		if f.SetBytes(&body); f.Number < 1<<8 {
+		f.SetBytes(&body)
+		if f.Number < 1<<8 {
 			a = newAction(actionKind(f.Number))
 		}
 		if a == nil {

@@ -95,7 +95,8 @@ func (m *Machine) fireBy(tx *core.Tx, s *schedule, e *earlier, nominal int64) er
 	s.spec = e.spec
 	err := m.fireScheduled(tx, s, nominal)
 	s.noteCounters(tx)
-	if s.spec = present; present.limit != e.spec.limit {
+	s.spec = present
+	if present.limit != e.spec.limit {
 		s.left, s.ended = left, false // another limit counts anew
 	}
 	return err
@@ -107,7 +108,8 @@ func (m *Machine) fireScheduled(tx *core.Tx, s *schedule, nominal int64) error {
 	if err != nil || done.skipped() || s.left == 0 {
 		return err
 	}
-	if s.left--; s.left == 0 {
+	s.left--
+	if s.left == 0 {
 		s.ended, s.next, s.due = true, 0, 0
 	}
 	return nil

@@ -122,7 +122,8 @@ func (l *leader) advance() bool {
 	for changes := 0; len(l.queue) > 0 && l.queue[0].wake <= now && len(list) < maxAdvanced; {
 		j := l.queue[0]
 		a := j.advance(now)
-		if changes += len(a.fires) * j.changes(); changes > maxFires && len(list) > 0 {
+		changes += len(a.fires) * j.changes()
+		if changes > maxFires && len(list) > 0 {
 			break // the next operation has it
 		}
 		heap.Pop(&l.queue)

@@ -53,7 +53,8 @@ func (l *leader) judge() error {
 			if a, waits := l.replacing[name]; !waits || now-a.since < int64(replaceLong) {
 				continue
 			}
-			if late++; late == 1 || name < first.Name {
+			late++
+			if late == 1 || name < first.Name {
 				first = s
 			}
 		}

@@ -79,7 +79,8 @@ func ownerOf(tx *core.Tx, r run) (o owner, found bool, err error) {
 
 func parseOwner(row []byte) (o owner, err error) {
 	b := wire.ReadRow(row)
-	if o.incarnation = b.BE8(); b.More() {
+	o.incarnation = b.BE8()
+	if b.More() {
 		o.batch = b.BE8()
 	}
 	return o, b.Done(errRow, "run of a schedule")

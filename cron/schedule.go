@@ -227,7 +227,8 @@ func count(tx *core.Tx, by int) error {
 	if err != nil {
 		return err
 	}
-	if n += uint64(by); n > maxSchedules {
+	n += uint64(by)
+	if n > maxSchedules {
 		return event.Errorf(event.CodeQuotaExceeded, "there are %d schedules, as many as may be", maxSchedules)
 	}
 	tx.Put(countKey, binary.AppendUvarint(nil, n))

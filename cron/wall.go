@@ -100,7 +100,8 @@ func (x *expression) nextShown(after time.Time, zone *time.Location) time.Time {
 		// From the end on, and with the time that clocks show then.
 		shown := wallOf(end, zone)
 		back := shown.Before(end.UTC().Add(time.Duration(offset) * time.Second))
-		if at = end; back || wall.Before(shown) {
+		at = end
+		if back || wall.Before(shown) {
 			wall = x.next(shown.Add(-time.Nanosecond))
 		}
 	}

@@ -38,7 +38,8 @@ type checker struct {
 }
 
 func (c *checker) attribute(a *attribute, encoded int) *Error {
-	if c.size += encoded; c.size > MaxAttributesBytes {
+	c.size += encoded
+	if c.size > MaxAttributesBytes {
 		return TooLarge("attributes in bytes", int64(c.size), MaxAttributesBytes)
 	}
 	if !isAttributeName(a.name) {

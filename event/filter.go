@@ -148,7 +148,8 @@ func (f *Filter) dialects() int {
 }
 
 func (f *Filter) validate(depth int, nodes *int) *Error {
-	if *nodes++; *nodes > maxFilterNodes {
+	*nodes++
+	if *nodes > maxFilterNodes {
 		return TooLarge("filters in a filter", int64(*nodes), maxFilterNodes)
 	}
 	if depth > maxFilterDepth {

@@ -110,7 +110,8 @@ func endOfValue(b []byte, i int) int {
 			if depth == 0 {
 				return i // of a number or literal
 			}
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		case ',', ' ', '\n', '\t', '\r':

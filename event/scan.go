@@ -72,7 +72,8 @@ func (h *Header) scan(b []byte, check *checker) *Error {
 				check.text = true
 			}
 		case fieldAttributes:
-			if count++; count > MaxAttributes {
+			count++
+			if count > MaxAttributes {
 				return TooLarge("number of attributes", int64(count), MaxAttributes)
 			}
 			a, err := parseEntry(body)

@@ -80,7 +80,8 @@ func (s *served) createBuckets(ctx context.Context) {
 	done := true
 	for _, b := range s.site.buckets {
 		err := s.createBucket(limited, b)
-		if code := event.CodeOf(err); err != nil && ctx.Err() == nil {
+		code := event.CodeOf(err)
+		if err != nil && ctx.Err() == nil {
 			s.warnOnce(b.name+" "+string(code), "cannot create a bucket of the site: if it is missing, use 'edri kv bucket create'", "bucket", b.name, "error", err)
 		}
 		done = done && (err == nil || event.CodeOf(err) == event.CodeDenied || event.CodeOf(err) == event.CodeInvalid)

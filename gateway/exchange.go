@@ -75,7 +75,8 @@ func (x *exchange) fail(err error) {
 		}
 		x.logger.Log(x.r.Context(), level, "request failed", "request", x.id, "route", x.r.Pattern, "status", p.Status, "error", err)
 	}
-	if x.varyByAccept(); x.comesBack(p.Status) {
+	x.varyByAccept()
+	if x.comesBack(p.Status) {
 		return
 	}
 	if x.develops && p.Status >= http.StatusInternalServerError {

@@ -143,7 +143,8 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 		return nil, false, err
 	}
 	if reply.Status != 0 {
-		if x.varyByAccept(); !x.comesBack(reply.Status) {
+		x.varyByAccept()
+		if !x.comesBack(reply.Status) {
 			x.reply(reply, &answer)
 		}
 		return nil, false, nil

@@ -91,7 +91,8 @@ func (t *eventType) without(schema any, names []string) any {
 	if len(names) == 0 {
 		return part
 	}
-	if part = maps.Clone(part); refers {
+	part = maps.Clone(part)
+	if refers {
 		delete(part, "$ref")
 		part["allOf"] = slices.Concat(subschemas(part, "allOf"), []any{t.target(ref)})
 	}

@@ -85,7 +85,8 @@ func (p *pager) choose(query url.Values) (choice, error) {
 	}
 	if text := query.Get(p.scope + "limit"); text != "" {
 		n, _ := strconv.Atoi(text) // the largest int if it is too large
-		if c.limit = min(n, p.maxLimit); n < 1 {
+		c.limit = min(n, p.maxLimit)
+		if n < 1 {
 			wrong = append(wrong, wrongField{pointerTo(p.scope + "limit"), "must be a whole number of at least 1"})
 		}
 	}

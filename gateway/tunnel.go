@@ -79,7 +79,8 @@ func (c *tunnelCall) resumeAfter(last string) (err error) {
 	if c.options.After, err = strconv.ParseUint(last, 10, 64); err != nil {
 		return invalid{{pointerTo(lastField), "must be the number of a message"}}
 	}
-	if c.resumes = true; c.options.Key == "" {
+	c.resumes = true
+	if c.options.Key == "" {
 		return errNeedsKey
 	}
 	return nil

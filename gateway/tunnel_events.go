@@ -169,11 +169,13 @@ func parseFrame(header, contentType string, body []byte) (m schema.Message, end 
 		err = event.Errorf(event.CodeInvalid, "the end of the input must have no body")
 	case end:
 	case media != "" && event.IsJSONType(media):
-		if m.Kind = schema.MessageJSON; !json.Valid(body) || !utf8.Valid(body) {
+		m.Kind = schema.MessageJSON
+		if !json.Valid(body) || !utf8.Valid(body) {
 			err = event.Errorf(event.CodeInvalid, "the body is not valid JSON in UTF-8")
 		}
 	case strings.HasPrefix(media, "text/"):
-		if m.Kind = schema.MessageText; !utf8.Valid(body) {
+		m.Kind = schema.MessageText
+		if !utf8.Valid(body) {
 			err = event.Errorf(event.CodeInvalid, "the body is not UTF-8")
 		}
 	}

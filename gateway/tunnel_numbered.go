@@ -158,7 +158,8 @@ func (s *tunnelSocket) forward(input <-chan numbered) {
 		default:
 			err = s.tunnel.Send(m.message())
 		}
-		if sent = max(sent, m.N); err == nil && len(input) == 0 {
+		sent = max(sent, m.N)
+		if err == nil && len(input) == 0 {
 			_, err = s.confirm()
 		}
 	}

@@ -123,7 +123,8 @@ func (u *upload) close() {
 
 // add spools a file of a field.
 func (u *upload) add(field, name, media string, content io.Reader) (err error) {
-	if u.count++; u.count > maxFiles {
+	u.count++
+	if u.count > maxFiles {
 		return invalid{{Detail: fmt.Sprintf("has more than %d files", maxFiles)}}
 	}
 	if u.file == nil {
@@ -137,7 +138,8 @@ func (u *upload) add(field, name, media string, content io.Reader) (err error) {
 		n := 0
 		for n < len(buffer) && !ended { // a part comes in pieces of 4 KiB
 			more, err := content.Read(buffer[n:])
-			if n, ended = n+more, err == io.EOF; err != nil && !ended {
+			n, ended = n+more, err == io.EOF
+			if err != nil && !ended {
 				return bodyError(err)
 			}
 		}
@@ -242,7 +244,8 @@ func (g *received) spoolParts(parts *multipart.Reader, u *upload) error {
 		if err != nil {
 			return err
 		}
-		if size += len(name) + len(text); size > maxBody {
+		size += len(name) + len(text)
+		if size > maxBody {
 			return event.TooLarge("fields other than files, in bytes", int64(size), maxBody)
 		}
 	}

@@ -137,7 +137,8 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 
 // offerUntilAnswered offers the files, if any, of a request whose client may not wait.
 func (x *exchange) offerUntilAnswered(request event.Position) {
-	if c := x.client; x.upload.hasFiles() {
+	c := x.client
+	if x.upload.hasFiles() {
 		x.offerFiles(func(ctx context.Context) error {
 			_, err := c.Attach(ctx, request)
 			return err

@@ -75,7 +75,8 @@ func (m *merger) mergeList(target *bbolt.Bucket, sources []*source, list []byte)
 			if err != nil {
 				return 0, corrupt(m.path, "run", list, err.Error())
 			}
-			if last = m.scratch[len(m.scratch)-1]; len(m.scratch) >= mergePositions {
+			last = m.scratch[len(m.scratch)-1]
+			if len(m.scratch) >= mergePositions {
 				if err := write(); err != nil {
 					return 0, err
 				}

@@ -43,7 +43,8 @@ func (s *positionSet) next(p event.Position) event.Position {
 		if word != 0 {
 			return s.run.lo + at*64 + event.Position(bits.TrailingZeros64(word))
 		}
-		if at++; int(at) == len(s.words) {
+		at++
+		if int(at) == len(s.words) {
 			return 0
 		}
 	}

@@ -23,7 +23,8 @@ func (j *Journal) Retain(first event.Position, purges *Purges) {
 	if next.mark.Last > 0 {
 		next.mark.First = max(next.mark.First, first)
 	}
-	if next.purges = purges; purges != nil && purges.Len()+purges.events.Len() == 0 {
+	next.purges = purges
+	if purges != nil && purges.Len()+purges.events.Len() == 0 {
 		next.purges = nil
 	}
 	j.publishLocked(&next)

@@ -162,7 +162,8 @@ func (w *rewriter) postings(tx *bbolt.Tx) (more bool, err error) {
 		if err := w.pace(len(key) + len(value)); err != nil {
 			return false, err
 		}
-		if size += len(key) + len(value); size >= rewriteBytes {
+		size += len(key) + len(value)
+		if size >= rewriteBytes {
 			w.after = bytes.Clone(key)
 			return true, nil
 		}

@@ -170,7 +170,8 @@ func (s *segment) end(tx *bbolt.Tx) {
 func (s *segment) unpin() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.pins--; s.pins > 0 {
+	s.pins--
+	if s.pins > 0 {
 		return
 	}
 	s.idle.Broadcast()

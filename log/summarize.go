@@ -148,7 +148,8 @@ func listedNames(path string, lists *bbolt.Bucket) iter.Seq2[[]byte, error] {
 				return
 			}
 			if name := list[:len(list)-2]; !bytes.Equal(name, last) {
-				if last = name; !yield(name, nil) {
+				last = name
+				if !yield(name, nil) {
 					return
 				}
 			}

@@ -96,7 +96,8 @@ func (m *Manager) noteNil(typ string) {
 func (m *Manager) types() (types []string, all bool) {
 	types = slices.Collect(maps.Keys(m.handlers))
 	for typ := range m.tunnels {
-		if all = all || typ == ""; typ != "" {
+		all = all || typ == ""
+		if typ != "" {
 			types = append(types, typ)
 		}
 	}

@@ -211,7 +211,8 @@ func (i *instance) readStderr() {
 			i.logDropped(dropped)
 			second, logged, dropped = now, 0, 0
 		}
-		if logged++; logged > maxLogLines {
+		logged++
+		if logged > maxLogLines {
 			dropped++
 			continue
 		}

@@ -143,7 +143,8 @@ func (o *workerOutput) send(f *frameMessage) error {
 	if o.next > o.sent+1 {
 		return event.Errorf(event.CodeInvalid, "the worker wrote frame %d after frame %d; leave no gap", o.next, o.sent)
 	}
-	if o.next++; o.next <= o.sent+1 {
+	o.next++
+	if o.next <= o.sent+1 {
 		return nil
 	}
 	o.sent++

@@ -180,7 +180,8 @@ func (n *name) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &text); err != nil {
 		return err
 	}
-	if *n = name(text); event.CheckJSONText(b) != nil {
+	*n = name(text)
+	if event.CheckJSONText(b) != nil {
 		*n = noName
 	}
 	return nil

@@ -118,7 +118,8 @@ func (w *workerPut) change() (KeyChange, error) {
 		c.Value = []byte(text)
 		return c, nil
 	}
-	if c.Value = bytes.Clone(w.Value); c.ContentType == "" {
+	c.Value = bytes.Clone(w.Value)
+	if c.ContentType == "" {
 		c.ContentType = contentJSON
 	}
 	return c, nil

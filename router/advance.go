@@ -131,7 +131,8 @@ func (m *Machine) checkpoint(tx *core.Tx, moves []move) ([]byte, error) {
 		}
 		g.name = append(make([]byte, 0, len(g.name)), g.name...) // the row changes
 		was := g
-		if g.cursor = o.to; o.to >= g.relics {
+		g.cursor = o.to
+		if o.to >= g.relics {
 			g.relics = 0
 		}
 		if err := trim(tx, o.generation, &g, trimStep); err != nil {

@@ -70,7 +70,8 @@ func (f failures) with(stamp int64, reason []byte) failures {
 	list := append(f.all(), failure{stamp: stamp, reason: cutReason(reason)})
 	total := 0
 	for i := len(list) - 1; i >= 0; i-- {
-		if total += len(list[i].reason); total > maxReasonsBytes {
+		total += len(list[i].reason)
+		if total > maxReasonsBytes {
 			total -= len(list[i].reason)
 			list[i].reason = ""
 		}

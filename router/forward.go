@@ -91,7 +91,8 @@ func decodeClaim(b []byte) (claimOp, error) {
 			f.SetUint64((*uint64)(&o.request))
 		case 3:
 			var id []byte
-			if f.SetBytes(&id); len(id) != len(o.cluster) {
+			f.SetBytes(&id)
+			if len(id) != len(o.cluster) {
 				f.Failf("the id of a cluster has %d bytes, not %d", len(o.cluster), len(id))
 			}
 			copy(o.cluster[:], id)

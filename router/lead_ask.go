@@ -166,7 +166,8 @@ func (s *questions) expects(typ string, now int64) bool { return now < max(s.all
 func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 	linked := false
 	for q := range d.matcher.matching(&a.header, a.record.Stream) {
-		if linked = linked || q.Linked; q.Paused || q.Linked {
+		linked = linked || q.Linked
+		if q.Paused || q.Linked {
 			continue
 		}
 		for range q.members {
@@ -175,7 +176,8 @@ func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 			if !m.answers[a.typ] {
 				continue
 			}
-			if there = true; m.credits > 0 {
+			there = true
+			if m.credits > 0 {
 				return m, true
 			}
 		}

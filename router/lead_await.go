@@ -54,7 +54,8 @@ func (w *waiting) forget(p event.Position, c chan struct{}) {
 			break
 		}
 	}
-	if w.at[p] = list; len(list) == 0 {
+	w.at[p] = list
+	if len(list) == 0 {
 		delete(w.at, p)
 	}
 }

@@ -96,7 +96,8 @@ func (i *Info) addPending(v *core.View) error {
 		if it.done {
 			continue
 		}
-		if i.Pending++; i.Pending == 1 {
+		i.Pending++
+		if i.Pending == 1 {
 			i.Oldest = it.position
 		}
 		i.addFailures(it.position, it.failures)

@@ -58,7 +58,8 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) 
 		if !mayGo(rec, c, m) {
 			continue
 		}
-		if there = true; m.credits > 0 {
+		there = true
+		if m.credits > 0 {
 			return m, true
 		}
 	}

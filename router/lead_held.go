@@ -94,7 +94,8 @@ func (h *held) look() error {
 		if err != nil {
 			return err
 		}
-		if looked++; looked > maxHeldLooked || len(h.generations) >= maxHeldReleases {
+		looked++
+		if looked > maxHeldLooked || len(h.generations) >= maxHeldReleases {
 			return nil
 		}
 		h.d.looked = p

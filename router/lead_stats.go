@@ -81,7 +81,8 @@ func (c *counts) observe(notes []any) {
 	for _, n := range notes {
 		switch n := n.(type) {
 		case noteDone:
-			if done++; n.dead {
+			done++
+			if n.dead {
 				dead++
 			}
 		case noteWaiting:

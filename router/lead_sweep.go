@@ -17,7 +17,8 @@ func (d *dispatcher) sweep() error {
 	if err != nil {
 		return err
 	}
-	if d.garbage = found; !found {
+	d.garbage = found
+	if !found {
 		return nil
 	}
 	d.sweeping = true

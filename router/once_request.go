@@ -16,7 +16,8 @@ import (
 // setOnce takes a field that holds an edri.v1.Once.
 func setOnce(f *wire.Fields, dst **onceOp) {
 	var b []byte
-	if f.SetBytes(&b); f.Err() == nil {
+	f.SetBytes(&b)
+	if f.Err() == nil {
 		o, err := decodeOnce(b)
 		*dst = &o
 		f.Fail(err)

@@ -175,7 +175,8 @@ func decodeRedrive(b []byte) (redriveOp, error) {
 // setStart takes a field that holds an edri.v1.Start, of whose fields one is set.
 func setStart(f *wire.Fields, dst *start) {
 	var b []byte
-	if f.SetBytes(&b); f.Err() == nil {
+	f.SetBytes(&b)
+	if f.Err() == nil {
 		start, err := decodeStart(b)
 		*dst = start
 		f.Fail(err)

@@ -254,7 +254,8 @@ func decodeRelease(b []byte) (releaseOp, error) {
 			f.SetInt(&o.limit)
 		case 4:
 			var packed []byte
-			if f.SetBytes(&packed); f.Err() == nil {
+			f.SetBytes(&packed)
+			if f.Err() == nil {
 				f.Fail(wire.EachVarint(packed, func(v uint64) error { numbers = append(numbers, v); return nil }))
 			}
 		default:

@@ -120,7 +120,8 @@ func (b *block) load(tx *core.Tx, generation uint64, p event.Position) error {
 
 // store writes the block's row, or deletes it after the last event.
 func (b *block) store(tx *core.Tx, generation uint64) {
-	if key := eventKey(kindBlock, generation, b.first); b.has == 0 {
+	key := eventKey(kindBlock, generation, b.first)
+	if b.has == 0 {
 		tx.Delete(key)
 	} else {
 		tx.Put(key, b.append(make([]byte, 0, maxBlockBytes)))

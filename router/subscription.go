@@ -250,7 +250,8 @@ func countRows(tx *core.Tx, key []byte, what string, by, most int) error {
 			return err
 		}
 	}
-	if n += by; n > most {
+	n += by
+	if n > most {
 		return event.Errorf(event.CodeQuotaExceeded, "there are %d %s, as many as may be", most, what)
 	}
 	tx.Put(key, binary.AppendUvarint(nil, uint64(n)))

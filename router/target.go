@@ -216,7 +216,8 @@ func pausePushes(tx *core.Tx) error {
 		names = append(names, bytes.Clone(it.Key()[1:]))
 	}
 	err := it.Err()
-	if it.Close(); err != nil {
+	it.Close()
+	if err != nil {
 		return err
 	}
 	for _, name := range names {

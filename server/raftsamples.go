@@ -129,7 +129,8 @@ func (s *summary) quantile(q float64) float64 {
 		total += s.current[i] + s.before[i]
 	}
 	for i := range s.current {
-		if seen += s.current[i] + s.before[i]; seen == 0 || float64(seen) < q*float64(total) {
+		seen += s.current[i] + s.before[i]
+		if seen == 0 || float64(seen) < q*float64(total) {
 			continue
 		}
 		if i == 0 {

@@ -38,7 +38,8 @@ func (r *rates) add(now totals, commitP99 time.Duration) {
 	if !now.at.IsZero() && now.at.Before(was.at) { // begin has overtaken this call, and the differences would be negative
 		return
 	}
-	if r.last = now; was.at.IsZero() || now.at.IsZero() {
+	r.last = now
+	if was.at.IsZero() || now.at.IsZero() {
 		return
 	}
 	oldest := now.at.Add(-time.Hour).UnixNano()

@@ -82,7 +82,8 @@ func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 		},
 		Fill: func(ctx context.Context, seam fault.Seam, dir string) error {
 			return chain.Extract(ctx, seam, dir, func(n int) {
-				if written += int64(n); o.Progress != nil {
+				written += int64(n)
+				if o.Progress != nil {
 					o.Progress(written, all)
 				}
 			})

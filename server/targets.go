@@ -213,7 +213,8 @@ func (t *targets) permit(target *event.Target) error {
 func (t *targets) fail(m *targetMember, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if m.err = err; t.members[m.Config.Name] == m {
+	m.err = err
+	if t.members[m.Config.Name] == m {
 		t.alarmLocked(m)
 	}
 }

@@ -170,7 +170,8 @@ func (c *cursor) skip() error {
 // prev moves to the row before.
 func (c *cursor) prev() error {
 	f := c.leaf()
-	if f.i--; f.i >= 0 {
+	f.i--
+	if f.i >= 0 {
 		return nil
 	}
 	for n := len(c.stack) - 2; n >= 0; n-- {

@@ -42,7 +42,8 @@ func writeSynced(seam fault.Seam, path string, data []byte) (err error) {
 	})
 	if f != nil {
 		defer func() {
-			if closeErr := f.Close(); err == nil {
+			closeErr := f.Close()
+			if err == nil {
 				err = ioError("close", path, closeErr)
 			}
 		}()

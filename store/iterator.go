@@ -98,7 +98,8 @@ func (it *Iterator) Next() bool {
 		if it.value, it.err = best.value(); it.err != nil {
 			break
 		}
-		if it.advance(it.key); it.value != nil {
+		it.advance(it.key)
+		if it.value != nil {
 			return it.err == nil
 		}
 	}
@@ -116,7 +117,8 @@ func (it *Iterator) advance(key []byte) {
 				it.err = err
 				return
 			}
-			if h.key = next; next == nil {
+			h.key = next
+			if next == nil {
 				continue
 			}
 		}

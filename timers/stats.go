@@ -21,7 +21,8 @@ func Count(v *core.View, now int64) (s Stats, err error) {
 		if err != nil {
 			return s, err
 		}
-		if s.Pending++; t.Due <= now {
+		s.Pending++
+		if t.Due <= now {
 			s.Overdue++
 		}
 	}

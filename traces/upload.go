@@ -100,7 +100,8 @@ func (u *uploader) post(ctx context.Context, batch *otlp.TracesData) error {
 		return err
 	}
 	header := http.Header{"Content-Type": {"application/x-protobuf"}, "User-Agent": {"edri"}}
-	if maps.Copy(header, u.header); u.gzip {
+	maps.Copy(header, u.header)
+	if u.gzip {
 		header.Set("Content-Encoding", "gzip")
 		body = compress(body)
 	}

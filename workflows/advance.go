@@ -47,7 +47,8 @@ func (r *live) advance() *Advance {
 		r.ended(a)
 	default:
 		a.Busy = m.underway > 0 || m.call.open
-		if m.stillBlocks(); len(m.blocks) > 0 {
+		m.stillBlocks()
+		if len(m.blocks) > 0 {
 			a.Block = &Block{Reason: reasonStepFailed, Details: mustMarshal(m.blocks)}
 			m.blocks = nil
 		}

@@ -138,7 +138,8 @@ func (m *machine) giveLate(l late) bool {
 		if m.halt != nil {
 			return false
 		}
-		if m.out[l.record].Reject = rejected; rejected != nil {
+		m.out[l.record].Reject = rejected
+		if rejected != nil {
 			return true
 		}
 	}

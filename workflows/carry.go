@@ -18,7 +18,8 @@ func (s *Signal) size() int { return 2*len(s.Name) + len(s.Input) + 24 }
 func within(signals []Signal, most, mostBytes int) int {
 	n := 0
 	for bytes := 0; n < len(signals) && n < most; n++ {
-		if bytes += signals[n].size(); bytes > mostBytes {
+		bytes += signals[n].size()
+		if bytes > mostBytes {
 			break
 		}
 	}

@@ -51,7 +51,8 @@ func (m *machine) withIDs(o *op, do Command) Command {
 		}
 		return c
 	case SendRequest:
-		if hash := m.hashOf(o); m.hashed() {
+		hash := m.hashOf(o)
+		if m.hashed() {
 			c.Call = hash[:]
 			c.Event.ID = m.effectIDs(o).event(strconv.Itoa(o.attempt))
 		}

@@ -40,7 +40,8 @@ func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[
 				yield(e, err)
 				return
 			}
-			if read += len(e.Data); read > aheadBytes && g.large == nil {
+			read += len(e.Data)
+			if read > aheadBytes && g.large == nil {
 				g.large = g.real.copy.Replaying()
 			}
 			g.read(&e)
@@ -74,8 +75,10 @@ func (g *guesses) read(e *event.Recorded) {
 	if !ok || g.limit == 0 {
 		return
 	}
-	if m := g.real.m; kind == KindStarted && g.position == 0 {
-		if g.position = e.Position; m.run.ID == "" {
+	m := g.real.m
+	if kind == KindStarted && g.position == 0 {
+		g.position = e.Position
+		if m.run.ID == "" {
 			m.run.ID = strings.TrimPrefix(e.Stream, HistoryStream(""))
 		}
 	}

@@ -41,7 +41,8 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 		case err != nil:
 			return err
 		case m.halt != nil && m.halt.err == errWrongGuess, m.halt == nil && len(g.sent) > 0:
-			if t = c.trace.anew(); limit < 0 {
+			t = c.trace.anew()
+			if limit < 0 {
 				limit = g.right
 			} else {
 				limit = 0 // the code does not repeat itself
@@ -75,7 +76,8 @@ func (c *foreignCode) wentAhead(body []byte) bool {
 	if g == nil {
 		return false
 	}
-	if g.send(); len(g.sent) == 0 {
+	g.send()
+	if len(g.sent) == 0 {
 		g.limit = 0 // the guesses lag behind, or have ended
 		return false
 	}

@@ -88,7 +88,8 @@ func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 		}
 		return found >= n
 	}
-	if s := ctx.s; !enough() {
+	if !enough() {
+		s := ctx.s
 		co.signals = signalsOf(of)
 		co.park(func() bool { return s.isOver() || enough() })
 		co.signals = nil

@@ -284,7 +284,8 @@ func (r *live) history() iter.Seq2[event.Recorded, error] {
 	}
 	return func(yield func(event.Recorded, error) bool) {
 		for e, err := range r.h.cluster.History(r.h.base, r.run.ID, r.run.History) {
-			if r.learnTrace(&e.Event); !yield(e, err) {
+			r.learnTrace(&e.Event)
+			if !yield(e, err) {
 				return
 			}
 		}

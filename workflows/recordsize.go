@@ -10,7 +10,8 @@ func (r *Record) size() int {
 	case SendRequest:
 		n += len(c.Event.Data)
 	case AwaitEvent:
-		if n += len(r.Data); c.Filter != nil {
+		n += len(r.Data)
+		if c.Filter != nil {
 			n += len(mustMarshal(c.Filter))
 		}
 	case StartChild:

@@ -99,7 +99,8 @@ func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 		if year := at.UTC().Year(); year < 1970 || year > 2199 {
 			return invalid("time of event %s: %v is not within 1970 and 2199", typ, at)
 		}
-		if r.At = at.UTC(); len(e.Data) > maxPayload {
+		r.At = at.UTC()
+		if len(e.Data) > maxPayload {
 			return tooLarge("data of event "+typ, len(e.Data), maxPayload)
 		}
 		stream = cmp.Or(stream, e.Source)

@@ -232,7 +232,8 @@ func (m *machine) applyWorkerLost(in input) {
 		case o.step.once():
 			o.resolve(nil, outcomeUnknown(o.name))
 		case retry.Attempts == 0 || o.attempt < retry.Attempts:
-			if o.attempt++; !o.canceled && m.needsPermit(o) {
+			o.attempt++
+			if !o.canceled && m.needsPermit(o) {
 				m.underway--
 				m.askPermit(o)
 			} else {

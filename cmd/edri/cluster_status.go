@@ -155,7 +155,8 @@ func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo
 	if a.output != outputText {
 		infos := make([]nodeInfo, len(answers))
 		for i, n := range answers {
-			if infos[i] = newNodeInfo(n); n.Status.Role == "leader" {
+			infos[i] = newNodeInfo(n)
+			if n.Status.Role == "leader" {
 				infos[i].DeadLetters = deadByName(dead)
 			}
 			for _, alarm := range explain.EpochAlarms(answers) {

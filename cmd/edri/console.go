@@ -70,7 +70,8 @@ func (a *app) serveConsole(ctx context.Context, port uint16, open bool) error {
 			a.note("open this address in a browser; edri could not start one: " + err.Error())
 		}
 	}
-	if err := web.Serve(listener); ctx.Err() == nil {
+	err = web.Serve(listener)
+	if ctx.Err() == nil {
 		return fmt.Errorf("serve the console: %w", err)
 	}
 	return nil

@@ -122,7 +122,8 @@ func (a *app) contextUseCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if all.Use = ""; len(args) == 1 {
+			all.Use = ""
+			if len(args) == 1 {
 				all.Use = args[0]
 				if _, err := all.find(all.Use); err != nil {
 					return err

@@ -119,7 +119,8 @@ func (a *app) showLast(ctx context.Context, c *client.Client, q *client.Query, l
 			return false, err
 		}
 		if q.Limit > 0 {
-			if q.Limit -= uint64(len(found)); q.Limit == 0 {
+			q.Limit -= uint64(len(found))
+			if q.Limit == 0 {
 				return true, nil
 			}
 		}

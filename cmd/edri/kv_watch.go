@@ -43,7 +43,8 @@ it printed all changes that it received.`,
 	cmd.MarkFlagsMutuallyExclusive("from", "cursor")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if len(args) > 0 {
-			if o.Key = args[0]; o.Prefix != "" {
+			o.Key = args[0]
+			if o.Prefix != "" {
 				return usagef("give KEY or --prefix, not both")
 			}
 		}
@@ -85,7 +86,8 @@ func writeChanges(out *listWriter, w *client.KeyWatch, limit uint64, cursors boo
 			if err := writeEntry(out, e); err != nil {
 				return false, err
 			}
-			if left--; left == 0 && limit > 0 && i < len(changes)-1 {
+			left--
+			if left == 0 && limit > 0 && i < len(changes)-1 {
 				return false, nil
 			}
 		}

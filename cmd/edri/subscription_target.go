@@ -45,7 +45,8 @@ func mergeTarget(flags *pflag.FlagSet, given event.Target, s *event.Subscription
 	if flags.Changed("binary") {
 		t.Binary, changed = given.Binary, true
 	}
-	if s.Target = nil; changed {
+	s.Target = nil
+	if changed {
 		t.Maker, s.Target = "", &t // even the same URL again makes the caller the maker
 	}
 	if ordersByRun && t.Signal != "" {

@@ -74,7 +74,8 @@ func (a *app) conform(ctx context.Context, cfg conform.Config) error {
 	out := newListWriter(a.stdout, a.output)
 	err := conform.Run(ctx, cfg, func(r conform.Result) error {
 		verdict := "ok  "
-		if results++; r.Error != "" {
+		results++
+		if r.Error != "" {
 			verdict = "FAIL"
 			failed++
 		}

@@ -116,7 +116,8 @@ func (a *app) newWorkerHost(exposed bool) (*workerHost, error) {
 	if slices.ContainsFunc(cfg.Servers, func(s string) bool { return strings.HasPrefix(s, "unix:") }) {
 		return nil, usagef("--server: a node's socket would give every worker all rights; give the nodes' URLs")
 	}
-	if cfg.Token = nil; cfg.TLS != nil {
+	cfg.Token = nil
+	if cfg.TLS != nil {
 		own := cfg.TLS
 		cfg.TLS = func() (*tls.Config, error) {
 			all, err := own()

@@ -193,10 +193,12 @@ func decodeRecord(b []byte, l *raft.Log) error {
 	if at := int64(binary.LittleEndian.Uint64(b[24:])); at != 0 {
 		l.AppendedAt = time.Unix(0, at)
 	}
-	if end := recordHeader + data; data > 0 {
+	if data > 0 {
+		end := recordHeader + data
 		l.Data = b[recordHeader:end:end]
 	}
-	if begin, end := recordHeader+data, recordHeader+data+extensions; extensions > 0 {
+	if extensions > 0 {
+		begin, end := recordHeader+data, recordHeader+data+extensions
 		l.Extensions = b[begin:end:end]
 	}
 	return nil

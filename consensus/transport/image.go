@@ -73,7 +73,8 @@ func receiveImage(conn net.Conn, idle time.Duration, w io.Writer) error {
 				return err
 			}
 		}
-		if left -= uint64(n); err != nil && left > 0 {
+		left -= uint64(n)
+		if err != nil && left > 0 {
 			return fmt.Errorf("read image: %w", err)
 		}
 	}

@@ -30,11 +30,13 @@ func (x *index) add(w watcher, channels []Channel) {
 func (x *index) remove(w watcher, channels []Channel) {
 	for _, c := range channels {
 		set, ok := x.watchers[c.path]
-		if delete(set, w); !ok || len(set) > 0 {
+		delete(set, w)
+		if !ok || len(set) > 0 {
 			continue
 		}
 		delete(x.watchers, c.path)
-		if x.lengths[len(c.path)]--; x.lengths[len(c.path)] == 0 {
+		x.lengths[len(c.path)]--
+		if x.lengths[len(c.path)] == 0 {
 			delete(x.lengths, len(c.path))
 		}
 	}

@@ -54,7 +54,8 @@ func (h *Hub) dismiss(v *viewer) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	r := v.room.base()
-	if r.uses--; r.uses == 0 {
+	r.uses--
+	if r.uses == 0 {
 		delete(h.rooms, r.name)
 		h.index.remove(v.room, r.channels)
 	}

@@ -181,7 +181,8 @@ func (s *filled) fillSubscriptions(ctx context.Context, running *sync.WaitGroup)
 		return err
 	}
 	paid, err := s.client.Append(ctx, "payments", event.ExpectAny, event.Event{Source: "/bench", Type: "bench.paid"})
-	if s.story = paid.Position; err != nil {
+	s.story = paid.Position
+	if err != nil {
 		return err
 	}
 	return until(ctx, func() (bool, error) {

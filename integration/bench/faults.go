@@ -81,7 +81,8 @@ func (b *bench) failover(ctx context.Context) error {
 		return err
 	}
 	took, err := b.killLeaders(ctx, w)
-	if _, stopErr := w.Stop(); err == nil {
+	_, stopErr := w.Stop()
+	if err == nil {
 		err = stopErr
 	}
 	if err != nil {

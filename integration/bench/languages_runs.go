@@ -157,7 +157,8 @@ func (l *languageBench) replayOnce(ctx context.Context, lang language, run clien
 		}
 		began := time.Now()
 		n, err := l.client.QueryRun(ctx, run, "n", nil)
-		if seconds = time.Since(began).Seconds(); err == nil && string(n) != strconv.Itoa(l.replayed) {
+		seconds = time.Since(began).Seconds()
+		if err == nil && string(n) != strconv.Itoa(l.replayed) {
 			err = fmt.Errorf("the replay came to step %s", n)
 		}
 		return err

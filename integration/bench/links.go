@@ -128,7 +128,8 @@ func (s *sites) delay(ctx context.Context, source, target *site) (float64, error
 	var tailErr error
 	tail.Go(func() {
 		for e, err := range target.client.Tail(ctx, client.Query{Stream: stream, From: 1, Limit: uint64(len(arrived))}) {
-			if tailErr = err; err == nil {
+			tailErr = err
+			if err == nil {
 				i, _ := strconv.Atoi(e.Subject) // steadily wrote it
 				arrived[i] = time.Now()
 			}

@@ -128,7 +128,8 @@ func (q *queueBench) grants(ctx context.Context, queue string, keys int, d time.
 	for replaced := first.Granted; err == nil && took < d; replaced = last.Granted {
 		time.Sleep(100 * time.Millisecond) // between two looks
 		last, err = q.client.Queue(ctx, queue, "any")
-		if took = time.Since(began); err == nil && last.Granted > replaced {
+		took = time.Since(began)
+		if err == nil && last.Granted > replaced {
 			err = q.start(ctx, queue, int(min(last.Granted-replaced, 1000)), keys)
 		}
 	}

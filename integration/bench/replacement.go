@@ -149,7 +149,8 @@ func (s *steady) write(ctx context.Context, stream string) {
 		})
 		took := time.Since(due)
 		s.mu.Lock()
-		if s.writes = append(s.writes, write{due, took}); err != nil {
+		s.writes = append(s.writes, write{due, took})
+		if err != nil {
 			s.err = err
 		}
 		s.mu.Unlock()

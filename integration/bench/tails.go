@@ -81,7 +81,8 @@ func (b *bench) besideIdle(ctx context.Context, kind idleKind) (err error) {
 		if err == nil {
 			err = eachBy(openers, n-opened, func(i int64) error { return kind.open(r, ctx, int64(opened)+i) })
 		}
-		if opened = n; err == nil {
+		opened = n
+		if err == nil {
 			err = r.report(ctx, kind, n, alone, b.duration)
 		}
 	}

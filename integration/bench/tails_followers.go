@@ -88,7 +88,8 @@ func tailDelay(ctx context.Context, producer *client.Client, at *cluster.Node, s
 		if began.After(warm) {
 			delays = append(delays, time.Since(began).Seconds()*1000)
 		}
-		if appending.Wait(); !got {
+		appending.Wait()
+		if !got {
 			return 0, errors.Join(tail.Err(), context.Cause(ctx))
 		}
 	}

@@ -200,7 +200,8 @@ func (t *tunnelBench) keptLoop(ctx context.Context, _ int, count *atomic.Int64) 
 				count.Add(1)
 			}
 		}
-		if closed := tunnel.Close(); err == nil || errors.Is(err, io.EOF) {
+		closed := tunnel.Close()
+		if err == nil || errors.Is(err, io.EOF) {
 			err = closed
 		}
 		if err != nil {

@@ -180,7 +180,8 @@ func (c *Collector) Await(ctx context.Context, paths ...string) (trace string, e
 			}
 			seen[s.Trace] = true
 			found := c.Paths(s.Trace)
-			if has = append(append(has, found...), ""); containsAll(found, paths) {
+			has = append(append(has, found...), "")
+			if containsAll(found, paths) {
 				return s.Trace, nil
 			}
 		}

@@ -81,7 +81,8 @@ func sendReceipts(ctx context.Context, c *client.Client) error {
 	}
 	count := 0
 	managers.Handle(m, "order.paid", func(_ context.Context, order struct{ Name string }) (managers.Effects, error) {
-		if count++; count%unknownEvery == 3 {
+		count++
+		if count%unknownEvery == 3 {
 			return managers.Effects{}, managers.Reject(fmt.Errorf("%s has no mail address", order.Name))
 		}
 		return managers.Emit("receipts", "receipt.sent", map[string]string{"to": order.Name}), nil

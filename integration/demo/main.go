@@ -116,7 +116,8 @@ func (d *demo) run(ctx context.Context) error {
 	}
 	d.writers = probe
 	err = d.importWithFaults(ctx)
-	if _, stopErr := probe.Stop(); err == nil {
+	_, stopErr := probe.Stop()
+	if err == nil {
 		err = stopErr
 	}
 	if err != nil {

@@ -133,7 +133,8 @@ func (s *site) await(ctx context.Context, other *site) error {
 		if err != nil {
 			return fmt.Errorf("wait for the sales of %s at %s: %w", other.name, s.name, err)
 		}
-		if seen++; e.ID != strconv.Itoa(seen) {
+		seen++
+		if e.ID != strconv.Itoa(seen) {
 			return fmt.Errorf("%s has sale %s of %s, want %d", s.name, e.ID, other.name, seen)
 		}
 	}

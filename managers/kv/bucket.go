@@ -131,7 +131,8 @@ func count(tx *core.Tx, by int) error {
 			return err
 		}
 	}
-	if n += by; n > maxBuckets {
+	n += by
+	if n > maxBuckets {
 		return event.Errorf(event.CodeQuotaExceeded, "there are %d buckets, as many as may be", maxBuckets)
 	}
 	tx.Put(countKey, binary.AppendUvarint(nil, uint64(n)))

@@ -31,7 +31,8 @@ func idKey(kind byte, id uint64) []byte {
 
 // idEnd is the end of the keys of a kind under an id.
 func idEnd(kind byte, id uint64) []byte {
-	if id++; id == 0 {
+	id++
+	if id == 0 {
 		return []byte{kind + 1}
 	}
 	return idKey(kind, id)

@@ -44,7 +44,8 @@ func decodeTransact(b []byte) (transactOp, error) {
 		if !f.WantBytes() {
 			break
 		}
-		if o.size++; o.size > maxTransaction {
+		o.size++
+		if o.size > maxTransaction {
 			continue
 		}
 		if f.Number == 1 {

@@ -85,7 +85,8 @@ func (m *Machine) transact(tx *core.Tx, o transactOp) ([]byte, error) {
 		if err != nil {
 			return nil, within(name, i, err)
 		}
-		if got += value; got > maxGotBytes {
+		got += value
+		if got > maxGotBytes {
 			return nil, within(name, i, event.TooLarge("values to get in bytes", int64(got), maxGotBytes))
 		}
 		results = wire.AppendMessage(results, 2, result)

@@ -189,7 +189,8 @@ func history(v *core.View, id uint64, key string, after event.Position, limit in
 	if err != nil {
 		return nil, false, false, err
 	}
-	if cut = is.cut; !there {
+	cut = is.cut
+	if !there {
 		if cut, err = tombstoneCut(v, id, key); err != nil {
 			return nil, false, false, err
 		}

@@ -83,7 +83,8 @@ func keepsLease(s *scene) {
 	s.append(typ, 0)
 	s.run(m)
 	s.until("the effect is there", func() bool { return len(s.stream("out")) == 1 })
-	if receive(s, seen); len(seen) > 0 {
+	receive(s, seen)
+	if len(seen) > 0 {
 		s.Error("it was delivered again while it was handled")
 	}
 }

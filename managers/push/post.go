@@ -109,7 +109,8 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, secret cr
 		header["Webhook-Signature"] = []string{secret.keys.Sign(id[0], now, body)}
 	}
 	if own := spans.Current(ctx); !own.IsZero() {
-		if header[spans.ParentHeader] = []string{own.Parent}; own.State != "" {
+		header[spans.ParentHeader] = []string{own.Parent}
+		if own.State != "" {
 			header[spans.StateHeader] = []string{own.State}
 		}
 	} else if trace, ok := d.Extensions[event.AttrTraceParent]; ok {

@@ -95,7 +95,8 @@ func (c *Connector) Lead(ctx context.Context) error {
 func (c *Connector) reset(leads bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.leads = leads; !leads {
+	c.leads = leads
+	if !leads {
 		clear(c.states)
 		clear(c.demands)
 	}

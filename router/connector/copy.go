@@ -147,7 +147,8 @@ func (c *copier) narrow(ctx context.Context, b *batch, why error) error {
 		case !isRefusal(err):
 			return err
 		case part.count > 1:
-			if n = part.count / 2; event.CodeOf(err) == event.CodeTooLarge {
+			n = part.count / 2
+			if event.CodeOf(err) == event.CodeTooLarge {
 				c.most = n
 			}
 		default:

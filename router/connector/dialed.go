@@ -210,7 +210,8 @@ func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage
 	}
 	g.Join = restored || l.Resumed
 	g.Cursor = proto.Uint64(uint64(min(l.Cursor, l.Peer.Shared(peer))))
-	if g.Start = uint64(l.Held); restored {
+	g.Start = uint64(l.Held)
+	if restored {
 		g.Start = uint64(l.Start) // if its backup is older than the link, it has none of the copies
 	}
 	return nil
@@ -348,7 +349,8 @@ func (s *dialedLink) receive(ctx context.Context) error {
 			until, cancel = context.WithCancel(ctx)
 			stop := context.AfterFunc(d.changed, cancel)
 			end = func() { stop(); cancel() }
-			if wants = slices.Concat(wants, inTimeOf(d.wants, s.behind)); !d.known {
+			wants = slices.Concat(wants, inTimeOf(d.wants, s.behind))
+			if !d.known {
 				<-until.Done() // without the demand, the cursor would pass events that are wanted
 			}
 		}
@@ -358,7 +360,8 @@ func (s *dialedLink) receive(ctx context.Context) error {
 			err = newCopier(demandedSource{from, d}, to, s.state.received).run(until)
 		}
 		changed := until.Err() != nil && ctx.Err() == nil
-		if end(); !changed {
+		end()
+		if !changed {
 			return err
 		}
 	}

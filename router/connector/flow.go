@@ -216,7 +216,8 @@ func (f *flow) message(now int64) (m *edriv1.LinkFlow, begun bool) {
 
 // setBehind notes the oldest event that waits; a zero entry says that none does.
 func setBehind(m *edriv1.LinkFlow, oldest entry, now int64) {
-	if m.Behind, m.Lag = 0, 0; oldest.position != 0 && uint64(oldest.position) <= m.End {
+	m.Behind, m.Lag = 0, 0
+	if oldest.position != 0 && uint64(oldest.position) <= m.End {
 		m.Behind, m.Lag = m.End-uint64(oldest.position)+1, max(now-oldest.stamp, 0)
 	}
 }

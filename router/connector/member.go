@@ -188,7 +188,8 @@ func (p *prober) reach(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if p.at, p.err = time.Now(), nil; err != nil {
+	p.at, p.err = time.Now(), nil
+	if err != nil {
 		p.err = fmt.Errorf("%w: %w", errAway, err)
 	}
 	return p.err

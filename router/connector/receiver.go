@@ -134,10 +134,12 @@ func (g *gate) enter(ctx context.Context, catchesUp bool) (leave func(), err err
 		}
 		others := min(waiting-g.inside-g.answered, maxYield)
 		g.answered++
-		if g.inside--; !catchesUp {
+		g.inside--
+		if !catchesUp {
 			return
 		}
-		if took := min(now.Sub(began), now.Sub(g.left)); others > 0 {
+		took := min(now.Sub(began), now.Sub(g.left))
+		if others > 0 {
 			// The part of an earlier pause in which this batch ran is still owed.
 			owed := max(g.until.Sub(now)+took, 0)
 			g.until = now.Add(min(owed+took*time.Duration(others), maxPause))

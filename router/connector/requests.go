@@ -90,7 +90,8 @@ func (c *Connector) forward(life, revision context.Context, l *links.Link) error
 func (c *Connector) newRequests(line *line) (*requests, error) {
 	l, v := line.link, c.cfg.Node.View()
 	own, err := v.Lineage()
-	if v.Close(); err != nil {
+	v.Close()
+	if err != nil {
 		return nil, err
 	}
 	local, err := c.cfg.ClientAs(l.Actor)

@@ -224,7 +224,8 @@ func (c *Connector) whileFresh(ctx context.Context) error {
 	for timing.Sleep(ctx, contactWithin) == nil {
 		within, cancel := context.WithTimeout(ctx, contactWithin)
 		err := c.fresh(within)
-		if cancel(); err != nil && ctx.Err() == nil {
+		cancel()
+		if err != nil && ctx.Err() == nil {
 			return event.Errorf(event.CodeUnavailable, "this node is cut off from its cluster")
 		}
 	}

@@ -177,7 +177,8 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 			k.since = time.Unix(0, s.report.Since)
 		}
 	case l.Accepted && time.Since(s.since) > silentAfter:
-		if k.state, k.reason = stateDown, "the other side does not call"; !s.heard.IsZero() {
+		k.state, k.reason = stateDown, "the other side does not call"
+		if !s.heard.IsZero() {
 			k.since = s.heard
 		}
 		k.alarms = time.Since(k.since) > alarmSilent

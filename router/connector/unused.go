@@ -45,7 +45,8 @@ func (c *Connector) removeUnused(ctx context.Context) error {
 			if a == nil {
 				a = &answerers{seen: time.Now()}
 			}
-			if next[s.ID] = a; !c.isServed(&s.Config, a, all) {
+			next[s.ID] = a
+			if !c.isServed(&s.Config, a, all) {
 				_ = c.cfg.Node.Propose(ctx, ops.DeleteSubscription, wire.AppendBytes(nil, 1, s.Config.Name)) // it is found again
 			}
 		}

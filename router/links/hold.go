@@ -44,7 +44,8 @@ func movePin(tx *core.Tx, l *Link, keep event.Position) error {
 	if l.Pin != 0 {
 		tx.Unpin(l.Pin, []byte(l.Name))
 	}
-	if l.Pin = 0; len(l.Config.Sends()) == 0 {
+	l.Pin = 0
+	if len(l.Config.Sends()) == 0 {
 		return nil
 	}
 	l.Pin = max(keep, tx.First())

@@ -119,7 +119,8 @@ func forget(tx *core.Tx, t *Tunnel) error {
 		unneeded = event.Position(binary.BigEndian.Uint64(it.Key()[1:])) // all frames follow their opening events
 	}
 	err := it.Err()
-	if it.Close(); err != nil {
+	it.Close()
+	if err != nil {
 		return err
 	}
 	if tx.Feature() >= feature.SpareOldStreams {

@@ -71,7 +71,8 @@ func (s *Session) nextReadable() (*end, *Tunnel, reading) {
 	defer s.relay.mu.Unlock()
 	for len(s.readable) > 0 {
 		e := s.readable[0]
-		if s.readable[0], s.readable = nil, s.readable[1:]; e.session != nil {
+		s.readable[0], s.readable = nil, s.readable[1:]
+		if e.session != nil {
 			return e, e.tunnel.Tunnel, e.reading
 		}
 	}

@@ -100,7 +100,8 @@ func (s *Session) awaitReader(ctx context.Context) error {
 func (e *end) pushLocked(p *frames.Packet) {
 	s := e.session
 	if !e.stalled && s.roomLocked() <= 0 {
-		if e.stalled, s.stalled = true, append(s.stalled, e); len(s.stalled) == 1 {
+		e.stalled, s.stalled = true, append(s.stalled, e)
+		if len(s.stalled) == 1 {
 			time.AfterFunc(resumeTime, s.resume)
 		}
 	}
@@ -119,7 +120,8 @@ func (s *Session) resume() {
 	defer s.relay.mu.Unlock()
 	for room := s.roomLocked(); room >= frames.MaxWindow && len(s.stalled) > 0; {
 		e := s.stalled[0]
-		if s.stalled[0], s.stalled = nil, s.stalled[1:]; e.session != nil {
+		s.stalled[0], s.stalled = nil, s.stalled[1:]
+		if e.session != nil {
 			e.stalled, room = false, room-frames.MaxWindow
 			e.tunnel.tellLocked()
 		}
@@ -161,7 +163,8 @@ func (s *Session) take() (*message, error) {
 	m := s.messages[0]
 	s.messages[0], s.messages = nil, s.messages[1:]
 	s.bytes -= len(m.bytes)
-	if s.told -= m.told; m.told > 0 {
+	s.told -= m.told
+	if m.told > 0 {
 		wakeup.Send(s.taken)
 	}
 	s.relay.queued -= len(m.bytes)

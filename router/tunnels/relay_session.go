@@ -198,7 +198,8 @@ func (e *end) forwardLocked(p *frames.Packet) {
 func (e *end) detachLocked(revoked bool) {
 	r := e.session.relay
 	delete(e.session.ends, e.channel)
-	if e.session = nil; e.tunnel != nil {
+	e.session = nil
+	if e.tunnel != nil {
 		e.tunnel.ends[e.side] = nil
 	} else if r.early[e.id] = slices.DeleteFunc(r.early[e.id], func(other *end) bool { return other == e }); len(r.early[e.id]) == 0 {
 		delete(r.early, e.id)
@@ -212,7 +213,8 @@ func (e *end) detachLocked(revoked bool) {
 // leaveLocked begins the time in which the end may return.
 func (e *end) leaveLocked(revoked bool) {
 	r := e.session.relay
-	if e.detachLocked(revoked); e.tunnel != nil {
+	e.detachLocked(revoked)
+	if e.tunnel != nil {
 		e.tunnel.revoked[e.side] = revoked
 		r.watchLocked(e.tunnel)
 	}

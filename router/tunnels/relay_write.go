@@ -15,7 +15,8 @@ func (ts *Tunnels) Write(ctx context.Context, node Node, id event.Position, f fr
 	for {
 		ts.relay.mu.Lock()
 		moved, err := w.tryLocked(ts.relay, node, id)
-		if ts.relay.mu.Unlock(); moved == nil {
+		ts.relay.mu.Unlock()
+		if moved == nil {
 			return w.elsewhere, err
 		}
 		select {

@@ -100,7 +100,8 @@ func compareParts(place string, last, next *part) (breaks []Break) {
 	}()
 	c.countProperties(last.root, -1, map[*node]bool{})
 	c.countProperties(next.root, 1, map[*node]bool{})
-	if c.compare(c.setOf(last.root), next.root); c.failed && len(c.breaks) == 0 {
+	c.compare(c.setOf(last.root), next.root)
+	if c.failed && len(c.breaks) == 0 {
 		c.fail(next.root, "", "has changed")
 	}
 	return c.breaks
@@ -124,7 +125,8 @@ func (c *comparison) countProperties(n *node, sign int, seen map[*node]bool) {
 
 // fail notes a break at a JSON pointer below a schema of the next version.
 func (c *comparison) fail(n *node, below, reason string) {
-	if c.failed = true; c.quiet || len(c.breaks) == maxBreaks {
+	c.failed = true
+	if c.quiet || len(c.breaks) == maxBreaks {
 		return
 	}
 	b := Break{c.placeOf(n) + below, reason}
@@ -164,7 +166,8 @@ func (c *comparison) ask(question string, answer func() bool) bool {
 	if is, ok := c.answers[question]; ok {
 		return is
 	}
-	if c.open++; c.open > maxOpenQuestions {
+	c.open++
+	if c.open > maxOpenQuestions {
 		panic(tooManySteps{})
 	}
 	c.work.add(10)
@@ -237,7 +240,8 @@ func (c *comparison) byCases(last set, next *node) {
 			return
 		}
 	}
-	if c.failed = true; !c.quiet {
+	c.failed = true
+	if !c.quiet {
 		// The union that stood at the place of the schema tells best what has changed.
 		cases(max(0, slices.IndexFunc(last.unions, func(u []*node) bool { return c.placeOf(u[0].parent) == c.placeOf(next) })))
 	}

@@ -68,7 +68,8 @@ func (l *explainer) collect(v *jsonschema.ValidationError, all *[]found) {
 			*all = append(*all, found{append(slices.Clone(v.InstanceLocation), name), reason, ""})
 		}
 	}
-	if l.seen++; l.seen > maxExplained || len(*all) >= maxExplained {
+	l.seen++
+	if l.seen > maxExplained || len(*all) >= maxExplained {
 		return
 	}
 	switch k := v.ErrorKind.(type) {
@@ -108,7 +109,8 @@ func (l *explainer) alternatives(v *jsonschema.ValidationError) []found {
 	var types []string
 	for _, cause := range v.Causes {
 		var errs []found
-		if l.collect(cause, &errs); l.seen > maxExplained {
+		l.collect(cause, &errs)
+		if l.seen > maxExplained {
 			return []found{{v.InstanceLocation, l.reason(v), ""}}
 		}
 		if i := slices.IndexFunc(errs, func(f found) bool { return f.word == "type" && len(f.path) == level }); i < 0 {

@@ -79,7 +79,8 @@ func parseFile(v any) (*File, error) {
 		if err != nil {
 			return nil, err
 		}
-		if count += t.forData.size() + t.forResponse.size(); count > maxFileSchemas {
+		count += t.forData.size() + t.forResponse.size()
+		if count > maxFileSchemas {
 			return nil, faultf("/types/"+escapePointer(name), "refers to too many schemas: all types together have more than %d", maxFileSchemas)
 		}
 		f.Types = append(f.Types, t)

@@ -49,7 +49,8 @@ func (r *reader) next() byte {
 
 // end reports whether only white space follows.
 func (r *reader) end() bool {
-	if r.next(); r.at < len(r.b) {
+	r.next()
+	if r.at < len(r.b) {
 		return r.refuse("something follows the value")
 	}
 	return true

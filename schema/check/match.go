@@ -60,7 +60,8 @@ func (m *matcher) read(before, char rune) (found bool, visits int) {
 	m.next = m.next[:0]
 	for len(m.todo) > 0 {
 		at := m.todo[len(m.todo)-1]
-		if m.todo = m.todo[:len(m.todo)-1]; m.visited[at] == m.round {
+		m.todo = m.todo[:len(m.todo)-1]
+		if m.visited[at] == m.round {
 			continue
 		}
 		m.visited[at] = m.round

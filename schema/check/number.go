@@ -62,7 +62,8 @@ func (r *reader) number() (n number, ok bool) {
 		return n, r.refuse("a number has more than %d characters, or an exponent beyond %d", maxNumberBytes, maxExponent)
 	}
 	if b[start] == '-' {
-		if n.floor = -n.floor; n.fraction {
+		n.floor = -n.floor
+		if n.fraction {
 			n.floor--
 		}
 	}
@@ -115,7 +116,8 @@ func (n number) compare(m number) int {
 func (n number) appendKey(b []byte) []byte {
 	digits, exponent := n.text, 0
 	if i := bytes.IndexAny(digits, "eE"); i >= 0 {
-		if _, exponent = readExponent(digits, i+1); digits[i+1] == '-' {
+		_, exponent = readExponent(digits, i+1)
+		if digits[i+1] == '-' {
 			exponent = -exponent
 		}
 		digits = digits[:i]
@@ -125,7 +127,8 @@ func (n number) appendKey(b []byte) []byte {
 		if inFraction {
 			exponent--
 		}
-		if inFraction = inFraction || c == '.'; isDigit(c) && (c != '0' || len(b) > start) {
+		inFraction = inFraction || c == '.'
+		if isDigit(c) && (c != '0' || len(b) > start) {
 			b = append(b, c)
 		}
 	}

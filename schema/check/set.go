@@ -93,7 +93,8 @@ func (c *comparison) with(s set, n *node) set {
 }
 
 func (c *comparison) add(s *set, n *node) {
-	if c.work.add(1 + len(s.all)/16); slices.Contains(s.all, n) {
+	c.work.add(1 + len(s.all)/16)
+	if slices.Contains(s.all, n) {
 		return
 	}
 	s.kinds &= c.about(n).kinds
@@ -115,7 +116,8 @@ func (c *comparison) alternative(s set, union, i int) set {
 	chosen := s.unions[union][i]
 	out := set{kinds: s.kinds, all: s.all, maybe: slices.Clip(s.maybe), overlaps: s.overlaps}
 	for u, others := range s.unions {
-		if c.work.add(len(others)); u != union {
+		c.work.add(len(others))
+		if u != union {
 			out.maybe = append(out.maybe, others...)
 		}
 	}
@@ -231,7 +233,8 @@ func (c *comparison) mayHave(s set, v any) bool {
 // pieces divides a set by JSON types, or else into the values that it lists.
 func (c *comparison) pieces(s set) (pieces []set) {
 	for kind := isNull; kind != 0; kind <<= 1 {
-		if piece := s; s.kinds&kind != 0 {
+		piece := s
+		if s.kinds&kind != 0 {
 			piece.kinds = kind
 			pieces = append(pieces, piece)
 		}
@@ -253,7 +256,8 @@ const maxDisjointLevels = 2
 // disjoint reports whether types or constants prove that two sets have no value in common.
 func (c *comparison) disjoint(a, b set, levels int) bool {
 	c.work.add(1)
-	if a.kinds &= b.kinds; a.kinds == 0 {
+	a.kinds &= b.kinds
+	if a.kinds == 0 {
 		return true
 	}
 	both := set{kinds: a.kinds, all: slices.Concat(a.all, b.all)}

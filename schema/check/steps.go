@@ -18,7 +18,8 @@ func (c *counter) start(bytes int) {
 }
 
 func (c *counter) add(steps int) {
-	if c.left -= steps; c.left < 0 {
+	c.left -= steps
+	if c.left < 0 {
 		panic(tooManySteps{})
 	}
 }

@@ -77,7 +77,8 @@ func (c *comparison) otherProperties(last set, next *node) {
 	others, uncertain := next.sub("additionalProperties"), c.uncertain(last)
 	for _, n := range last.all {
 		for _, p := range n.subs["properties"] {
-			if c.work.add(1); c.stopped() || len(c.named(next, p.name)) > 0 {
+			c.work.add(1)
+			if c.stopped() || len(c.named(next, p.name)) > 0 {
 				continue
 			}
 			if before := c.property(last, uncertain, p.name); others.written == false && before.kinds != 0 {
@@ -89,7 +90,8 @@ func (c *comparison) otherProperties(last set, next *node) {
 	}
 	before := c.below(last, uncertain, "unevaluatedProperties", func(n *node) []*node {
 		for _, p := range n.subs["patternProperties"] {
-			if c.work.add(1); withName(next.subs["patternProperties"], p.name) == nil {
+			c.work.add(1)
+			if withName(next.subs["patternProperties"], p.name) == nil {
 				return nil // its properties come under additionalProperties too
 			}
 		}
@@ -147,7 +149,8 @@ func (c *comparison) keepsNames(before, after set) bool {
 			return false
 		}
 		for _, p := range n.subs["properties"] {
-			if c.work.add(len(after.all)); !slices.ContainsFunc(after.all, func(m *node) bool { return m.property(p.name) != nil }) {
+			c.work.add(len(after.all))
+			if !slices.ContainsFunc(after.all, func(m *node) bool { return m.property(p.name) != nil }) {
 				return false
 			}
 		}

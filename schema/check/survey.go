@@ -72,7 +72,8 @@ func (s *survey) lookAtTargets(root *node, schema any) (err error) {
 }
 
 func (s *survey) schema(n *node) (any, error) {
-	if s.count++; s.count > s.most {
+	s.count++
+	if s.count > s.most {
 		return nil, faultf(n.place(), "is one schema too many: at most %d belong together, those of properties included", s.most)
 	}
 	if b, ok := n.written.(bool); ok {

@@ -32,7 +32,8 @@ func (v *values) add(item any) {
 		v.texts[item] = true
 	default:
 		key := appendKey(nil, item)
-		if v.keys[string(key)] = true; isContainer(item) {
+		v.keys[string(key)] = true
+		if isContainer(item) {
 			v.containers = max(v.containers, len(key))
 		}
 	}
@@ -105,7 +106,8 @@ func sizeOf(v any, most int) int {
 		}
 	case map[string]any:
 		for name, item := range v {
-			if size += len(name) + sizeOf(item, most-size); size > most {
+			size += len(name) + sizeOf(item, most-size)
+			if size > most {
 				break
 			}
 		}

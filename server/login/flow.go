@@ -26,7 +26,8 @@ func (i *Issuer) Exchange(ctx context.Context, redirect, code, verifier string) 
 	if err != nil {
 		return "", err
 	}
-	if flow.Endpoint.AuthStyle = oauth2.AuthStyleInParams; i.cfg.Secret != nil {
+	flow.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	if i.cfg.Secret != nil {
 		flow.Endpoint.AuthStyle = oauth2.AuthStyleAutoDetect
 		flow.ClientSecret, err = i.cfg.Secret()
 	}

@@ -165,7 +165,8 @@ func appendValue(dst []byte, v value) []byte {
 // appendTextPrefix appends a text as it begins every key of one that begins with it.
 func appendTextPrefix(dst []byte, text string) []byte {
 	for i := range len(text) {
-		if dst = append(dst, text[i]); text[i] == 0 {
+		dst = append(dst, text[i])
+		if text[i] == 0 {
 			dst = append(dst, 255)
 		}
 	}

@@ -189,7 +189,8 @@ func (w *work) endedCount(typ []byte) (uint64, error) {
 }
 
 func (w *work) putEndedCount(typ []byte, n uint64) {
-	if key := nameKey(kindEndedCount, typ); n == 0 {
+	key := nameKey(kindEndedCount, typ)
+	if n == 0 {
 		w.tx.Delete(key)
 	} else {
 		w.tx.Put(key, binary.BigEndian.AppendUint64(nil, n))

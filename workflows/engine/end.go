@@ -121,7 +121,8 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 	// The first event has as many of the signals as it can take.
 	room, n := maxPayload-len(o.input)-len(o.attributes)-len(o.memo), 0
 	for ; n < len(c.signals); n++ {
-		if room -= len(signalData(&c.signals[n])) + 1; room < 0 {
+		room -= len(signalData(&c.signals[n])) + 1
+		if room < 0 {
 			break
 		}
 	}

@@ -101,7 +101,8 @@ func (p *filterParser) next() error {
 		p.at++
 		return take(tokenMark, "")
 	case strings.IndexByte("!<>", c) >= 0:
-		if p.at++; strings.HasPrefix(p.text[p.at:], "=") {
+		p.at++
+		if strings.HasPrefix(p.text[p.at:], "=") {
 			p.at++
 		}
 		return take(tokenMark, "")
@@ -121,7 +122,8 @@ func (p *filterParser) quoted(mark byte) error {
 			p.token = token{kind: tokenText, column: p.column(begin), text: b.String()}
 			return nil
 		case c == '\\' && p.at+1 < len(p.text):
-			if p.at++; strings.IndexByte(`\"'`, p.text[p.at]) < 0 {
+			p.at++
+			if strings.IndexByte(`\"'`, p.text[p.at]) < 0 {
 				return filterError(p.column(p.at-1), `behind \ stands neither \ nor a quotation mark`)
 			}
 			b.WriteByte(p.text[p.at])

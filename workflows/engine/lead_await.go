@@ -74,7 +74,8 @@ func (w watchers) forget(number uint64, c chan struct{}) {
 			break
 		}
 	}
-	if w[number] = list; len(list) == 0 {
+	w[number] = list
+	if len(list) == 0 {
 		delete(w, number)
 	}
 }

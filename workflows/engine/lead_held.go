@@ -67,7 +67,8 @@ func (d *dispatcher) pausedOfSchedules(v *core.View) (runs []uint64, err error) 
 	looked := 0
 	for number, p := range d.troubles.paused {
 		if !p.held.known {
-			if looked++; looked > maxSurveyed {
+			looked++
+			if looked > maxSurveyed {
 				d.troubles.judging.changed(judgeEvery)
 				continue
 			}

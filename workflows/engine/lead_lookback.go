@@ -21,7 +21,8 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if next = last; len(found) == 0 && last == nil {
+		next = last
+		if len(found) == 0 && last == nil {
 			select {
 			case <-d.looks:
 			case <-ctx.Done():

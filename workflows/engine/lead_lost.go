@@ -59,7 +59,8 @@ func (d *dispatcher) loseAlone(now int64) {
 		}
 	}
 	clear(d.alone[len(alone):])
-	if d.alone = alone; len(gone) > 0 {
+	d.alone = alone
+	if len(gone) > 0 {
 		d.lose(gone)
 	}
 }

@@ -126,7 +126,8 @@ const maxQueried = 512 << 10
 func firstEntries(entries []workflows.Entry) []workflows.Entry {
 	bytes := 0
 	for i := range entries {
-		if bytes += len(entries[i].Data); i > 0 && bytes > maxQueried {
+		bytes += len(entries[i].Data)
+		if i > 0 && bytes > maxQueried {
 			return entries[:i]
 		}
 	}

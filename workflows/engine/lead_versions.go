@@ -95,7 +95,8 @@ func (v *versions) joined(worker *Session) {
 func (v *versions) left(worker *Session) {
 	for _, of := range worker.workflows {
 		s := v.get(of.Type)
-		if s.workers[of.Version]--; s.workers[of.Version] == 0 {
+		s.workers[of.Version]--
+		if s.workers[of.Version] == 0 {
 			delete(s.workers, of.Version)
 		}
 	}

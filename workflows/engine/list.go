@@ -133,7 +133,8 @@ func (l *lister) merge(p *plan, after []byte) ([]byte, error) {
 		if len(after) != 8 {
 			return nil, errListCursor()
 		}
-		if last := binary.BigEndian.Uint64(after); l.oldestFirst {
+		last := binary.BigEndian.Uint64(after)
+		if l.oldestFirst {
 			from = max(from, last+1)
 		} else {
 			below = min(below, last)

@@ -110,7 +110,8 @@ func decodeStart(b []byte) (startOp, error) {
 			f.SetBytes(&o.correlation)
 		case 12:
 			var s []byte
-			if f.SetBytes(&s); f.Err() == nil {
+			f.SetBytes(&s)
+			if f.Err() == nil {
 				decoded, err := decodeSignal(s)
 				f.Fail(err)
 				o.signal = &decoded
@@ -174,7 +175,8 @@ func decodeSignalOp(b []byte) (signalOp, error) {
 		case o.field(&f):
 		case f.Number == 3:
 			var s []byte
-			if f.SetBytes(&s); f.Err() == nil {
+			f.SetBytes(&s)
+			if f.Err() == nil {
 				decoded, err := decodeSignal(s)
 				f.Fail(err)
 				o.signal = &decoded

@@ -90,7 +90,8 @@ func decodeAdvance(b []byte) (advanceOp, error) {
 			f.SetBool(&o.busy)
 		case f.Number == 7:
 			var m []byte
-			if f.SetBytes(&m); f.Err() == nil {
+			f.SetBytes(&m)
+			if f.Err() == nil {
 				decoded, err := decodeBlock(m)
 				f.Fail(err)
 				o.block = &decoded

@@ -120,7 +120,8 @@ func decodeStartChild(b []byte) (startChild, error) {
 			f.SetUint64(&c.seq)
 		case 2:
 			var m []byte
-			if f.SetBytes(&m); f.Err() == nil {
+			f.SetBytes(&m)
+			if f.Err() == nil {
 				var err error
 				c.start, err = decodeStart(m)
 				f.Fail(err)
@@ -206,7 +207,8 @@ func decodeEnd(b []byte) (endRun, error) {
 			f.SetBytes(&c.outcome.failure)
 		case 4:
 			var m []byte
-			if f.SetBytes(&m); f.Err() == nil {
+			f.SetBytes(&m)
+			if f.Err() == nil {
 				next, err := decodeStart(m)
 				f.Fail(err)
 				c.next = &next

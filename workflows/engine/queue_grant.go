@@ -147,7 +147,8 @@ func (w *work) grant(q *permitQueue, k *queueKey, c *claim, r *run) (err error) 
 	k.held++
 	q.rate().take(&q.pace, w.now())
 	q.rateOf(k).take(&k.pace, w.now())
-	if c.state = claimHolds; c.seq == 0 {
+	c.state = claimHolds
+	if c.seq == 0 {
 		err = w.proceed(r)
 	} else {
 		w.deliverGrant(r, c, q.rate().permits != 0 || q.rateOf(k).permits != 0)
@@ -175,7 +176,8 @@ func (w *work) putKey(q *permitQueue, k *queueKey) {
 		if k.rank != 0 {
 			w.tx.Delete(q.busyRow(k.rank, k.name))
 		}
-		if k.rank = rank; rank != 0 {
+		k.rank = rank
+		if rank != 0 {
 			w.tx.Put(q.busyRow(rank, k.name), []byte{rowVersion})
 		}
 	}
@@ -281,7 +283,8 @@ func (w *work) takeTurn(q *permitQueue, i int) error {
 	if l.round != order.round {
 		order.began = q.serial
 	}
-	if order.round, order.serial = l.round, l.serial; !q.hasRoomFor(k, w.now()) {
+	order.round, order.serial = l.round, l.serial
+	if !q.hasRoomFor(k, w.now()) {
 		return nil // its limit was lowered, and the sweep has not come here yet
 	}
 	c, r, err := w.firstInLine(q, k, i)
@@ -296,7 +299,8 @@ func (w *work) takeTurn(q *permitQueue, i int) error {
 		w.putClaim(c)
 		return nil
 	}
-	if l.used++; l.used >= cmp.Or(k.limits[keyWeight], 1) {
+	l.used++
+	if l.used >= cmp.Or(k.limits[keyWeight], 1) {
 		w.endTurn(q, k, i)
 	}
 	return w.grant(q, k, c, r)
@@ -342,7 +346,8 @@ func (w *work) sweep(q *permitQueue) error {
 		return nil
 	}
 	rows, err := w.keysIn(q.sweep, numberKey(kindQueueKey, q.id+1), maxTurns+1)
-	if q.sweep = nil; len(rows) > maxTurns {
+	q.sweep = nil
+	if len(rows) > maxTurns {
 		q.sweep, rows = rows[maxTurns], rows[:maxTurns]
 	}
 	for _, row := range rows {

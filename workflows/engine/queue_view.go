@@ -112,7 +112,8 @@ func (q *permitQueue) someKeys(v *core.View) (names []string, _ error) {
 			}
 		}
 		err := it.Err()
-		if it.Close(); err != nil {
+		it.Close()
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -313,7 +313,8 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 		isFirst = false
 		if seq, _ := seqOf(e.Data); beforeCancel && kind == workflows.KindChildCompleted && children[seq] {
 			info.Children = append(info.Children, string(e.Data))
-			if size += len(e.Data); size > maxResetBytes {
+			size += len(e.Data)
+			if size > maxResetBytes {
 				return event.TooLarge(fmt.Sprintf("results of children of run %s after revision %d in bytes", r.name(), revision), int64(size), maxResetBytes)
 			}
 			return nil

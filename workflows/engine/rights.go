@@ -152,14 +152,16 @@ func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, erro
 			if c, err := decodeSending(r.command); err == nil {
 				signals = signals || c.op == ops.SignalRun
 				more, err := m.rightsToSend(v, &c)
-				if rights = append(rights, more...); err != nil {
+				rights = append(rights, more...)
+				if err != nil {
 					return rights, err
 				}
 			}
 		case doStartChild:
 			if c, err := decodeStartChild(r.command); err == nil {
 				more, err := starts(v, &c.start, true)
-				if rights = append(rights, more...); err != nil {
+				rights = append(rights, more...)
+				if err != nil {
 					return rights, err
 				}
 			}

@@ -172,7 +172,8 @@ func (r *run) needs() uint32 {
 }
 
 func (r *run) set(flag byte, on bool) {
-	if r.flags &^= flag; on {
+	r.flags &^= flag
+	if on {
 		r.flags |= flag
 	}
 }

@@ -111,7 +111,8 @@ func (w *work) send(r *run, c sending) error {
 		return err
 	}
 	var data jsonwrite.Object
-	if data.Number("seq", c.seq); number != 0 {
+	data.Number("seq", c.seq)
+	if number != 0 {
 		data.Number("run", number)
 	}
 	w.deliver(r, workflows.KindSendCompleted, data.Done())

@@ -57,7 +57,8 @@ func nameOfAdvance(b []byte) (of workflows.Advanced, err error) {
 // SetOutcome says in an Advanced how the commit of its advance ended: refused with an error before
 // it was executed, or with a result, an edri.v1.CommitResult.
 func SetOutcome(of *workflows.Advanced, result []byte, refused *event.Error) {
-	if of.Err = whyNoAdvance(refused); refused == nil {
+	of.Err = whyNoAdvance(refused)
+	if refused == nil {
 		of.Revision, of.Err = resultOfAdvance(result)
 	}
 }

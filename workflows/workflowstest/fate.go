@@ -79,7 +79,8 @@ func (c *Cluster) commitAdvanceLocked(a *workflows.Advance) workflows.Advanced {
 		}
 	}
 	result, refused := c.commitLocked(commit)
-	if wire.SetOutcome(&told, result, refused); told.Err == nil {
+	wire.SetOutcome(&told, result, refused)
+	if told.Err == nil {
 		c.advanced[a.Number] = max(c.advanced[a.Number], a.Advance) // it may have been sent twice
 	}
 	return told

@@ -27,7 +27,8 @@ func (c *Cluster) Handle(typ string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.handleLocked() // by the handler before
-	if c.handlers[typ] = h; h == nil {
+	c.handlers[typ] = h
+	if h == nil {
 		delete(c.handlers, typ)
 		return
 	}

@@ -106,7 +106,8 @@ func (c *Cluster) list() (all []listed) {
 		if err != nil {
 			panic(err) // the state is in memory and whole
 		}
-		if cursor = more; more == "" {
+		cursor = more
+		if more == "" {
 			return all
 		}
 	}

@@ -40,7 +40,8 @@ func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, w
 		})
 		go func() {
 			for wait := time.Second; timing.Sleep(ctx, wait) == nil; wait *= 2 {
-				if synctest.Wait(); worker.Stats().Steps == 0 && c.rests() {
+				synctest.Wait()
+				if worker.Stats().Steps == 0 && c.rests() {
 					giveUp(errWaits)
 				}
 			}

@@ -123,7 +123,8 @@ func (f *follower) correlation(e *entry) error {
 		if e.correlation == "" && next.position > e.position {
 			l.root = e.position
 		}
-		if l.add(next); l.root != 0 && next.cause == l.root && next.causation != "" && next.causation != key { // only a fallback
+		l.add(next)
+		if l.root != 0 && next.cause == l.root && next.causation != "" && next.causation != key { // only a fallback
 			if next.cause, err = f.nearby(next); err != nil {
 				return err
 			}

@@ -29,7 +29,8 @@ func (r *rig) inject(ctx context.Context, at int, fail func(error)) *fault {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.last = time.Now()
-		if f.messages++; f.messages != f.at {
+		f.messages++
+		if f.messages != f.at {
 			return true
 		}
 		f.lost = m.String()

@@ -20,7 +20,8 @@ func (sd *sender) recover(ctx context.Context, failed *sent, cause error) error 
 	if code == event.CodeCompacted {
 		sd.history.overtaken()
 	}
-	if sd.fruitless++; sd.fruitless > maxFruitless {
+	sd.fruitless++
+	if sd.fruitless > maxFruitless {
 		return fmt.Errorf("opened the producer %d times without making progress: %w", maxFruitless, cause)
 	}
 	todo := []*batch{failed.batch}

@@ -34,7 +34,8 @@ type rejects struct {
 }
 
 func (r *rejects) add(b reject) {
-	if r.count++; r.count <= shownRejects {
+	r.count++
+	if r.count <= shownRejects {
 		r.note("%s %d: %s", r.unit, b.line, r.printable(b.why.Error()))
 	}
 	if b.text == nil || r.path == "" || r.err != nil {

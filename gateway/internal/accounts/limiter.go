@@ -80,7 +80,8 @@ func (l *Limiter) leave(from netip.Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.waiting--
-	if l.waitingOf[from]--; l.waitingOf[from] == 0 {
+	l.waitingOf[from]--
+	if l.waitingOf[from] == 0 {
 		delete(l.waitingOf, from)
 	}
 }

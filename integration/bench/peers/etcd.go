@@ -89,7 +89,8 @@ func etcdWatch(atLeader bool) load {
 			began := time.Now()
 			go func() {
 				_, err := connections[0].Put(ctx, key, data)
-				if put <- err; err != nil {
+				put <- err
+				if err != nil {
 					cancel()
 				}
 			}()

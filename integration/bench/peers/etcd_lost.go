@@ -42,7 +42,8 @@ func etcdLost(ctx context.Context, servers []string, _ int, _ time.Duration) (be
 		for ctx.Err() == nil {
 			attempt, end := context.WithTimeout(ctx, etcdAttempt)
 			_, err = c.Put(attempt, "lost", "1")
-			if end(); err == nil {
+			end()
+			if err == nil {
 				return nil
 			}
 		}

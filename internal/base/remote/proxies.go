@@ -46,7 +46,8 @@ func (p Proxies) Caller(r *http.Request) netip.Addr {
 		if !hop.IsValid() {
 			break
 		}
-		if caller = hop; !p.Has(hop) {
+		caller = hop
+		if !p.Has(hop) {
 			break
 		}
 	}

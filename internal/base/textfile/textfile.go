@@ -40,7 +40,8 @@ func Decode(b []byte) ([]byte, error) {
 	}
 	wrong := &EncodingError{}
 	for line := range bytes.Lines(b) {
-		if wrong.Line++; !utf8.Valid(line) {
+		wrong.Line++
+		if !utf8.Valid(line) {
 			break
 		}
 	}

@@ -24,7 +24,8 @@ func (r *reader) fill() error {
 	for len(r.rest) == 0 {
 		release(r.data)
 		f, err := nextFor[[]byte](r.end)
-		if r.data, r.rest = f.Data, f.Data; err != nil {
+		r.data, r.rest = f.Data, f.Data
+		if err != nil {
 			return err
 		}
 	}
@@ -51,7 +52,8 @@ func (r *reader) WriteTo(w io.Writer) (total int64, _ error) {
 			return total, err
 		}
 		n, err := w.Write(r.rest)
-		if total, r.rest = total+int64(n), r.rest[n:]; err != nil {
+		total, r.rest = total+int64(n), r.rest[n:]
+		if err != nil {
 			return total, err
 		}
 	}

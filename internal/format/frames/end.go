@@ -164,7 +164,8 @@ func (e *End) disconnected() {
 func (e *End) take(dst []byte) []byte {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.listed = false; e.left {
+	e.listed = false
+	if e.left {
 		return dst
 	}
 	if !e.joined {

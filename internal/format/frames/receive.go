@@ -84,7 +84,8 @@ func (e *End) readLocked(cost int) {
 
 func (e *End) takenLocked(number uint64) {
 	r := &e.in
-	if r.taken = number; r.closed && number+1 == r.have {
+	r.taken = number
+	if r.closed && number+1 == r.have {
 		r.taken = r.have
 	}
 	e.ackSoonLocked(r.unreported >= r.window.bytes()/4 || r.closed && r.taken == r.have || r.discards)
@@ -159,7 +160,8 @@ func (e *End) popLocked() Frame {
 	f := r.queue[0]
 	r.queue[0], r.queue = Frame{}, r.queue[1:]
 	r.held -= f.Cost()
-	if r.read = f.Number; f.Kind == schema.MessageFile {
+	r.read = f.Number
+	if f.Kind == schema.MessageFile {
 		r.file = f.Data
 	}
 	e.readLocked(f.Cost())

@@ -77,7 +77,8 @@ func (e *End) Send(f Frame) error {
 	defer e.mu.Unlock()
 	if s := &e.out; s.skipFrames > 0 && f.Kind != KindClose && e.overLocked() == nil {
 		s.skipFrames--
-		if s.skipBytes -= min(s.skipBytes, uint64(f.Payload())); s.skipFrames == 0 {
+		s.skipBytes -= min(s.skipBytes, uint64(f.Payload()))
+		if s.skipFrames == 0 {
 			s.skipBytes = 0
 		}
 		return nil
@@ -99,7 +100,8 @@ func (e *End) sendBytes(data []byte) error {
 	defer e.mu.Unlock()
 	s := &e.out
 	skipped := min(s.skipBytes, uint64(len(data)))
-	if s.skipBytes -= skipped; s.skipBytes == 0 {
+	s.skipBytes -= skipped
+	if s.skipBytes == 0 {
 		s.skipFrames = 0
 	}
 	if data = data[skipped:]; len(data) == 0 {
@@ -185,7 +187,8 @@ func (e *End) ackedLocked(a *Ack) {
 		return
 	}
 	if a.Resume {
-		if e.skipForgottenLocked(a.Forgotten); e.left {
+		e.skipForgottenLocked(a.Forgotten)
+		if e.left {
 			return
 		}
 		s.placed, s.flowing, s.next, s.moved = true, true, a.Have+1, time.Now()

@@ -38,7 +38,8 @@ func FrameOf(contentType string, data []byte) Frame {
 func Encode[T any](value T) (f Frame, err error) {
 	switch v := any(value).(type) {
 	case schema.Message:
-		if f = (Frame{Kind: v.Kind, Data: v.Data}); v.Kind >= KindClose {
+		f = (Frame{Kind: v.Kind, Data: v.Data})
+		if v.Kind >= KindClose {
 			return f, event.Errorf(event.CodeInvalid, "there is no kind %d of messages", v.Kind)
 		}
 	case []byte:

@@ -32,7 +32,8 @@ func Extend(dst []byte, o string, cluster event.Epoch, position event.Position) 
 func Copy(dst []byte, o string, from Lineage, link uint64, position event.Position) []byte {
 	first, way, ids := parts(o)
 	var input [idBytes + 8]byte
-	if copy(input[:], way); o == "" {
+	copy(input[:], way)
+	if o == "" {
 		epoch := from.At(position)
 		first = uint64(position)
 		copy(input[:], epoch[:])

@@ -66,7 +66,8 @@ func Items(commit []byte) iter.Seq[Item] {
 			default:
 				continue
 			}
-			if item.Op = op.Number; !yield(item) {
+			item.Op = op.Number
+			if !yield(item) {
 				return
 			}
 		}

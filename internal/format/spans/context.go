@@ -102,7 +102,8 @@ func (c Context) Set(e *event.Event) {
 	extensions := make(map[string]event.Value, len(e.Extensions)+2)
 	maps.Copy(extensions, e.Extensions)
 	extensions[event.AttrTraceParent] = event.String(c.Parent)
-	if delete(extensions, event.AttrTraceState); c.State != "" {
+	delete(extensions, event.AttrTraceState)
+	if c.State != "" {
 		extensions[event.AttrTraceState] = event.String(c.State)
 	}
 	e.Extensions = extensions

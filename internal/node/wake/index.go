@@ -60,12 +60,15 @@ func (x *index) remove(s *Sleeper) {
 	for _, t := range s.listed {
 		table := x.table(t)
 		set, ok := table[t.text] // a clause may have a term twice
-		if delete(set, s); !ok || len(set) > 0 {
+		delete(set, s)
+		if !ok || len(set) > 0 {
 			continue
 		}
 		delete(table, t.text)
-		if lengths := x[t.attribute].lengths; t.prefix {
-			if lengths[len(t.text)]--; lengths[len(t.text)] == 0 {
+		lengths := x[t.attribute].lengths
+		if t.prefix {
+			lengths[len(t.text)]--
+			if lengths[len(t.text)] == 0 {
 				delete(lengths, len(t.text))
 			}
 		}

@@ -104,7 +104,8 @@ func (w *Watcher) removeLocked(s *Sleeper) {
 	s.quiet = max(s.quiet, w.looked)
 	w.index.remove(s)
 	delete(w.bounded, s)
-	if delete(w.all, s); len(w.all) == 0 {
+	delete(w.all, s)
+	if len(w.all) == 0 {
 		w.stop()
 	}
 }

@@ -128,7 +128,8 @@ func (t *tree) fold(label string, open json.Delim, depth int) string {
 			_ = t.decoder.Decode(new(json.RawMessage)) // skips the value
 			continue
 		}
-		if shown++; open == '{' {
+		shown++
+		if open == '{' {
 			name = `<span class="name">` + template.HTMLEscapeString(quoteOdd(t.text(name, begin))) + `</span>: `
 		}
 		members.WriteString(t.value(name, depth+1))

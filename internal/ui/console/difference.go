@@ -75,7 +75,8 @@ func compareLines(a, b []string) (lines []differenceLine) {
 		at := func(i, j int) *int32 { return &common[i*(m+1)+j] } // the number of common lines of a[i:n] and b[j:m]
 		for i := n - 1; i >= 0; i-- {
 			for j := m - 1; j >= 0; j-- {
-				if *at(i, j) = max(*at(i+1, j), *at(i, j+1)); a[i] == b[j] {
+				*at(i, j) = max(*at(i+1, j), *at(i, j+1))
+				if a[i] == b[j] {
 					*at(i, j) = *at(i+1, j+1) + 1
 				}
 			}

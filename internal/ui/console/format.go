@@ -131,7 +131,8 @@ func plural(n any, one string, many ...string) string {
 // short cuts a text after n characters.
 func short(n int, text string) string {
 	for i := range text {
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			return text[:i] + "…"
 		}
 	}

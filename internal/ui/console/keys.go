@@ -179,7 +179,8 @@ func askPut(v *visit, a url.Values) (dialog, error) {
 	if err != nil {
 		return dialog{}, err
 	}
-	if kind.Value, life.Value = e.ContentType, "0"; !e.Expires.IsZero() {
+	kind.Value, life.Value = e.ContentType, "0"
+	if !e.Expires.IsZero() {
 		life.Value = event.FormatDays(max(time.Until(e.Expires).Round(time.Second), time.Second))
 	}
 	if e.Revision == seen && survivesEditing(e.Value) {

@@ -88,7 +88,8 @@ func addLimitsAction(name, label string, fields []field, set func(v *visit, a ur
 func limitsOf(a url.Values) (l workflows.Limits, weight int, err error) {
 	count := func(name string) int {
 		n, wrong := numberOf(a, name)
-		if err = cmp.Or(err, wrong); n == 0 && strings.TrimSpace(a.Get(name)) != "" {
+		err = cmp.Or(err, wrong)
+		if n == 0 && strings.TrimSpace(a.Get(name)) != "" {
 			return workflows.NoLimit
 		}
 		return int(min(n, math.MaxInt32))

@@ -133,8 +133,9 @@ func loadWorkflows(v *visit) (_ any, err error) {
 	if p.runsHead, err = loadRunsHead(v, "workflows"); err != nil {
 		return nil, err
 	}
-	p.Counts, _ = countRuns(v, "")      // a node of an earlier release has no counts
-	if v.Still = p.Counted; p.Counted { // the node reads up to 100,000 runs for it
+	p.Counts, _ = countRuns(v, "") // a node of an earlier release has no counts
+	v.Still = p.Counted
+	if p.Counted { // the node reads up to 100,000 runs for it
 		p.Rows, err = v.client.WorkflowVersions(v.ctx, "")
 	} else {
 		p.Rows, err = v.client.WorkflowWorkers(v.ctx, "")

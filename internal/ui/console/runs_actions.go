@@ -227,7 +227,8 @@ func (t *runTally) add(run client.RunID, err error) {
 	case errors.As(err, &skipped):
 		t.skipped++
 	default:
-		if t.failed++; t.first == nil {
+		t.failed++
+		if t.first == nil {
 			t.first = fmt.Errorf("%s: %w", run.ID, err)
 		}
 	}

@@ -160,7 +160,8 @@ func loadType(v *visit) (any, error) {
 func (p *typePage) loadVersions(v *visit) error {
 	size := 0
 	for e, err := range v.client.Read(v.ctx, client.Query{Stream: event.TypesStream, Reverse: true, Limit: typeChangesSearched}) {
-		if size += len(e.Data); err != nil || size > maxTypeChangesBytes || len(p.Versions) == versionsShown {
+		size += len(e.Data)
+		if err != nil || size > maxTypeChangesBytes || len(p.Versions) == versionsShown {
 			return unlessHidden(err)
 		}
 		var change struct {

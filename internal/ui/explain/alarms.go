@@ -83,7 +83,8 @@ func alarmOf(text string) Alarm {
 		if len(found) == 1 {
 			return a
 		}
-		if a.Name = found[1]; k.kind == "subscription" {
+		a.Name = found[1]
+		if k.kind == "subscription" {
 			a.Name, _ = strconv.Unquote(a.Name) // else the alarm names no subscription
 		}
 		if k.command == "" {
@@ -151,8 +152,10 @@ func lacksSpace(nodes []Node) bool {
 		if !m.Voter {
 			continue
 		}
-		if voters++; m.Pulse.DiskFree < m.Pulse.DiskReserve {
-			if low++; m.Leader {
+		voters++
+		if m.Pulse.DiskFree < m.Pulse.DiskReserve {
+			low++
+			if m.Leader {
 				return true
 			}
 		}

@@ -41,7 +41,8 @@ func TellStory(s client.Story, chosen event.Position, all bool) *StoryLine {
 	var at time.Time
 	runs := map[event.Position]string{}
 	for _, e := range s.Events {
-		if runs[e.Position] = e.Run; e.Position == chosen {
+		runs[e.Position] = e.Run
+		if e.Position == chosen {
 			at = e.Stamp
 		}
 	}
@@ -113,7 +114,8 @@ func eventLine(e *client.StoryEvent) *StoryLine {
 	switch kind := kindOf(e); {
 	case kind == workflows.KindStarted, kind == workflows.KindReset:
 		line.Run, line.Title, line.Note = e.Run, "run "+e.Workflow+" "+e.Run, kind
-		if line.State, line.Level = string(e.RunStatus), runLevels[e.RunStatus]; e.RunPaused {
+		line.State, line.Level = string(e.RunStatus), runLevels[e.RunStatus]
+		if e.RunPaused {
 			line.State, line.Level = "paused", "bad"
 		}
 		if !e.ScheduledFor.IsZero() {
@@ -127,7 +129,8 @@ func eventLine(e *client.StoryEvent) *StoryLine {
 		}
 	case kind != "":
 		thing, done, _ := strings.Cut(kind, ".")
-		if line.Title, line.Note = strings.TrimSpace(thing+" "+e.Name), strings.TrimSpace(done+" in run "+e.Run); done == "" {
+		line.Title, line.Note = strings.TrimSpace(thing+" "+e.Name), strings.TrimSpace(done+" in run "+e.Run)
+		if done == "" {
 			line.Title, line.Note = "run "+kind, e.Run
 		}
 	default:

@@ -75,7 +75,8 @@ func age(name string, d *time.Duration, help string) Field {
 func number[N ~int64](name, value string, n *N, help string, parse func(string) (N, error), format func(N) string, wrong string) Field {
 	return Field{Name: name, Value: value, Help: help,
 		Set: func(text string) (err error) {
-			if *n = 0; text == "" {
+			*n = 0
+			if text == "" {
 				return nil
 			}
 			if *n, err = parse(text); err != nil || *n < 0 {

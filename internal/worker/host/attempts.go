@@ -59,7 +59,8 @@ func (c *conn) takeHeld() {
 			c.forget(h.Key, true)
 			continue
 		}
-		if cl.age = max(0, h.AgeMs.Duration()); !h.Done {
+		cl.age = max(0, h.AgeMs.Duration())
+		if !h.Done {
 			cl.at = time.Now()
 		}
 		c.held[number] = append(c.held[number], cl)
@@ -246,7 +247,8 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 		return 0, nil
 	}
 	c.last++
-	if id = c.last; !attach {
+	id = c.last
+	if !attach {
 		k = r.keepLocked(a, fmt.Sprintf("%s%d/%d/%d/%d/%s%d@%x/%s", keyPrefix(c.epoch), r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, c.epoch[:], r.workflow.Type))
 	}
 	c.calls[id] = k
@@ -263,7 +265,8 @@ func (c *conn) result(result *foreign.Result, size int) bool {
 		return false
 	}
 	delete(c.calls, result.ID)
-	if k.done = true; !k.forgotten {
+	k.done = true
+	if !k.forgotten {
 		k.resultSize = size
 	}
 	c.keep(k.resultSize - k.details)

@@ -104,7 +104,8 @@ func (k *codeCopy) pop() (d *foreign.Did) {
 
 // Keep implements foreign.Copy.
 func (k *codeCopy) Keep(bytes int) bool {
-	if bytes += copyBytes; int64(bytes) > k.c.host.limits.run() {
+	bytes += copyBytes
+	if int64(bytes) > k.c.host.limits.run() {
 		return false
 	}
 	k.c.keep(bytes - k.kept)

@@ -127,7 +127,8 @@ func kindOf(line []byte) []byte {
 func (h *hello) check() error {
 	versions := map[string]int{}
 	for _, w := range h.Workflows {
-		if versions[w.Name]++; versions[w.Name] > maxVersions {
+		versions[w.Name]++
+		if versions[w.Name] > maxVersions {
 			return invalid("hello: workflow %.200q has more than %d versions", w.Name, maxVersions)
 		}
 	}

@@ -57,7 +57,8 @@ func (l *lines) next() ([]byte, error) {
 			return nil, invalid("a line has more than %d bytes", maxLine)
 		}
 		l.long = append(l.long, piece...)
-		if l.c.keep(len(piece)); err == nil {
+		l.c.keep(len(piece))
+		if err == nil {
 			return l.long[:len(l.long)-1], nil
 		}
 	}

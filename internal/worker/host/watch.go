@@ -35,7 +35,8 @@ func (c *conn) watch() {
 	p := &c.pulse
 	var silent, unanswered, unread int
 	count := func(ticks *int, bad bool) {
-		if *ticks++; !bad {
+		*ticks++
+		if !bad {
 			*ticks = 0
 		}
 	}

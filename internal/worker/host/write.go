@@ -142,7 +142,8 @@ func (c *conn) write() {
 		c.keep(-len(lines))
 	}
 	cause := context.Cause(c.life)
-	if lines = c.out.take(nil); cause != errDone {
+	lines = c.out.take(nil)
+	if cause != errDone {
 		lines = nil
 	}
 	bye, _ := json.Marshal(map[string]hostBye{"bye": byeOf(cause)}) // it has only texts

@@ -181,7 +181,8 @@ func unquote(s string) string {
 			continue
 		}
 		i++
-		if j := i; s[i] >= '0' && s[i] <= '7' {
+		j := i
+		if s[i] >= '0' && s[i] <= '7' {
 			n := 0
 			for ; i < len(s) && i < j+3 && s[i] >= '0' && s[i] <= '7'; i++ {
 				n = n*8 + int(s[i]-'0')

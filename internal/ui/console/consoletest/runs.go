@@ -36,7 +36,8 @@ func (s *Scene) define() []workflows.Defined {
 	}
 	check, reserve := step("check address", 5*time.Millisecond, false), step("reserve desk", 10*time.Millisecond, true)
 	charge := workflows.NewStep("charge", func(_ context.Context, o Order) (string, error) {
-		if time.Sleep(10 * time.Millisecond); o.Error != "" && !s.Mended.Load() {
+		time.Sleep(10 * time.Millisecond)
+		if o.Error != "" && !s.Mended.Load() {
 			return "", workflows.NewError("bank", o.Error, map[string]string{"customer": o.Customer})
 		}
 		return "receipt 4711", nil

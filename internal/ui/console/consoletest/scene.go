@@ -239,7 +239,8 @@ func (s *Scene) fillTunnels() {
 		})
 		Await(s.t, "the tunnel is open", func() bool {
 			for info, err := range s.client.Tunnels(s.ctx, false) {
-				if s.Tunnel = info.ID; err == nil && info.Type == typ {
+				s.Tunnel = info.ID
+				if err == nil && info.Type == typ {
 					return true
 				}
 			}
