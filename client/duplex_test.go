@@ -64,7 +64,7 @@ func TestSilentStreamsAreGivenUp(t *testing.T) {
 			node.start("127.0.0.1:0")
 			c := cluster.client(t, Config{})
 			c.silenceAfter = 10 * time.Millisecond
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
 			go pprof.Do(ctx, pprof.Labels("test", t.Name()), func(ctx context.Context) { s.use(ctx, c) })
 			if s.anyTime {

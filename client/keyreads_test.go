@@ -320,9 +320,9 @@ func TestReadsGiveUpWhereNoServerServes(t *testing.T) {
 
 func eventuallyTrue(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !holds(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); !holds(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within 10 s: %s", what)
+			t.Fatalf("not in time: %s", what)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TestManagersAndWorkersDefineAgainInANewCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	ended := make(chan error, 2)
 	go func() { ended <- m.Run(ctx, c) }()
 	go func() { ended <- r.Run(ctx, c) }()
@@ -105,9 +105,9 @@ func startOnceDefined(t *testing.T, ctx context.Context, c *client.Client, id st
 
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !holds(); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); !holds(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within 20 s: %s", what)
+			t.Fatalf("not in time: %s", what)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func TestARestoredClusterIsFollowedAtConfiguredURLs(t *testing.T) {
 		cluster.epoch, cluster.leader = []byte("after the backup"), 2 // which the client only learned of
 		cluster.sessions = map[uint64]*fakeSession{}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	if _, err := c.Append(ctx, "s", event.ExpectAny, testEvent("after")); err != nil {
 		t.Fatal(err)

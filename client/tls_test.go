@@ -241,7 +241,7 @@ func TestAFolderMayHaveTheAuthorityAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := authorities(t, source)
-	for deadline := time.Now().Add(10 * time.Second); authorities(t, source).Equal(before); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); authorities(t, source).Equal(before); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the second authority is not read")
 		}

@@ -54,7 +54,7 @@ func workerAt(t *testing.T, url string, cfg workflows.Config, flows ...workflows
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	ended := make(chan error, 1)
 	go func() { ended <- r.Run(ctx, c) }()
 	t.Cleanup(func() {

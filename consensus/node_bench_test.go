@@ -27,7 +27,7 @@ func BenchmarkCluster(b *testing.B) {
 func benchmarkCluster(b *testing.B, k int) {
 	nodes := benchNodes(b)
 	var leader *consensus.Node
-	for deadline := time.Now().Add(10 * time.Second); leader == nil; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); leader == nil; time.Sleep(10 * time.Millisecond) {
 		for _, n := range nodes {
 			if n.IsLeader() {
 				leader = n

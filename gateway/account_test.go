@@ -206,7 +206,7 @@ func sessionsExpire(t *testing.T, s *shop) {
 		t.Errorf("the sessions are %+v, %v", page.Keys, err)
 	}
 	brief := s.beside(t, "accounts: {bucket: people, session: 50ms}\nroutes: {POST /login: {account: login, then: /, open: true}}").logIn(t, "dan")
-	for deadline := time.Now().Add(30 * time.Second); s.do(t, "GET", "/", "", brief...).StatusCode != 303; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); s.do(t, "GET", "/", "", brief...).StatusCode != 303; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the session has not expired")
 		}

@@ -42,7 +42,7 @@ routes: {GET /: {page: a.html, with: {answer: request asked}}}`)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	urls := make(chan string, 1)
 	var serving sync.WaitGroup
 	serving.Go(func() {

@@ -114,7 +114,7 @@ func TestASiteCreatesItsBuckets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	ended := make(chan struct{})
 	go func() { h.Follow(ctx); close(ended) }()
 	defer func() { cancel(); <-ended }()

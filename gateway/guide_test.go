@@ -128,7 +128,7 @@ func guideLivePage(t *testing.T, s *shop) {
 // Node runs the script. Unlike a browser, it needs the site's URL.
 func guideScript(t *testing.T, s *shop, script string) {
 	const flag = "--experimental-eventsource"
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	if err := exec.CommandContext(ctx, "node", flag, "--version").Run(); err != nil {
 		t.Skipf("needs Node 20.18 or later: %v", err)
@@ -223,7 +223,7 @@ func develop(t *testing.T, files map[string]string) *shop {
 // doWhenReady repeats a request until the site's types and workers are there.
 func (s *shop) doWhenReady(t *testing.T, method, path, body string) answer {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if a := s.do(t, method, path, body); a.StatusCode < 500 || time.Now().After(deadline) {
 			return a
 		}

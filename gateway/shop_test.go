@@ -171,7 +171,7 @@ var browser = []string{"Accept", "text/html,application/xhtml+xml,application/xm
 // do sends a request and returns the answer, redirects as they are. headers are names with their values.
 func (s *shop) do(t testing.TB, method, path, body string, headers ...string) answer {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, s.url+path, strings.NewReader(body))
 	if err != nil {

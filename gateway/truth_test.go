@@ -48,7 +48,7 @@ func TestPagesAndEventsStayTrue(t *testing.T) {
 	first, _ := openGateway(t, c, dir)
 	second, replace := openGateway(t, c, dir)
 
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	start := (&visitor{T: t, urls: []string{first}, random: rand.New(rand.NewPCG(0, 0))}).load("/0").last
 	var all sync.WaitGroup

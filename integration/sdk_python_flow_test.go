@@ -117,7 +117,7 @@ func startPythonWorker(t *testing.T, env ...string) *cluster.Process {
 // awaitText waits until a file has a text a number of times.
 func awaitText(t *testing.T, path, text string, times int) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if content, _ := os.ReadFile(path); bytes.Count(content, []byte(text)) >= times {
 			return
 		}

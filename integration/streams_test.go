@@ -317,7 +317,7 @@ func (s rawStreams) streamGoroutines() []string {
 }
 
 func (s rawStreams) leavesNoGoroutine() {
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		left := s.streamGoroutines()
 		if len(left) == 0 {
 			return

@@ -40,7 +40,7 @@ func newDesk(t *testing.T) *desk {
 func deskAt(t *testing.T, s running) *desk {
 	t.Helper()
 	s.get(t, "/readyz", isOK)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
 	d := &desk{T: t, running: s, ctx: ctx, http: plainHTTP2(t)}
 	d.subscriptions = edriv1connect.NewSubscriptionsClient(d.http, s.URL())

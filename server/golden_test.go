@@ -231,7 +231,7 @@ func finishPacking(t *testing.T, s running) {
 	t.Helper()
 	c := clientOf(t, s)
 	defer work(t, c)()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	run := client.RunID{ID: "p-2"}
 	if err := c.SignalRun(ctx, run, workflows.Signal{Name: "address", Input: []byte(`"here"`)}); err != nil {

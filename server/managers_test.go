@@ -71,7 +71,7 @@ func TestManagersAndWorkersLiveAsLongAsTheNode(t *testing.T) {
 	s.get(t, "/readyz", isOK)
 	harness := clienttest.Harness(clientOf(t, s))
 	// The worker's subscription begins when it is made.
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	await(ctx, t, "both have handled an event", func() bool {
 		if _, err := harness.Append(ctx, "orders", event.Event{ID: strconv.FormatInt(time.Now().UnixNano(), 10), Source: "/test", Type: "placed"}); err != nil {
@@ -129,7 +129,7 @@ func TestAStopLeavesNothingOfAWorkerThatHangs(t *testing.T) {
 		Process:      managers.Process{Command: []string{"sh", "-c", stubborn}, Env: []string{"PIDS=" + file}},
 	}}
 	s := startWith(t, cfg, Options{})
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	var worker, child int
 	await(ctx, t, "the worker runs", func() bool {

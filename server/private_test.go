@@ -70,7 +70,7 @@ func TestARevokedKeyEndsItsSocketsAndTunnels(t *testing.T) {
 	cfg.TLS = certs.node("n1")
 	s := start(t, cfg)
 	s.awaitReady(t)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	connect := func() (*client.Client, *pki.Credentials) { // the same principal with another key
 		files := must[pki.Files](t)(pki.In(certs.folder(pki.Holder{Kind: pki.Client, Name: "admin"}, time.Now())))

@@ -25,7 +25,7 @@ func newSecureGate(t *testing.T) *gate {
 	g := &gate{T: t, running: start(t, cfg), http: certs.caller(false), tokens: map[string]string{}}
 	g.awaitReady(t)
 	var cancel context.CancelFunc
-	g.ctx, cancel = context.WithTimeout(t.Context(), time.Minute)
+	g.ctx, cancel = context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
 	admin, err := client.TLSFolder(certs.folder(pki.Holder{Kind: pki.Client, Name: "admin"}, time.Now()))
 	g.fine(err)

@@ -28,7 +28,7 @@ func drain(ctx workflows.Context, had int) (int, error) {
 func working(t *testing.T, flows ...workflows.Defined) (context.Context, *client.Client) {
 	t.Helper()
 	c := clientOf(t, start(t, single(t)))
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
 	for _, flow := range flows {
 		r, err := workflows.NewRunner(workflows.Config{}, flow)

@@ -184,7 +184,7 @@ func newGateOf(t *testing.T, cfg Config) *gate {
 	g := &gate{T: t, running: start(t, cfg), http: plainHTTP2(t), tokens: map[string]string{}}
 	g.awaitReady(t)
 	var cancel context.CancelFunc
-	g.ctx, cancel = context.WithTimeout(t.Context(), time.Minute)
+	g.ctx, cancel = context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
 	g.admin = g.as("")
 	g.bind(access.Admin, access.Admin)

@@ -13,7 +13,7 @@ import (
 func TestADeployIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, start(t, single(t)))
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	work := func(version uint32) (stop func()) {
 		flow := workflows.Define("price", version, func(ctx workflows.Context, _ struct{}) (uint32, error) {

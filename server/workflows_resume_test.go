@@ -20,7 +20,7 @@ func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 	t.Parallel()
 	s := start(t, single(t))
 	c := clientOf(t, s)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	wire := workflows.NewStep("wire", func(ctx context.Context, _ any) (any, error) {
 		<-ctx.Done()

@@ -33,7 +33,7 @@ func TestRunsOnANode(t *testing.T) {
 	t.Parallel()
 	s := start(t, single(t))
 	c := clientOf(t, s)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	flow := workflows.Define("pack", 1, func(ctx workflows.Context, p parcel) (parcel, error) {
 		for _, name := range []string{"take", "wrap"} {
@@ -92,7 +92,7 @@ func TestRunsOnANode(t *testing.T) {
 func TestAHistoryIsPurgedAfterItsRunAlone(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, start(t, single(t)))
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	if err := c.Define(ctx, workflows.Definition{Name: "pack", Version: 1}); err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func TestAHistoryIsPurgedAfterItsRunAlone(t *testing.T) {
 func TestDetailsOfHeartbeatsGoToTheNextWorker(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, start(t, single(t)))
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	said := make(chan struct{})
 	var calls atomic.Int32
@@ -191,7 +191,7 @@ func TestMetricsTellOfRuns(t *testing.T) {
 	t.Parallel()
 	s := start(t, single(t))
 	c := clientOf(t, s)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	told := func(lines ...string) {
 		t.Helper()

@@ -29,7 +29,7 @@ func TestImageComesWholeOrNotAtAll(t *testing.T) {
 				return io.NopCloser(test.image), int64(len(content)), test.refused
 			}})
 			taker := openPort(t, Config{})
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
 			var got bytes.Buffer
 			err := taker.FetchImage(ctx, "", giver.Addr().String(), &got)

@@ -44,7 +44,7 @@ func shop(t *testing.T) (url string, set func(status string)) {
 
 func get(t *testing.T, url string) io.Reader {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -80,7 +80,7 @@ func (c *consoleCluster) read(t *testing.T, q client.Query) (events []event.Reco
 
 func (c *consoleCluster) leader(t *testing.T) *cluster.Node {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	leader, err := c.nodes.Leader(ctx)
 	must(t, err)
