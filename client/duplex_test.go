@@ -11,7 +11,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -68,6 +68,9 @@ func (c *callers) tells(limit string, want float64) {
 		c.t.Fatal(err)
 	}
 	for _, family := range families {
+		if family.GetName() == "edri_gateway_connections_refused_total" {
+			continue // of another port
+		}
 		for _, m := range family.GetMetric() {
 			switch labels := m.GetLabel(); {
 			case len(labels) == 0 && limit == "" && m.GetGauge().GetValue() != want:

@@ -26,7 +26,7 @@ import (
 
 // eachVersion runs a test for each of the folders.
 func eachVersion(t *testing.T, test func(t *testing.T, dir string)) {
-	dirs, err := filepath.Glob("testdata/*")
+	dirs, err := filepath.Glob("testdata/[0-9a-f]*") // named by commit
 	if err != nil || len(dirs) < 2 {
 		t.Fatalf("found the versions %q, error %v", dirs, err)
 	}
