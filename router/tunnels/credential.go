@@ -10,14 +10,12 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The caller of a kept tunnel may stay away for days, and its principal may have several tokens or keys.
 // So the node that a caller joins records the credential in the row, and the leader watches it.
-
-// opRecordCallers is the number of record_tunnel_callers.
-const opRecordCallers = 209
 
 // maxRecorded is how many callers one operation records.
 const maxRecorded = 1000
@@ -124,7 +122,7 @@ func (s *Session) recordLocked(t *tunnel, e *end) {
 	}
 	v := s.node.View()
 	defer v.Close()
-	if v.Feature < feature.SuspendTunnels {
+	if v.Feature < feature.TunnelCredentials {
 		return
 	}
 	rec.waiting[t.ID] = callerJoin{id: t.ID, attachment: e.attachment, serial: e.serial}
@@ -139,7 +137,7 @@ func (rec *recorder) run(r *relay) {
 	for joins := rec.take(r); len(joins) > 0; joins = rec.take(r) {
 		for part := range slices.Chunk(joins, maxRecorded) {
 			body := recordOp{credential: rec.credential, joins: part}.encode()
-			for rec.proposer.Propose(rec.lifetime, opRecordCallers, body) != nil {
+			for rec.proposer.Propose(rec.lifetime, ops.RecordTunnelCallers, body) != nil {
 				select {
 				case <-rec.lifetime.Done():
 					return

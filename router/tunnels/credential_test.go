@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 func TestANewLeaderKnowsTheLastCredentialOfAnAbsentCaller(t *testing.T) {
@@ -23,7 +24,7 @@ func TestANewLeaderKnowsTheLastCredentialOfAnAbsentCaller(t *testing.T) {
 				{id: p.id, attachment: last.attachment - 1, serial: last.serial},
 				{id: p.id + 1000},
 			}}
-			p.ok(p.Propose(p.ctx, opRecordCallers, late.encode()))
+			p.ok(p.Propose(p.ctx, ops.RecordTunnelCallers, late.encode()))
 			p.from.vanish()
 			p.depose()
 			p.revokedCredential.Store(revoked)

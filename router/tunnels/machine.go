@@ -44,7 +44,7 @@ func (m *machine) stateMachine() core.StateMachine {
 			Audits(func(o closeOp) core.Act { return core.Act{Done: "closed", Kind: "tunnel", Name: o.id.String()} }),
 		core.Op(ops.LoseTunnelEnd, "lose_tunnel_end", decodeLose, nil, m.lose).Since(feature.Tunnels).Spares(),
 		core.Op(ops.SuspendTunnel, "suspend_tunnel", decodeSuspend, nil, m.suspend).Since(feature.SuspendTunnels).Spares(),
-		core.Op(opRecordCallers, "record_tunnel_callers", decodeRecord, nil, recordCallers).Since(feature.SuspendTunnels).Spares(),
+		core.Op(ops.RecordTunnelCallers, "record_tunnel_callers", decodeRecord, nil, recordCallers).Since(feature.TunnelCredentials).Spares(),
 	}}
 }
 

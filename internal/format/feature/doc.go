@@ -200,6 +200,8 @@ const (
 	SpareOldStreams = 5
 	// SuspendTunnels adds the operation that takes an idle kept tunnel from its handler, and continues it later.
 	SuspendTunnels = 5
+	// TunnelCredentials makes a kept tunnel remember the token or key of its caller.
+	TunnelCredentials = 5
 	// RetryContinues makes a retry continue the open work of a run. It makes a reset restore attributes and
 	// wait for children that clean up, and tells a schedule that its run is under way again.
 	RetryContinues = 5

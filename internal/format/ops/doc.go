@@ -155,6 +155,8 @@ const (
 
 	// Package router/tunnels. The leader's own.
 	SuspendTunnel = 208
+	// Any node's own.
+	RecordTunnelCallers = 209
 )
 
 // OfMachine reports whether a number lies in a range of the state machines.
