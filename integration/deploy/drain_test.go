@@ -35,6 +35,12 @@ func TestADrainGivesNoMachineAMajority(t *testing.T) {
 	c.addMachine(t, "m0")
 	install("nodes=3")
 	c.placed(t, 3)
+	install("nodes=3")
+	generation, err := output("kubectl", "get", "statefulset", "edri", "-o", "jsonpath={.metadata.generation}")
+	must(t, err)
+	if generation != "1" {
+		t.Errorf("an upgrade with the same values restarts the nodes: got generation %s, want 1", generation)
+	}
 	c.addMachine(t, "control")
 	must(t, script("kubectl taint node control node-role.kubernetes.io/control-plane:NoSchedule"))
 	install("nodes=5")

@@ -25,11 +25,15 @@
 How many machines must take pods before two nodes may share one. Empty: all machines, even those with taints.
 Five nodes cannot wait for all machines: they may have three, beside the tainted machines of a control plane.
 An installation that runs on one machine can stay there.
+Three nodes that count all machines go on doing so: another answer would restart them in an upgrade that changes nothing.
 */}}
 {{- define "edri.machines" -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "edri.name" .) -}}
+{{- $spread := dig "spec" "template" "spec" "topologySpreadConstraints" (list dict) $installed | first -}}
+{{- $countsAll := eq (get $spread "nodeTaintsPolicy") "Ignore" -}}
 {{- if .Values.machines -}}
 {{- .Values.machines -}}
-{{- else -}}
+{{- else if or (eq (int .Values.nodes) 5) (not $countsAll) -}}
 {{- $used := list -}}
 {{- range until 3 -}}
 {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" (include "edri.name" $) .) -}}
