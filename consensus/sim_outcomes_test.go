@@ -35,10 +35,7 @@ func (o *outcomes) note(id string, err *event.Error) {
 // history once, and a failure never, unless it is outcome_unknown.
 func TestOutcomesWithoutASessionAreTrue(t *testing.T) {
 	t.Parallel()
-	seeds := uint64(8)
-	if testing.Short() {
-		seeds = 2
-	}
+	seeds := uint64(max(*simSeeds/100, 2))
 	for seed := range seeds {
 		synctest.Test(t, func(t *testing.T) { judgeOutcomes(t, seed) })
 	}

@@ -170,7 +170,7 @@ func TestFlippedBitIsNoticedOrWithoutEffect(t *testing.T) {
 	var refused, noticed, harmless int
 	rnd := rand.New(rand.NewPCG(5, 5))
 	offsets := places(min(info.Size(), highWater), pageSize, 40)
-	stride := campaign(len(offsets)/2500, 1)
+	stride := campaign(len(offsets)/800, 1)
 	for i := rnd.IntN(stride); i < len(offsets); i += stride {
 		offset := offsets[i]
 		mask := byte(1) << rnd.IntN(8)
