@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import codecs
 import os
 from collections import deque
 from typing import Any, Generic, TypeVar
@@ -9,6 +10,9 @@ from typing import Any, Generic, TypeVar
 T = TypeVar("T")
 
 _forks = 0
+
+# The first connection would import this. A child that another thread forks meanwhile waits for that import for ever.
+codecs.lookup("idna")
 
 
 def _count_fork() -> None:

@@ -1,6 +1,8 @@
 """The SDK's modules form layers."""
 
 import ast
+import subprocess
+import sys
 import unittest
 from collections.abc import Iterator
 from graphlib import TopologicalSorter
@@ -30,3 +32,8 @@ class Imports(unittest.TestCase):
         imports = {file.stem: set(imports_of(file)) for file in PACKAGE.glob("*.py")}
         self.assertIn("_futures", imports["_loop"])
         TopologicalSorter(imports).prepare()  # its CycleError names the modules
+
+    def test_a_connection_imports_nothing_that_a_fork_could_interrupt(self) -> None:
+        code = "import edri, socket, sys; old = set(sys.modules); socket.getaddrinfo('127.0.0.1', 1)"
+        out = subprocess.check_output([sys.executable, "-c", code + "; print(*set(sys.modules) - old)"], cwd=PACKAGE.parent)
+        self.assertEqual(out.split(), [])
