@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
@@ -203,10 +204,7 @@ func noFirstFrame(err error) error {
 // awaitReset is called when a worker or a member has ended its side of a stream. It returns nil if
 // the caller still listens, and so stops gracefully.
 func awaitReset(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(resetTime):
-	}
+	_ = timing.Sleep(ctx, resetTime)
 	return ctx.Err()
 }
 

@@ -125,10 +125,7 @@ func (l *diskLimit) submit(answer chan error) error {
 	}
 	l.pending = append(l.pending, answer)
 	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default: // the writer is woken already
-	}
+	wakeup.Send(l.wake)
 	return <-answer
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -190,10 +191,7 @@ func (s *tunnelSocket) write(message []byte) error {
 	if s.conn.Write(message, false) == nil {
 		return nil
 	}
-	select {
-	case <-s.ctx.Done():
-	case <-time.After(time.Second):
-	}
+	_ = timing.Sleep(s.ctx, time.Second)
 	return errClientLeft
 }
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"time"
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -78,10 +78,7 @@ func (s *tunnelSocket) readPlain() error {
 	for {
 		data, binary, err := s.conn.Read()
 		if ws.IsGoodbye(err) && s.tunnel.CloseSend() == nil {
-			select {
-			case <-s.ctx.Done():
-			case <-time.After(drainTime):
-			}
+			_ = timing.Sleep(s.ctx, drainTime)
 		}
 		if err != nil {
 			return errClientLeft

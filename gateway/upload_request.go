@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -66,10 +67,7 @@ func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan 
 	for digest, content := range u.content {
 		files[digest] = watchedFile{content, func() {
 			unread.Reset(s.unreadTime)
-			select {
-			case read <- struct{}{}:
-			default: // the last report is still there
-			}
+			wakeup.Send(read)
 		}}
 	}
 	go func() {

@@ -1,13 +1,12 @@
 package live
 
+import "github.com/edri-io/edri/internal/base/wakeup"
+
 // signal is a watcher that wakes a goroutine.
 type signal chan struct{}
 
 func (s signal) changed(*entry) {
-	select {
-	case s <- struct{}{}:
-	default: // an earlier change waits
-	}
+	wakeup.Send(s)
 }
 
 // Notify returns a Go channel that receives after each later event of the channels, and after events may

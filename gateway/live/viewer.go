@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -44,10 +45,7 @@ func (v *viewer) over() bool { return !v.until.IsZero() && time.Now().After(v.un
 
 // call wakes the goroutine of a viewer that has left its room.
 func (v *viewer) call() {
-	select {
-	case v.wake <- struct{}{}:
-	default: // it is awake
-	}
+	wakeup.Send(v.wake)
 }
 
 // reset brings a viewer whose place means nothing here to the hub's, and returns the message that

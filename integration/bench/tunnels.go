@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -163,10 +164,7 @@ func rateOf(ctx context.Context, loops int, d time.Duration, loop func(context.C
 	for i := range loops {
 		all.Go(func() { stop(loop(running, i, &count)) })
 	}
-	select {
-	case <-running.Done():
-	case <-time.After(d):
-	}
+	_ = timing.Sleep(running, d)
 	rate, err := float64(count.Load())/time.Since(began).Seconds(), context.Cause(running)
 	stop(nil)
 	all.Wait()

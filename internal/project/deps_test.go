@@ -89,7 +89,7 @@ var layers = map[string]string{
 	"cmd/internal/conform":  "FORMATS SDK internal/node/virtual sdk/conformance cmd/internal/testnode",
 	"sdk/conformance/...":   "SDK",
 	"examples/...":          "SDK server",
-	"bench":                 "SDK gateway",
+	"bench":                 "BASE SDK gateway",
 
 	// For tests.
 	"core/coretest":           "event core",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/webhook"
 	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
@@ -120,29 +121,24 @@ func (m *Member) Run(ctx context.Context, c managers.Cluster) error {
 	defer cutNow()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(cutAfter, cutNow) })()
 	var down *outage // nil: the receiver is up
-	var backoff time.Duration
+	pauses := timing.Backoff{First: firstWait, Max: longestWait}
 	for ctx.Err() == nil {
 		var err error
 		switch down, err = m.join(ctx, cut, c, down); {
 		case err != nil || ctx.Err() != nil:
 			return err
 		case down == nil:
-			backoff = 0
+			pauses.Reset()
 			m.setTrouble(nil, 0)
 			continue
 		case errors.Is(down.why, ErrGone):
 			return ErrGone
 		case down.local:
-			backoff = firstWait // to look again costs nothing
-		default:
-			backoff = min(max(2*backoff, firstWait), longestWait)
+			pauses.Reset() // to look again costs nothing
 		}
-		wait := max(backoff, time.Until(down.until))
+		wait := max(pauses.Next(), time.Until(down.until))
 		m.setTrouble(down, wait)
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
+		_ = timing.Sleep(ctx, wait)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 )
@@ -30,10 +31,7 @@ func probing(member context.Context, k managers.Consumer, refused event.Position
 			if d.Position != refused {
 				wait = rand.N(othersFirst / 5)
 			}
-			select {
-			case <-time.After(wait):
-			case <-member.Done():
-			}
+			_ = timing.Sleep(member, wait)
 			return ctx
 		}
 	}

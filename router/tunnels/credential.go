@@ -5,10 +5,10 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -138,10 +138,8 @@ func (rec *recorder) run(r *relay) {
 		for part := range slices.Chunk(joins, maxRecorded) {
 			body := recordOp{credential: rec.credential, joins: part}.encode()
 			for rec.proposer.Propose(rec.lifetime, ops.RecordTunnelCallers, body) != nil {
-				select {
-				case <-rec.lifetime.Done():
+				if timing.Sleep(rec.lifetime, lookTime) != nil {
 					return
-				case <-time.After(lookTime):
 				}
 			}
 		}

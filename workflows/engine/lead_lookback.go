@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -33,10 +34,7 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 		if !d.propose(ctx, found) {
 			worked = max(worked, tick) // the cluster is busy
 		}
-		select {
-		case <-time.After(worked):
-		case <-ctx.Done():
-		}
+		_ = timing.Sleep(ctx, worked)
 	}
 	return nil
 }
