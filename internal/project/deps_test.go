@@ -183,6 +183,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "internal/ui/console", imports: []string{module + "/consensus"}},
 		{dir: "server", imports: []string{module + "/internal/ui/console/consoletest"}},
 		{dir: "internal/nofloor"},
+		{dir: "core", imports: []string{module}},
 		{dir: "newfolder"},
 		{dir: ".", imports: []string{module + "/server"}},
 		{dir: "managers", imports: []string{"testing"}},
@@ -232,6 +233,9 @@ func folders(list string) (all []string) {
 func forbidden(f goFile, own []string, imported string) string {
 	if imported == "log" {
 		return "imports the standard library's log: use the injected slog.Logger"
+	}
+	if imported == module {
+		return "imports the root, which only serves go get"
 	}
 	if inner, ok := strings.CutPrefix(imported, module+"/"); ok {
 		if !matchesAny(own, inner) {

@@ -34,6 +34,7 @@ var mixed = []string{
 }
 
 // harmless are functions and variables that vary, each with the reason why apply decides the same.
+// A name after a file is harmless only there.
 var harmless = map[string]string{
 	"context.Canceled":         "a constant error",
 	"context.DeadlineExceeded": "a constant error",
@@ -42,7 +43,7 @@ var harmless = map[string]string{
 	"(*log.Journal).Flush":     "writes what apply has decided",
 	"(*log.Journal).SealSome":  "writes what apply has decided",
 	"(*store.DB).Flush":        "writes what apply has decided",
-	"zones.Load":               "checks, views and the leader work out times; apply gets them in operations",
+	"cron/plan.go zones.Load":  "checks, views and the leader work out times; apply gets them in operations",
 	"router.Router":            "only its methods outside the leader's files pass",
 }
 
@@ -50,8 +51,9 @@ var harmless = map[string]string{
 var varying = map[string][]string{
 	"context": nil, "net": nil, "net/http": {"Client", "Get", "Post", "DefaultClient"},
 	"math/rand": nil, "math/rand/v2": nil, "crypto/rand": nil, "github.com/google/uuid": nil,
-	"time": {"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "NewTimer", "NewTicker", "Tick"},
-	"os":   {"Getenv", "LookupEnv", "Hostname", "Getpid"},
+	"time":    {"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "NewTimer", "NewTicker", "Tick", "Local", "LoadLocation"},
+	"runtime": {"NumCPU", "GOMAXPROCS", "GOARCH"},
+	"os":      {"Getenv", "LookupEnv", "Environ", "Hostname", "Getpid"},
 }
 
 // ofApply are the names without which no code gets into apply.
@@ -183,7 +185,7 @@ func (c *purityCheck) check(code ast.Node, route string) {
 
 func (c *purityCheck) checkName(n *ast.Ident, route string) {
 	o := c.info.Uses[n]
-	if o == nil || o.Pkg() == nil || harmless[shortName(o)] != "" {
+	if o == nil || o.Pkg() == nil || harmless[shortName(o)] != "" || harmless[c.fileOf(n.Pos())+" "+shortName(o)] != "" {
 		return
 	}
 	names, varies := varying[o.Pkg().Path()]
