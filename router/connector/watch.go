@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/node/wake"
+	"github.com/edri-io/edri/log"
 )
 
 // lookPause lets several entries come together before the watcher looks again.
@@ -28,6 +29,10 @@ func (n watchedNode) WaitBeyond(ctx context.Context, position event.Position) er
 func (j *journal) wait(ctx context.Context, after, until event.Position, patience time.Duration) (event.Position, error) {
 	woken := make(chan struct{})
 	s := &wake.Sleeper{Filter: wake.OfPatterns(j.streamPrefix, j.patterns()), Until: until, Wake: func() { close(woken) }}
+	s.Wants = func(r *log.Record) bool {
+		h, err := event.ScanHeader(r.Event)
+		return err != nil || j.chooses(r, &h) // the reader reports the error
+	}
 	if !j.watcher.Sleep(s, after) {
 		return after, nil
 	}

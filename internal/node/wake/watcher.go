@@ -26,6 +26,8 @@ type Node interface {
 // Sleeper is a reader's place in a Watcher. The reader sets the exported fields while it is awake.
 type Sleeper struct {
 	Filter Filter
+	// Wants, if set, decides about each record that Filter selects. It must not block or keep the record.
+	Wants func(*log.Record) bool
 	// Until wakes the sleeper when the journal reaches this position; 0: never.
 	Until event.Position
 	// Wake is called once for each sleep that Rouse does not end. It must not block.
@@ -53,6 +55,7 @@ type Watcher struct {
 	epoch  event.Epoch
 	looked event.Position // no record up to here concerns a sleeper
 	woken  []*Sleeper     // by the current look
+	record log.Record     // the one after looked, with its names
 	names  names
 }
 
@@ -155,11 +158,11 @@ func (w *Watcher) readLocked() bool {
 		if !r.Next() {
 			return false
 		}
-		record := r.Record()
-		if record.Position != w.looked+1 {
+		w.record = r.Record()
+		if w.record.Position != w.looked+1 {
 			return false
 		}
-		w.names.read(&record)
+		w.names.read(&w.record)
 		w.index.find(&w.names, w.offerLocked)
 		w.looked++
 	}
@@ -169,7 +172,7 @@ func (w *Watcher) readLocked() bool {
 // offerLocked wakes the sleepers that the record after looked concerns.
 func (w *Watcher) offerLocked(set sleepers) {
 	for s := range set {
-		if s.quiet <= w.looked && s.Filter.matches(&w.names) {
+		if s.quiet <= w.looked && s.Filter.matches(&w.names) && (s.Wants == nil || s.Wants(&w.record)) {
 			w.wakeLocked(s)
 		}
 	}
