@@ -63,11 +63,11 @@ func otherRole() func() error {
 func soak() bool { return os.Getenv("EDRI_SOAK") != "" }
 
 // within returns a context that ends a test which hangs. d is enough on a machine of its own, as in
-// the long campaigns. Elsewhere the machine may be busy, and a test gets five times as long.
+// the long campaigns. Elsewhere the machine may be busy, and a test gets more time.
 func within(t *testing.T, d time.Duration) context.Context {
 	t.Helper()
 	if !soak() {
-		d *= 5
+		d += min(4*d, 4*time.Minute)
 	}
 	ctx, cancel := context.WithTimeoutCause(t.Context(), d, fmt.Errorf("not done within %v", d))
 	t.Cleanup(cancel)

@@ -51,8 +51,12 @@ func TestAnyNodeDefinesTheLinksOfItsFileOrRaisesAnAlarm(t *testing.T) {
 	hq.hasOrders(site)
 	site.await(func() error {
 		status, err := follower.Status(site.ctx)
-		if alarms := strings.Join(status.Alarms, "; "); err == nil && !strings.Contains(alarms, `link wrong of the node's file: invalid: pattern "a*b"`) {
+		if alarms := strings.Join(status.Alarms, "; "); err == nil && !strings.Contains(alarms, "the file's link wrong: it does not run") {
 			err = fmt.Errorf("the alarms are %q", alarms)
+		}
+		// The role reader may not see the reason.
+		if logged, _ := os.ReadFile(follower.LogPath); err == nil && !strings.Contains(string(logged), `invalid: pattern \"a*b\"`) {
+			err = fmt.Errorf("the log of %s does not say why", follower.Name)
 		}
 		return err
 	})
