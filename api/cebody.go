@@ -40,7 +40,7 @@ func (s *service) readBody(w http.ResponseWriter, r *http.Request) ([]byte, erro
 }
 
 func badBody(err error) error {
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return event.TooLarge("request in bytes", tooLarge.Limit+1, tooLarge.Limit)
 	}
 	if event.CodeOf(err) == event.CodeTooLarge { // of a chunkedBody

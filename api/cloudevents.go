@@ -34,7 +34,7 @@ func (s *service) mountCloudEvents(mux *http.ServeMux) {
 			if err := handle(w, r.WithContext(ctx)); err != nil {
 				e := s.failures.public(r.Context(), err)
 				p := newProblem(e)
-				if unknown := (*encodingError)(nil); errors.As(err, &unknown) {
+				if _, ok := errors.AsType[*encodingError](err); ok {
 					p.Status = http.StatusUnsupportedMediaType
 					w.Header().Set("Accept-Encoding", "gzip")
 				}

@@ -106,8 +106,7 @@ func (f *failures) rpc(ctx context.Context, protocol string, err error) error {
 	if err == nil {
 		return nil
 	}
-	var already *connect.Error
-	if errors.As(err, &already) {
+	if _, ok := errors.AsType[*connect.Error](err); ok {
 		return err // connect's own, such as a stream that the caller broke off
 	}
 	return rpcError(forProtocol(protocol, f.public(ctx, err)))

@@ -145,7 +145,7 @@ type chunkedBody struct{ io.ReadCloser }
 // Read implements io.Reader.
 func (b chunkedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
+	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		err = rpcError(event.TooLarge("request in bytes", large.Limit+1, large.Limit))
 	}
 	return n, err

@@ -127,8 +127,7 @@ func codeLabel(err error) string {
 	if err == nil {
 		return "ok"
 	}
-	var e *connect.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*connect.Error](err); ok {
 		return e.Code().String()
 	}
 	return connect.CodeUnknown.String()

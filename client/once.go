@@ -66,7 +66,7 @@ func (c *Client) repeatAt(ctx context.Context, next func() *server, length callL
 	})
 	if err != nil && unknown && retryable(fromRPC(err).Code) {
 		last := fromRPC(err) // it gave up by itself
-		if g := (*gaveUp)(nil); errors.As(err, &g) {
+		if g, ok := errors.AsType[*gaveUp](err); ok {
 			last = g.last
 		}
 		return &gaveUp{error: event.Errorf(event.CodeOutcomeUnknown, "it may have taken effect: %v", err), last: last}

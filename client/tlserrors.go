@@ -72,7 +72,7 @@ const wantsCertificate = "wants a certificate that it trusts. This client has no
 // refusalOfTLS returns why a server refuses a connection before it looks at any call; nil:
 // err is something else. Of a client's certificate a server only judges after the handshake.
 func refusalOfTLS(err error) error {
-	if e := (*tlsError)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*tlsError](err); ok {
 		return e
 	}
 	if isAlert(err) && strings.Contains(err.Error(), "certificate") {
@@ -87,7 +87,7 @@ func isAlert(err error) bool { return alertOf(err) != nil }
 // alertOf returns the reason with which a server ended TLS, whose type the standard library
 // does not export; nil: err is something else.
 func alertOf(err error) error {
-	if remote := (*net.OpError)(nil); errors.As(err, &remote) && remote.Op == "remote error" {
+	if remote, ok := errors.AsType[*net.OpError](err); ok && remote.Op == "remote error" {
 		return remote.Err
 	}
 	return nil

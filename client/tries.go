@@ -57,7 +57,7 @@ func (g *gaveUp) Unwrap() error { return g.error }
 // server, or the reason why no server was reached. It returns nil if the call was still waiting for
 // a server's answer, or if err is another kind of error.
 func LastTry(err error) *event.Error {
-	if g := (*gaveUp)(nil); errors.As(err, &g) {
+	if g, ok := errors.AsType[*gaveUp](err); ok {
 		return g.last
 	}
 	return nil

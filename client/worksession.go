@@ -155,8 +155,7 @@ func (s *workSession) refuse(r workflows.Reply, err error) {
 		return
 	}
 	failed := event.Errorf(event.CodeInvalid, "%v", err)
-	var own *event.Error
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*event.Error](err); ok {
 		failed = own
 	}
 	told := workflows.Advanced{Number: r.Advance.Number, Advance: r.Advance.Advance, Err: failed}

@@ -272,7 +272,7 @@ func (i *inspector) raftLog(context.Context) (err error) {
 	}
 	for _, err := range i.RaftLog.Damage {
 		path := dir
-		if damage := (*raftlog.CorruptError)(nil); errors.As(err, &damage) {
+		if damage, ok := errors.AsType[*raftlog.CorruptError](err); ok {
 			path = damage.File
 		}
 		i.Damage = append(i.Damage, FileDamage{i.relative(path), err})

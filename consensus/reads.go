@@ -78,8 +78,7 @@ func (r *reads) readError(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return event.Errorf(event.CodeDeadlineExceeded, "the node did not catch up in time for this read; try again, or ask another node")
 	}
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		return r.nameLeader(refused)
 	}
 	return err

@@ -156,8 +156,7 @@ func (t *template) check(kind string, attributes map[string]event.Value) error {
 	if err := event.CheckStream("stream", stream); err != nil {
 		return err
 	}
-	var reserved *event.Error
-	if errors.As(event.CheckUnreserved(stream, h.Type), &reserved) {
+	if reserved, ok := errors.AsType[*event.Error](event.CheckUnreserved(stream, h.Type)); ok {
 		return invalid("action: %s", reserved.Message)
 	}
 	return nil

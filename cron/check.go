@@ -11,8 +11,7 @@ const streamPrefix = "schedule/"
 
 // decodeError makes an *event.Error of a decoder's error.
 func decodeError(what string, err error) error {
-	var known *event.Error
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*event.Error](err); ok {
 		return known
 	}
 	return invalid("decode %s: %v", what, err)

@@ -114,8 +114,7 @@ func (m *Machine) act(tx *core.Tx, s *schedule, f fire, batch uint64) (fired, er
 		}
 		return err
 	})
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		s.Failed++
 		return fired{id: f.id(), reason: refused.Error()}, tellFailed(tx, s, f, refused.Error())
 	}

@@ -100,7 +100,7 @@ func (x *exchange) setHeaders(reply managers.Reply) {
 
 // setProblemHeaders sets the headers and cookies that came with a handler's problem, if err is one.
 func (x *exchange) setProblemHeaders(err error) {
-	if answered := (*client.Problem)(nil); errors.As(err, &answered) {
+	if answered, ok := errors.AsType[*client.Problem](err); ok {
 		reply, _ := replyOf(&answered.Response) // the problem matters more than a mistake in its headers
 		x.setHeaders(reply)
 	}

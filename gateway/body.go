@@ -133,7 +133,7 @@ var errMedia = refusal{http.StatusUnsupportedMediaType, "the body must be a form
 // readBody reads a body that has no files.
 func readBody(r *http.Request) ([]byte, error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBody)) // the limit of a path with files is higher
-	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
+	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return nil, event.TooLarge("body in bytes", max(r.ContentLength, large.Limit+1), large.Limit)
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {

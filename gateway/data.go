@@ -72,7 +72,7 @@ func (d *draft) check(t *eventType) (json.RawMessage, []check.Failure, error) {
 		return nil, nil, event.Errorf(event.CodeInvalid, "encode fields: %v", err)
 	}
 	err = t.checkData(data)
-	if failed := (*check.Error)(nil); errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*check.Error](err); ok {
 		return data, failed.Failures, nil
 	}
 	return data, nil, err

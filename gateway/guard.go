@@ -132,7 +132,7 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 		return known, true, nil
 	}
 	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, encoded(q)))
-	if refused := (*client.Problem)(nil); errors.As(err, &refused) && refused.Status == 0 {
+	if refused, ok := errors.AsType[*client.Problem](err); ok && refused.Status == 0 {
 		refused.Status = http.StatusForbidden
 	}
 	if err != nil {

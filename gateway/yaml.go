@@ -97,7 +97,7 @@ func (r reader) duration(m member, most time.Duration) time.Duration {
 
 // refused notes an error of the YAML parser.
 func (r reader) refused(err error) {
-	if at := (*yaml.LoadError)(nil); errors.As(err, &at) {
+	if at, ok := errors.AsType[*yaml.LoadError](err); ok {
 		r.fault(at.Mark.Line, "%s", at.Message)
 		return
 	}

@@ -166,7 +166,7 @@ const maxProblemText = 400
 
 // endingOf says how an attempt ends whose handler has returned an error.
 func (r *run) endingOf(ctx context.Context, err error) frames.Ending {
-	if p := (*Problem)(nil); errors.As(err, &p) && !errors.As(err, new(*verdict)) {
+	if p, ok := errors.AsType[*Problem](err); ok && !errors.As(err, new(*verdict)) {
 		encoded, _ := json.Marshal(p) // it has only texts and a number
 		if len(encoded) > maxReasonBytes {
 			encoded, _ = json.Marshal(Problem{cut(p.Type, maxProblemText), cut(p.Title, maxProblemText), p.Status, cut(p.Detail, maxProblemText)})

@@ -50,7 +50,7 @@ func settlementOf(ctx context.Context, err error) Settlement {
 		return Settlement{Verb: Skip}
 	}
 	s := Settlement{Verb: Nak}
-	if v := (*verdict)(nil); errors.As(err, &v) {
+	if v, ok := errors.AsType[*verdict](err); ok {
 		s.Verb, s.Delay = v.verb, max(0, v.delay)
 	}
 	reason := err.Error()

@@ -131,8 +131,7 @@ func (c *certificates) watch(conn net.Conn, state http.ConnState) {
 // the reason.
 func refusedFor(conn *tls.Conn) error {
 	err := conn.Handshake() // was called before: this returns its error
-	var untrusted *tls.CertificateVerificationError
-	if errors.As(err, &untrusted) || errors.Is(err, pki.ErrRevoked) {
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok || errors.Is(err, pki.ErrRevoked) {
 		return err
 	}
 	return nil

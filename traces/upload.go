@@ -151,7 +151,7 @@ func compress(body []byte) []byte {
 
 // withoutURL drops the URL from an error, because its path or query may hold a secret.
 func withoutURL(err error) error {
-	if e := (*url.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*url.Error](err); ok {
 		return e.Err
 	}
 	return err

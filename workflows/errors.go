@@ -52,7 +52,7 @@ func toError(err error) *Error {
 }
 
 func asError(err error) *Error {
-	if e := (*Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		if error(e) == err {
 			return e
 		}
@@ -61,7 +61,7 @@ func asError(err error) *Error {
 		return &made
 	}
 	made := &Error{Type: typeName(err), Message: err.Error(), stack: stackOfError(err)}
-	if e := (*event.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*event.Error](err); ok {
 		made.Type = "edri." + string(e.Code)
 	}
 	return made
@@ -95,7 +95,7 @@ func invalid(format string, args ...any) *Error {
 
 // refusal turns the error of a check of package event into an *Error.
 func refusal(err error) *Error {
-	if e := (*event.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*event.Error](err); ok {
 		return invalid("%s", e.Message) // without its code, which the type says
 	}
 	return invalid("%v", err)

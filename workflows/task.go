@@ -308,8 +308,7 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 		if err == nil {
 			res.out, res.effects = out, t.effects
 		} else {
-			var refused refusedResult
-			if errors.As(err, &refused) {
+			if refused, ok := errors.AsType[refusedResult](err); ok {
 				err, res.pauses = refused.error, true
 			}
 			res.err = t.failure(err)

@@ -104,7 +104,7 @@ func tooLong(ctx context.Context, err error) error {
 	if errors.Is(context.Cause(ctx), errTookTooLong) {
 		why := ""
 		if last := client.LastTry(err); last != nil {
-			if own := (*event.Error)(nil); errors.As(err, &own) && own == last {
+			if own, ok := errors.AsType[*event.Error](err); ok && own == last {
 				return last // to this command it is an answer
 			}
 			why = fmt.Sprintf("; last error: %v", last)

@@ -26,8 +26,7 @@ const (
 
 // damagedParts are the parts that an error names as damaged.
 func damagedParts(err error) []server.Damage {
-	var damage *server.DamageError
-	if errors.As(err, &damage) {
+	if damage, ok := errors.AsType[*server.DamageError](err); ok {
 		return damage.Parts
 	}
 	return nil
@@ -42,7 +41,7 @@ func usagef(format string, args ...any) error { return cli.Usagef(format, args..
 // flagError is the usage error of a flag whose value was refused by a message that begins
 // with the value.
 func flagError(flag string, err error) error {
-	if refused := (*event.Error)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		return usagef("--%s %s", flag, refused.Message)
 	}
 	return usagef("--%s %w", flag, err)
@@ -59,10 +58,10 @@ func exitCode(ctx context.Context, err error) int {
 	if errors.Is(context.Cause(ctx), errInterrupted) {
 		return exitInterrupted
 	}
-	if usage := (*cli.UsageError)(nil); errors.As(err, &usage) {
+	if _, ok := errors.AsType[*cli.UsageError](err); ok {
 		return exitUsage
 	}
-	if failed := (*runFailed)(nil); errors.As(err, &failed) {
+	if _, ok := errors.AsType[*runFailed](err); ok {
 		return exitRunFailed
 	}
 	switch {

@@ -126,7 +126,7 @@ func parseTransaction(text []byte, bucket string) (client.KeyTxn, error) {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return client.KeyTxn{}, usagef("the transaction: unexpected text after the JSON object")
 	}
-	if refused := (*event.Error)(nil); errors.As(event.CheckJSONText(text), &refused) {
+	if refused, ok := errors.AsType[*event.Error](event.CheckJSONText(text)); ok {
 		return client.KeyTxn{}, usagef("the transaction: %s; give a binary value as value_base64", refused.Message)
 	}
 	var t client.KeyTxn

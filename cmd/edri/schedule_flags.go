@@ -166,8 +166,7 @@ func (f *scheduleFlags) idle(cmd *cobra.Command, s *client.ScheduleSpec) (found 
 // badFlag is the usage error of a value that the client refuses; its message begins with the
 // flag's name.
 func badFlag(err error) error {
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		return usagef("--%s", refused.Message)
 	}
 	return usagef("%w", err)

@@ -83,7 +83,7 @@ func typedData(data []byte, declared string) ([]byte, string, error) {
 // checkUnicode refuses JSON in another encoding, such as Latin-1: readers would take its
 // letters for others.
 func checkUnicode(text []byte) error {
-	if refused := (*event.Error)(nil); errors.As(event.CheckJSONText(text), &refused) {
+	if refused, ok := errors.AsType[*event.Error](event.CheckJSONText(text)); ok {
 		return usagef("%s; save it as UTF-8", refused.Message)
 	}
 	return nil
@@ -103,7 +103,7 @@ func isMeantAsJSON(text []byte) bool {
 func whyNotJSON(text []byte) string {
 	var value json.RawMessage
 	err := json.Unmarshal(text, &value)
-	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return fmt.Sprintf("%v, at byte %d", err, syntax.Offset)
 	}
 	return fmt.Sprint(err)

@@ -88,7 +88,7 @@ func (a *app) conform(ctx context.Context, cfg conform.Config) error {
 		}
 		return errors.Join(out.item(text, func(b []byte) ([]byte, error) { return appendJSONLine(b, r) }), out.flush())
 	})
-	if start := (*conform.StartError)(nil); errors.As(err, &start) && start.Output != "" {
+	if start, ok := errors.AsType[*conform.StartError](err); ok && start.Output != "" {
 		fmt.Fprintln(a.stderr, start.Output)
 	}
 	if err := errors.Join(err, out.close()); err != nil || failed == 0 {

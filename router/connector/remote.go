@@ -162,7 +162,7 @@ func lacksHTTP2(err error) bool {
 
 // withoutURL returns the message of an error without the URL of the call, which is not the link's address.
 func withoutURL(call *connect.Error) string {
-	if inner := (*url.Error)(nil); errors.As(call, &inner) {
+	if inner, ok := errors.AsType[*url.Error](call); ok {
 		return inner.Err.Error()
 	}
 	return call.Message()

@@ -227,7 +227,7 @@ func Decode(b []byte) (*Type, error) {
 		return nil, err
 	}
 	t, err := decodeType(v)
-	if f := (*fault)(nil); errors.As(err, &f) {
+	if f, ok := errors.AsType[*fault](err); ok {
 		return nil, event.Errorf(event.CodeInvalid, "encoded type: %v", f)
 	}
 	if err == nil && !bytes.Equal(t.Encode(), b) {

@@ -34,8 +34,7 @@ func (d *document) errorAt(place string, err error) error {
 
 // located gives an error its line if it is a fault.
 func (d *document) located(err error) error {
-	var f *fault
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*fault](err); ok {
 		return d.errorAt(f.place, f.err)
 	}
 	return err

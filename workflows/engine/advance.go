@@ -21,8 +21,7 @@ func (w *work) advance(o advanceOp) ([]byte, error) {
 // refuses says of an error that it is the advance of a run that is refused, by the stream of
 // its history: the worker must not take it for that of the effects in the same commit.
 func refuses(id []byte, err error) error {
-	var refused *event.Error
-	if errors.As(err, &refused) && refused.Stream == "" {
+	if refused, ok := errors.AsType[*event.Error](err); ok && refused.Stream == "" {
 		refused.Stream = workflows.HistoryStream(string(id))
 	}
 	return err

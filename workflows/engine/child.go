@@ -30,8 +30,7 @@ func (w *work) startChild(r *run, c startChild, replaces *run) error {
 		c.start.correlation = r.correlated()
 	}
 	child, _, err := w.start(c.start, origin{parent: r, seq: c.seq, replaces: replaces, granted: w.tx.Granted()})
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		r.open--
 		typ := workflows.ErrorInvalid
 		switch refused.Code {

@@ -61,7 +61,7 @@ func (w *work) askPermit(r *run, c askPermit, data []byte) error {
 	if err == nil {
 		q, err = w.declared(&c.queue)
 	}
-	if refused := (*event.Error)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		w.deliver(r, workflows.KindPermitRefused, refusalData(c.seq, refused))
 		return nil
 	} else if err != nil {

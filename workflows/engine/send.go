@@ -104,7 +104,7 @@ func signalsToNewRuns(records []record) (rights []core.Right) {
 func (w *work) send(r *run, c sending) error {
 	r.marks |= markNewKinds
 	number, err := w.sendOp(r, &c)
-	if refused := (*event.Error)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		w.deliver(r, workflows.KindSendFailed, refusalData(c.seq, refused))
 		return nil
 	} else if err != nil {

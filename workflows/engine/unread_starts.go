@@ -150,8 +150,7 @@ func (w *work) startNext(r *run) error {
 		return err
 	}
 	next, _, err := w.start(starts[0].start, origin{accepted: true})
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if _, ok := errors.AsType[*event.Error](err); ok {
 		return nil // the history names the signals as unread
 	}
 	if err != nil {

@@ -118,7 +118,7 @@ type question struct {
 }
 
 func (s *scene) tell(answer string, err error) string {
-	if failure := (*workflows.Error)(nil); errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*workflows.Error](err); ok {
 		answer = fmt.Sprintf("%s! %s", failure.Type, failure.Message)
 	} else if err != nil {
 		answer = fmt.Sprintf("%s: %s", event.CodeOf(err), strings.TrimPrefix(err.Error(), string(event.CodeOf(err))+": "))

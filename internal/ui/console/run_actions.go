@@ -96,7 +96,7 @@ func sendMessage(send func(v *visit, run client.RunID, name string, input []byte
 
 // answerOf is the outcome of a query or an update.
 func answerOf(result []byte, err error) (outcome, error) {
-	if refusal := (*workflows.Error)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*workflows.Error](err); ok {
 		return outcome{}, event.Errorf(event.CodeCheckFailed, "the workflow's code answered with an error: %s %s", refusal.Error(), explain.ErrorDetails(refusal))
 	}
 	if len(result) == 0 {

@@ -149,7 +149,7 @@ func (s stopped) Error() string { return s.why.Error() }
 func (s stopped) Unwrap() error { return s.why }
 
 func whyStopped(ctx context.Context) *event.Error {
-	if why := (*event.Error)(nil); errors.As(context.Cause(ctx), &why) {
+	if why, ok := errors.AsType[*event.Error](context.Cause(ctx)); ok {
 		return why
 	}
 	return event.Errorf(event.CodeUnavailable, "the host is stopping")

@@ -13,8 +13,7 @@ var decline = step("decline", options{}, func(_ context.Context, missing int) (a
 
 func declared(ctx flow, in int) (any, error) {
 	_, err := decline.Do(ctx, in)
-	var e *workflows.Error
-	if errors.As(err, &e) && e.Type == "Declined" {
+	if e, ok := errors.AsType[*workflows.Error](err); ok && e.Type == "Declined" {
 		return e.Details, nil
 	}
 	return nil, err

@@ -72,7 +72,7 @@ func define[In any](name string, code func(flow, In) (any, error), o ...workflow
 
 // orType returns an operation's result, or the type of its error.
 func orType(v any, err error) any {
-	if e := (*workflows.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*workflows.Error](err); ok {
 		return e.Type
 	}
 	return v
@@ -132,7 +132,7 @@ func atMostOnce(ctx flow, _ any) (any, error) {
 
 func failure(ctx flow, in asked) (any, error) {
 	_, err := fail.Do(ctx, in)
-	if e := (*workflows.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*workflows.Error](err); ok {
 		return map[string]any{"type": e.Type, "message": e.Message, "details": e.Details}, nil
 	}
 	return nil, err
