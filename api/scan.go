@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -68,9 +69,7 @@ func newScan(node Reader, r *edriv1.ReadRequest, tail bool) (*scan, error) {
 	defer v.Close()
 	s := &scan{node: node, query: q, epoch: v.Epoch, tail: tail, left: r.Limit, tells: r.Progress, most: batchPositions}
 	s.deletions = v.Journal().Deletions()
-	if s.left == 0 {
-		s.left = math.MaxUint64
-	}
+	s.left = cmp.Or(s.left, math.MaxUint64)
 	s.lo, s.hi = q.From, v.Journal().Last()
 	if tail {
 		s.hi, s.wakes = math.MaxUint64, wake.OfQuery(&q)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -172,9 +173,7 @@ func (s *service) listTunnels(ctx context.Context, f *wire.Frame[edriv1.ListTunn
 	if r.Limit > maxTunnelsListed {
 		return nil, event.Errorf(event.CodeInvalid, "limit %d: at most %d tunnels at a time", r.Limit, maxTunnelsListed)
 	}
-	if r.Limit == 0 {
-		r.Limit = maxTunnelsListed
-	}
+	r.Limit = cmp.Or(r.Limit, maxTunnelsListed)
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -99,9 +100,7 @@ func (cfg Config) normalised() (Config, error) {
 	if cfg.GiveUpAfter < 0 {
 		return cfg, fmt.Errorf("check GiveUpAfter: %v is negative; use 0 for no limit", cfg.GiveUpAfter)
 	}
-	if cfg.Source == "" {
-		cfg.Source = defaultSource
-	}
+	cfg.Source = cmp.Or(cfg.Source, defaultSource)
 	probe := event.Event{ID: "probe", Source: cfg.Source, Type: "probe"}
 	if err := probe.Validate(); err != nil {
 		return cfg, fmt.Errorf("check Source: %w", err)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -87,18 +88,12 @@ func normaliseConsumer(k managers.Consumer) (managers.Consumer, error) {
 	if k.Handle == nil {
 		return k, event.Errorf(event.CodeInvalid, "Consumer.Handle is nil; set it to the function that handles deliveries")
 	}
-	if k.Concurrency == 0 {
-		k.Concurrency = 1
-	}
+	k.Concurrency = cmp.Or(k.Concurrency, 1)
 	if k.Concurrency < 0 || k.Concurrency > maxConcurrency {
 		return k, event.Errorf(event.CodeInvalid, "concurrency %d must be between 1 and %d", k.Concurrency, maxConcurrency)
 	}
-	if k.Timeout == 0 {
-		k.Timeout = defaultHandleTimeout
-	}
-	if k.Grace == 0 {
-		k.Grace = defaultGrace
-	}
+	k.Timeout = cmp.Or(k.Timeout, defaultHandleTimeout)
+	k.Grace = cmp.Or(k.Grace, defaultGrace)
 	if k.Timeout < 0 || k.Grace < 0 {
 		return k, event.Errorf(event.CodeInvalid, "timeout %v and grace %v: must be positive", k.Timeout, k.Grace)
 	}

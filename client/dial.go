@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -97,9 +98,7 @@ func (d *tlsDialer) config(address string) (*tls.Config, error) {
 			cfg = given.Clone()
 		}
 	}
-	if cfg.ServerName == "" {
-		cfg.ServerName = host
-	}
+	cfg.ServerName = cmp.Or(cfg.ServerName, host)
 	cfg.NextProtos = []string{"h2"}
 	return cfg, nil
 }

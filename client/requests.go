@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -193,9 +194,7 @@ func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) 
 	if o.Timeout < 0 {
 		return nil, 0, event.Errorf(event.CodeInvalid, "timeout %v is negative", o.Timeout)
 	}
-	if o.Timeout == 0 {
-		o.Timeout = DefaultRequestTimeout
-	}
+	o.Timeout = cmp.Or(o.Timeout, DefaultRequestTimeout)
 	if stream != "" {
 		if err := event.CheckStream("stream", stream); err != nil {
 			return nil, 0, err

@@ -1,6 +1,7 @@
 package cron
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -115,18 +116,14 @@ func decodeSpec(b []byte) (Spec, error) {
 }
 
 func (s *Spec) setDefaults() {
-	if s.zone == "" {
-		s.zone = "UTC"
-	}
+	s.zone = cmp.Or(s.zone, "UTC")
 	if _, lasts := s.action.(lasting); lasts && s.overlap == overlapUnset {
 		s.overlap = overlapSkip
 	}
 	if s.catchUp == catchUpUnset {
 		s.catchUp = catchUpLast
 	}
-	if s.catchUpCap == 0 {
-		s.catchUpCap = defaultCatchUpCap
-	}
+	s.catchUpCap = cmp.Or(s.catchUpCap, defaultCatchUpCap)
 }
 
 // addText takes a repeated text.

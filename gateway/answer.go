@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -126,10 +127,7 @@ func (x *exchange) reply(reply managers.Reply, a *event.Recorded) {
 		}
 	}
 	x.setHeaders(reply)
-	status := reply.Status
-	if status == 0 {
-		status = http.StatusOK
-	}
+	status := cmp.Or(reply.Status, http.StatusOK)
 	if status == http.StatusOK && len(a.Data) == 0 {
 		status = http.StatusNoContent
 	}

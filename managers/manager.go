@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -72,9 +73,7 @@ func New(name string, cfg Config) (*Manager, error) {
 	if err := event.CheckName("manager", name); err != nil {
 		return nil, err
 	}
-	if cfg.Subscription.Name == "" {
-		cfg.Subscription.Name = name
-	}
+	cfg.Subscription.Name = cmp.Or(cfg.Subscription.Name, name)
 	cfg, err := cfg.normalised()
 	if err != nil {
 		return nil, fmt.Errorf("manager %s: %w", name, err)
@@ -95,15 +94,9 @@ func (cfg Config) normalised() (Config, error) {
 	if cfg.Tunnels < 0 || cfg.Tunnels > maxTunnels {
 		return cfg, event.Errorf(event.CodeInvalid, "tunnels %d must be between 0 and %d", cfg.Tunnels, maxTunnels)
 	}
-	if cfg.Tunnels == 0 {
-		cfg.Tunnels = defaultTunnels
-	}
-	if cfg.Timeout == 0 {
-		cfg.Timeout = DefaultTimeout
-	}
-	if cfg.Grace == 0 {
-		cfg.Grace = DefaultGrace
-	}
+	cfg.Tunnels = cmp.Or(cfg.Tunnels, defaultTunnels)
+	cfg.Timeout = cmp.Or(cfg.Timeout, DefaultTimeout)
+	cfg.Grace = cmp.Or(cfg.Grace, DefaultGrace)
 	if cfg.Timeout < 0 || cfg.Timeout > maxTimeout {
 		return cfg, event.Errorf(event.CodeInvalid, "timeout %v must be between 0 and %v", cfg.Timeout, maxTimeout)
 	}

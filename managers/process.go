@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -82,15 +83,9 @@ func NewProcessWorker(name string, cfg Config, p Process) (*Manager, error) {
 }
 
 func (p Process) normalised() (Process, error) {
-	if p.Instances == 0 {
-		p.Instances = 1
-	}
-	if p.HelloTimeout == 0 {
-		p.HelloTimeout = DefaultHelloTimeout
-	}
-	if p.StopGrace == 0 {
-		p.StopGrace = DefaultStopGrace
-	}
+	p.Instances = cmp.Or(p.Instances, 1)
+	p.HelloTimeout = cmp.Or(p.HelloTimeout, DefaultHelloTimeout)
+	p.StopGrace = cmp.Or(p.StopGrace, DefaultStopGrace)
 	switch {
 	case len(p.Command) == 0 || p.Command[0] == "":
 		return p, event.Errorf(event.CodeInvalid, "the process has no command; give the program to run")

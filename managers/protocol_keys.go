@@ -2,6 +2,7 @@ package managers
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -119,9 +120,7 @@ func (w *workerPut) change() (KeyChange, error) {
 		return c, nil
 	}
 	c.Value = bytes.Clone(w.Value)
-	if c.ContentType == "" {
-		c.ContentType = contentJSON
-	}
+	c.ContentType = cmp.Or(c.ContentType, contentJSON)
 	return c, nil
 }
 
@@ -158,9 +157,7 @@ func (g *workerGet) read(ctx context.Context, keys KeyReader) hostMessage {
 		return hostMessage{Value: m}
 	}
 	bucket := string(g.Bucket)
-	if bucket == "" {
-		bucket = DefaultBucket
-	}
+	bucket = cmp.Or(bucket, DefaultBucket)
 	ctx, cancel := context.WithTimeout(ctx, maxGetTime)
 	defer cancel()
 	k, err := keys.ReadKey(ctx, bucket, string(g.Key))

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -118,10 +119,7 @@ func earlier(path string) ([]client.EarlierBackup, error) {
 		all = append(all, client.EarlierBackup{ID: a.ID, Name: a.Name})
 	}
 	for _, s := range f.Segments {
-		id := s.In
-		if id == "" {
-			id = f.ID
-		}
+		id := cmp.Or(s.In, f.ID)
 		digest, err := hex.DecodeString(s.Digest)
 		if s.Sealed && err == nil && len(digest) == 32 {
 			b := &all[at[id]]

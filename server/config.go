@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"net/netip"
@@ -103,10 +104,7 @@ type Peer struct {
 
 // APIURL returns the URL of this node's API that the cluster gives to clients.
 func (c Config) APIURL() string {
-	address := c.Advertise
-	if address == "" {
-		address = c.Listen
-	}
+	address := cmp.Or(c.Advertise, c.Listen)
 	if isURL(address) {
 		return address
 	}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -101,9 +102,7 @@ func parseWorker(path string, n *yaml.Node) (Worker, error) {
 			return w, fmt.Errorf("%s:%d: worker %s: without a filter its subscription is not changed; add a filter or remove %s", path, n.Line, w.Name, key)
 		}
 	}
-	if w.Subscription.Name == "" {
-		w.Subscription.Name = w.Name
-	}
+	w.Subscription.Name = cmp.Or(w.Subscription.Name, w.Name)
 	if _, err := w.Manager("", nil); err != nil {
 		return w, fmt.Errorf("%s:%d: %w", path, n.Line, err)
 	}

@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -65,9 +66,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	default:
 		child.ID = m.idOf(o.seq)
 	}
-	if with.OnClose == "" {
-		with.OnClose = CloseTerminate
-	}
+	with.OnClose = cmp.Or(with.OnClose, CloseTerminate)
 	if o.done {
 		return child
 	}

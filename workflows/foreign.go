@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"reflect"
@@ -259,9 +260,7 @@ func errorOf(e *foreign.Error) *Error {
 		return &Error{Type: anonymous}
 	}
 	made := &Error{Type: e.Type, Message: e.Message, Details: e.Details, Final: e.Final}
-	if made.Type == "" {
-		made.Type = anonymous
-	}
+	made.Type = cmp.Or(made.Type, anonymous)
 	if string(made.Details) == "null" {
 		made.Details = nil
 	}

@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -168,9 +169,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	switch do.Op {
 	case "cancel":
 		if o := m.ops[do.Seq]; o != nil && (!o.canceled || o.kind == opStep && do.TimedOut && !o.timedOut) && o.kind != opSend {
-			if do.Message == "" {
-				do.Message = "by the workflow's code"
-			}
+			do.Message = cmp.Or(do.Message, "by the workflow's code")
 			o.cancel(canceled(note(do.Message)))
 			o.timedOut = do.TimedOut
 		}

@@ -54,9 +54,7 @@ func NewRequest[In, Out any](typ string, options ...RequestOptions) Request[In, 
 	if len(options) > 0 {
 		r.options = options[0]
 	}
-	if r.options.Timeout == 0 {
-		r.options.Timeout = DefaultRequestTimeout
-	}
+	r.options.Timeout = cmp.Or(r.options.Timeout, DefaultRequestTimeout)
 	return r
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -31,9 +32,7 @@ To give the owner a new key, run 'edri certs renew --new-key'.`,
 			if err != nil {
 				return err
 			}
-			if name == "" {
-				name = holder
-			}
+			name = cmp.Or(name, holder)
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 				if err := c.RevokeKey(ctx, key, name); err != nil {
 					return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -177,9 +178,7 @@ func (a *app) contextShowCommand() *cobra.Command {
 				return err
 			}
 			name := a.namedContext()
-			if name == "" {
-				name = all.Use
-			}
+			name = cmp.Or(name, all.Use)
 			if len(args) == 1 {
 				name = args[0]
 			}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -120,9 +121,7 @@ func (a *app) savedContext(name string) (access, error) {
 	if err != nil {
 		return access{}, err
 	}
-	if name == "" {
-		name = all.Use
-	}
+	name = cmp.Or(name, all.Use)
 	if name == "" {
 		return access{}, nil
 	}

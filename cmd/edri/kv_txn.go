@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -200,9 +201,7 @@ func (s stepJSON) parse(bucket string) (client.KeyStep, error) {
 			if o.TTL, err = event.ParseDuration(*s.Put.TTL); err != nil || o.TTL < 0 {
 				return client.KeyStep{}, fmt.Errorf("ttl %q: is not a duration such as 90s or 1d", *s.Put.TTL)
 			}
-			if o.TTL == 0 {
-				o.TTL = client.NoTTL
-			}
+			o.TTL = cmp.Or(o.TTL, client.NoTTL)
 		}
 		if err := event.CheckData(o.ContentType, s.Put.bytes()); err != nil {
 			return client.KeyStep{}, err

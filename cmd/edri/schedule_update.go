@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -41,9 +42,7 @@ already due fire with the old settings. A new --limit counts from zero.`,
 			if err := f.change(a, cmd, &s.Spec); err != nil {
 				return err
 			}
-			if revision == 0 {
-				revision = s.Revision
-			}
+			revision = cmp.Or(revision, s.Revision)
 			if s, err = c.UpdateSchedule(ctx, args[0], revision, s.Spec); err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -160,9 +161,7 @@ func (h *workerHost) serveWorker(w http.ResponseWriter, r *http.Request) {
 		status := map[event.Code]int{
 			event.CodeInvalid: http.StatusBadRequest, event.CodeUnauthenticated: http.StatusUnauthorized, event.CodeDenied: http.StatusForbidden,
 		}[event.CodeOf(err)]
-		if status == 0 {
-			status = http.StatusServiceUnavailable
-		}
+		status = cmp.Or(status, http.StatusServiceUnavailable)
 		h.logger.Debug("a worker was refused", "remote", r.RemoteAddr, "error", err)
 		http.Error(w, err.Error(), status)
 		return

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -107,9 +108,7 @@ func (i *inspection) segment(path string, b []byte, info types.SegmentInfo, tail
 		i.Torn = true
 	}
 	if last > 0 && last >= info.MinIndex {
-		if i.First == 0 {
-			i.First = info.MinIndex
-		}
+		i.First = cmp.Or(i.First, info.MinIndex)
 		i.Last = last
 	}
 	i.count.count(b, info, s.offsets, last)

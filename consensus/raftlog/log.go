@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -54,15 +55,11 @@ const (
 )
 
 func (c *Config) normalise() error {
-	if c.SegmentBytes == 0 {
-		c.SegmentBytes = defaultSegmentBytes
-	}
+	c.SegmentBytes = cmp.Or(c.SegmentBytes, defaultSegmentBytes)
 	if c.SegmentBytes < minSegmentBytes || c.SegmentBytes > maxSegmentBytes {
 		return fmt.Errorf("segment size of %d bytes is not between %d and %d", c.SegmentBytes, minSegmentBytes, maxSegmentBytes)
 	}
-	if c.StallAfter == 0 {
-		c.StallAfter = 3 * time.Second
-	}
+	c.StallAfter = cmp.Or(c.StallAfter, 3*time.Second)
 	if c.StallAfter < 0 {
 		return fmt.Errorf("stall limit %s is negative", c.StallAfter)
 	}

@@ -52,9 +52,7 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 
 // New prepares a cluster of which no node runs yet.
 func New(cfg Config) (*Cluster, error) {
-	if cfg.Nodes == 0 {
-		cfg.Nodes = 3
-	}
+	cfg.Nodes = cmp.Or(cfg.Nodes, 3)
 	if cfg.Dir == "" || cfg.Binaries == "" {
 		return nil, errors.New("start cluster: no folder for data or for binaries given")
 	}

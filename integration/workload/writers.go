@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -56,9 +57,7 @@ const stopGrace = 15 * time.Second
 
 // Start starts the writers. Stop them.
 func Start(ctx context.Context, cfg Config) (*Writers, error) {
-	if cfg.Writers == 0 {
-		cfg.Writers = 8
-	}
+	cfg.Writers = cmp.Or(cfg.Writers, 8)
 	c, err := client.New(client.Config{Servers: cfg.Servers, TLS: cfg.TLS})
 	if err != nil {
 		return nil, fmt.Errorf("start writers: %w", err)

@@ -1,6 +1,7 @@
 package kv
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -84,12 +85,8 @@ func decodeConfig(b []byte) (Config, error) {
 		return c, err
 	}
 	c.History, c.MaxValueBytes = int(max(history, 1)), int(maxValue)
-	if c.MaxValueBytes == 0 {
-		c.MaxValueBytes = MaxValueBytes
-	}
-	if c.KeepDeleted == 0 {
-		c.KeepDeleted = defaultKeepDeleted
-	}
+	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, MaxValueBytes)
+	c.KeepDeleted = cmp.Or(c.KeepDeleted, defaultKeepDeleted)
 	return c, nil
 }
 

@@ -1,6 +1,7 @@
 package workflowstest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -135,12 +136,8 @@ func (s *scene) start(flow, input string) error {
 }
 
 func (s *scene) begin(start workflows.Start) (string, error) {
-	if start.ID == "" {
-		start.ID = s.id
-	}
-	if start.Type == "" {
-		start.Type = "echo"
-	}
+	start.ID = cmp.Or(start.ID, s.id)
+	start.Type = cmp.Or(start.Type, "echo")
 	_, byThis, err := s.Cluster.StartRun(s.ctx, start)
 	return fmt.Sprintf("started: %t", byThis), err
 }
