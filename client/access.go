@@ -80,36 +80,33 @@ type RevokedKey struct {
 // Access returns all roles, bindings, tokens and revoked keys.
 func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 	request := &edriv1.ListAccessRequest{Consistency: Linearizable.wire()}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := accessList.call(ctx, n, request)
-		if err == nil {
-			list = newAccessList(response)
-		}
-		return err
-	})
-	return list, err
+	response, err := invoke(ctx, c.ask, accessList, request)
+	if err != nil {
+		return AccessList{}, err
+	}
+	return newAccessList(response), nil
 }
 
 // SetRole creates a role, or replaces its grants and limit.
 func (c *Client) SetRole(ctx context.Context, r Role) error {
-	return changeAccess(ctx, c, c.repeat, r.message(), accessSetRole)
+	return changeAccess(ctx, c.repeat, r.message(), accessSetRole)
 }
 
 // DeleteRole deletes a role that no principal has.
 func (c *Client) DeleteRole(ctx context.Context, name string) error {
-	return changeAccess(ctx, c, c.once, &edriv1.DeleteRoleRequest{Name: name}, accessDeleteRole)
+	return changeAccess(ctx, c.once, &edriv1.DeleteRoleRequest{Name: name}, accessDeleteRole)
 }
 
 // BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME or anonymous.
 // Every caller has the rights of anonymous.
 func (c *Client) BindRole(ctx context.Context, principal, role string) error {
-	return changeAccess(ctx, c, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessBindRole)
+	return changeAccess(ctx, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessBindRole)
 }
 
 // UnbindRole takes a role from a principal. After it returns, no commit of that principal is
 // executed if it needs the role.
 func (c *Client) UnbindRole(ctx context.Context, principal, role string) error {
-	return changeAccess(ctx, c, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessUnbindRole)
+	return changeAccess(ctx, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessUnbindRole)
 }
 
 // CreateToken creates a token for the principal token/NAME. The token expires at ends, or never if
@@ -123,7 +120,7 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 	if !ends.IsZero() {
 		request.Ends = ends.UnixNano()
 	}
-	err = changeAccess(ctx, c, c.repeat, request, accessAddToken)
+	err = changeAccess(ctx, c.repeat, request, accessAddToken)
 	if err != nil {
 		return "", err
 	}
@@ -132,28 +129,26 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 
 // DeleteToken deletes a token. Take t from the result of [Client.Access].
 func (c *Client) DeleteToken(ctx context.Context, t TokenInfo) error {
-	return changeAccess(ctx, c, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash}, accessDeleteToken)
+	return changeAccess(ctx, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash}, accessDeleteToken)
 }
 
 // RevokeKey makes all nodes refuse the certificates of a public key. key is the SHA-256 of their
 // RawSubjectPublicKeyInfo, and name is a label for people.
 func (c *Client) RevokeKey(ctx context.Context, key [32]byte, name string) error {
-	return changeAccess(ctx, c, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name}, accessRevokeKey)
+	return changeAccess(ctx, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name}, accessRevokeKey)
 }
 
 // RestoreKey makes nodes accept certificates of a revoked key again.
 func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
-	return changeAccess(ctx, c, c.once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
+	return changeAccess(ctx, c.once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
 }
 
 // changeAccess calls a procedure by repeat or once.
-func changeAccess[Req any](ctx context.Context, c *Client, by func(context.Context, func(context.Context, *server) error) error,
+func changeAccess[Req any](ctx context.Context, by retryPolicy,
 	request *Req, procedure unary[Req, edriv1.AccessChanged],
 ) error {
-	return by(ctx, func(ctx context.Context, n *server) error {
-		_, err := procedure.call(ctx, n, request)
-		return err
-	})
+	_, err := invoke(ctx, by, procedure, request)
+	return err
 }
 
 func (r Role) message() *edriv1.Role {

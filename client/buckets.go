@@ -64,11 +64,7 @@ func (c *Client) changeBucket(ctx context.Context, name string, config BucketCon
 	}
 	if ensure || number == ops.UpdateBucket {
 		request := &edriv1.GetBucketRequest{Name: name, Consistency: Linearizable.wire()}
-		var was *edriv1.Bucket
-		err := c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
-			was, err = keysGetBucket.call(ctx, n, request)
-			return err
-		})
+		was, err := invoke(ctx, c.askBeforeReplacing, keysGetBucket, request)
 		if err != nil {
 			return BucketInfo{}, err
 		}
@@ -106,14 +102,11 @@ func (c *Client) DeleteBucket(ctx context.Context, name string) error {
 // BucketInfo returns the state of a bucket, or not_found.
 func (c *Client) BucketInfo(ctx context.Context, name string, o KeyReadOptions) (info BucketInfo, err error) {
 	request := &edriv1.GetBucketRequest{Name: name, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := keysGetBucket.call(ctx, n, request)
-		if err == nil {
-			info = newBucketInfo(response)
-		}
-		return err
-	})
-	return info, err
+	response, err := invoke(ctx, c.ask, keysGetBucket, request)
+	if err != nil {
+		return BucketInfo{}, err
+	}
+	return newBucketInfo(response), nil
 }
 
 // Buckets returns the buckets whose names begin with prefix, in the order of their names'
@@ -127,14 +120,7 @@ func (c *Client) BucketsAfter(ctx context.Context, prefix, after string, o KeyRe
 	return func(yield func(BucketInfo, error) bool) {
 		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
 		for more := true; more; {
-			var page *edriv1.ListBucketsResponse
-			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := keysListBuckets.call(ctx, n, request)
-				if err == nil {
-					page = response
-				}
-				return err
-			})
+			page, err := invoke(ctx, c.ask, keysListBuckets, request)
 			if err != nil {
 				yield(BucketInfo{}, err)
 				return

@@ -48,14 +48,7 @@ func (c *Client) DeadLettersAfter(ctx context.Context, subscription string, afte
 	return func(yield func(DeadLetter, error) bool) {
 		request := &edriv1.ListDeadRequest{Subscription: subscription, After: uint64(after), Consistency: consistency.wire()}
 		for more := true; more; {
-			var page *edriv1.ListDeadResponse
-			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := subscriptionsListDead.call(ctx, n, request)
-				if err == nil {
-					page = response
-				}
-				return err
-			})
+			page, err := invoke(ctx, c.ask, subscriptionsListDead, request)
 			if err != nil {
 				yield(DeadLetter{}, err)
 				return
@@ -98,14 +91,8 @@ func (c *Client) Dismiss(ctx context.Context, subscription, reason string, posit
 	for _, p := range positions {
 		request.Positions = append(request.Positions, uint64(p))
 	}
-	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := subscriptionsDismiss.call(ctx, n, request)
-		if err == nil {
-			count = int(response.Count)
-		}
-		return err
-	})
-	return count, err
+	response, err := invoke(ctx, c.once, subscriptionsDismiss, request)
+	return int(response.GetCount()), err
 }
 
 // Redrive makes dead letters pending again, resets their attempts, and returns how many. Without
@@ -116,12 +103,6 @@ func (c *Client) Redrive(ctx context.Context, subscription string, positions ...
 	for _, p := range positions {
 		request.Positions = append(request.Positions, uint64(p))
 	}
-	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := subscriptionsRedrive.call(ctx, n, request)
-		if err == nil {
-			count = int(response.Count)
-		}
-		return err
-	})
-	return count, err
+	response, err := invoke(ctx, c.once, subscriptionsRedrive, request)
+	return int(response.GetCount()), err
 }

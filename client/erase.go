@@ -20,14 +20,8 @@ const erasedPoll = 500 * time.Millisecond
 // Erase deletes purged events, and those that retention has removed, from the disks of all nodes.
 // Each node does this in the background. To wait for it, pass the returned position to WaitErased.
 func (c *Client) Erase(ctx context.Context) (position event.Position, err error) {
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterErase.call(ctx, n, &edriv1.EraseRequest{})
-		if err == nil {
-			position = event.Position(response.Position)
-		}
-		return err
-	})
-	return position, err
+	response, err := invoke(ctx, c.repeat, clusterErase, &edriv1.EraseRequest{})
+	return event.Position(response.GetPosition()), err
 }
 
 // WaitErased waits until all members have finished an erasure. If waiting is not nil, it gets the

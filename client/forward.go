@@ -26,9 +26,7 @@ func (f forwarding) Subscribe(ctx context.Context, s event.Subscription, replace
 			return err
 		}
 	}
-	_, _, err = f.client.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return subscriptionsCreate.call(ctx, n, request)
-	})
+	_, _, err = changeSubscription(ctx, f.client, subscriptionsCreate, request)
 	if !replace && event.CodeOf(err) == event.CodeExists {
 		return nil
 	}

@@ -29,7 +29,7 @@ type Identity struct {
 
 // Identity returns who the client is. A client with a credential needs no role for it.
 func (c *Client) Identity(ctx context.Context) (Identity, error) {
-	m, err := inspect(ctx, c, inspectWhoAmI, &edriv1.WhoAmIRequest{})
+	m, err := invoke(ctx, c.ask, inspectWhoAmI, &edriv1.WhoAmIRequest{})
 	return Identity{Principal: m.GetPrincipal(), Roles: m.GetRoles(), Everything: m.GetEverything(), Grants: grantsOf(m.GetGrants())}, err
 }
 
@@ -50,7 +50,7 @@ type RateSample struct {
 // Rates returns the samples of the last hour, oldest first. Each node keeps them in memory, and the
 // leader answers. There are none for times at which that node was down or not ready.
 func (c *Client) Rates(ctx context.Context) ([]RateSample, error) {
-	m, err := inspect(ctx, c, inspectRates, &edriv1.RatesRequest{})
+	m, err := invoke(ctx, c.ask, inspectRates, &edriv1.RatesRequest{})
 	var list []RateSample
 	for _, s := range m.GetSamples() {
 		list = append(list, RateSample{
@@ -86,19 +86,10 @@ func (c *Client) CountRuns(ctx context.Context) (RunCounts, error) {
 // CountMatchingRuns is CountRuns for the runs that match a filter; see RunPages. The node reads up to
 // 100,000 runs for it. If that is not enough, Complete is false.
 func (c *Client) CountMatchingRuns(ctx context.Context, filter string) (RunCounts, error) {
-	m, err := inspect(ctx, c, inspectCountRuns, &edriv1.CountRunsRequest{Filter: filter})
+	m, err := invoke(ctx, c.ask, inspectCountRuns, &edriv1.CountRunsRequest{Filter: filter})
 	counts := RunCounts{Complete: m.GetComplete()}
 	for _, n := range m.GetCounts() {
 		counts.Counts = append(counts.Counts, RunCount{Type: n.Type, Status: runwire.StatusOf(n.Status), Paused: n.Paused, Runs: n.Runs})
 	}
 	return counts, err
-}
-
-// inspect calls a procedure that only reads.
-func inspect[Req, Res any](ctx context.Context, c *Client, procedure unary[Req, Res], request *Req) (response *Res, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err = procedure.call(ctx, n, request)
-		return err
-	})
-	return response, err
 }

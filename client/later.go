@@ -74,8 +74,6 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 // it may have been appended already.
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
 	request := &edriv1.CancelLater{Source: source, Id: id}
-	return c.once(ctx, func(ctx context.Context, n *server) error {
-		_, err := schedulesCancelLater.call(ctx, n, request)
-		return err
-	})
+	_, err := invoke(ctx, c.once, schedulesCancelLater, request)
+	return err
 }

@@ -137,18 +137,14 @@ func (c *Client) Link(ctx context.Context, name string) (Link, error) {
 
 // Links returns the links in the order of their names, and the id of this cluster.
 func (c *Client) Links(ctx context.Context) (list []Link, cluster string, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := linksList.call(ctx, n, &edriv1.ListLinksRequest{})
-		if err != nil {
-			return err
-		}
-		for _, m := range response.Links {
-			list = append(list, newLink(m))
-		}
-		cluster = response.Cluster
-		return nil
-	})
-	return list, cluster, err
+	response, err := invoke(ctx, c.ask, linksList, &edriv1.ListLinksRequest{})
+	if err != nil {
+		return nil, "", err
+	}
+	for _, m := range response.Links {
+		list = append(list, newLink(m))
+	}
+	return list, response.Cluster, nil
 }
 
 // PauseLink stops a link. The note says why, for whoever looks.
@@ -180,16 +176,13 @@ func (c *Client) DeleteLink(ctx context.Context, name string) error {
 }
 
 // callLinks calls a procedure that returns a link. try is ask, repeat or once.
-func callLinks[Req any](ctx context.Context, try func(context.Context, func(context.Context, *server) error) error,
+func callLinks[Req any](ctx context.Context, try retryPolicy,
 	procedure unary[Req, edriv1.Link], request *Req) (l Link, err error) {
-	err = try(ctx, func(ctx context.Context, n *server) error {
-		m, err := procedure.call(ctx, n, request)
-		if err == nil {
-			l = newLink(m)
-		}
-		return err
-	})
-	return l, err
+	m, err := invoke(ctx, try, procedure, request)
+	if err != nil {
+		return Link{}, err
+	}
+	return newLink(m), nil
 }
 
 func (c *LinkConfig) message() *edriv1.LinkConfig {

@@ -27,14 +27,8 @@ type MemberChange struct {
 // server id. Unless force is true, it fails with check_failed if the cluster would lose its quorum.
 // If another change of members is in progress, it waits, up to Config.GiveUpAfter.
 func (c *Client) RemoveMember(ctx context.Context, member string, force bool) (serverID string, err error) {
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterRemoveMember.call(ctx, n, &edriv1.RemoveMemberRequest{Member: member, Force: force})
-		if err == nil {
-			serverID = response.ServerId
-		}
-		return err
-	})
-	return serverID, err
+	response, err := invoke(ctx, c.repeat, clusterRemoveMember, &edriv1.RemoveMemberRequest{Member: member, Force: force})
+	return response.GetServerId(), err
 }
 
 // ReplaceMember prepares to replace a member that has lost its disk. The next node that joins as
@@ -50,23 +44,15 @@ func (c *Client) CancelReplacement(ctx context.Context, member, nodeName string)
 }
 
 func (c *Client) replaceMember(ctx context.Context, request *edriv1.ReplaceMemberRequest) (serverID string, err error) {
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterReplaceMember.call(ctx, n, request)
-		if err == nil {
-			serverID = response.ServerId
-		}
-		return err
-	})
-	return serverID, err
+	response, err := invoke(ctx, c.repeat, clusterReplaceMember, request)
+	return response.GetServerId(), err
 }
 
 // ResumeCluster resumes a cluster that is paused after a restore. Its schedules, delayed events,
 // subscriptions and runs continue. It is safe to repeat.
 func (c *Client) ResumeCluster(ctx context.Context) error {
-	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := clusterResume.call(ctx, n, &edriv1.ResumeRequest{})
-		return err
-	})
+	_, err := invoke(ctx, c.repeat, clusterResume, &edriv1.ResumeRequest{})
+	return err
 }
 
 func addChanges(status *Status, m *edriv1.StatusResponse) {

@@ -60,6 +60,18 @@ func (p unary[Req, Res]) call(ctx context.Context, n *server, request *Req) (*Re
 	return response, nil
 }
 
+// retryPolicy decides which servers a call is tried on, and how often: Client.ask, repeat or once.
+type retryPolicy func(context.Context, func(context.Context, *server) error) error
+
+// invoke calls a procedure under a retry policy, and returns the response to the last try.
+func invoke[Req, Res any](ctx context.Context, try retryPolicy, procedure unary[Req, Res], request *Req) (response *Res, err error) {
+	err = try(ctx, func(ctx context.Context, n *server) (err error) {
+		response, err = procedure.call(ctx, n, request)
+		return err
+	})
+	return response, err
+}
+
 // exchange makes a unary call. Its errors have the codes that connect gives to a codec's errors.
 func exchange(ctx context.Context, c *connect.Client[anyFrame, anyFrame], request, response any) error {
 	var codec wire.Binary

@@ -47,14 +47,7 @@ func (c *Client) Producers(ctx context.Context, prefix string, consistency Consi
 }
 
 func (c *Client) listProducers(ctx context.Context, request *edriv1.ListProducersRequest) (page *edriv1.ListProducersResponse, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := eventsListProducers.call(ctx, n, request)
-		if err == nil {
-			page = response
-		}
-		return err
-	})
-	return page, err
+	return invoke(ctx, c.ask, eventsListProducers, request)
 }
 
 // DeleteProducer makes the cluster forget a producer's name and progress. Use it for finished

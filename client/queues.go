@@ -49,24 +49,18 @@ func (c *Client) DeleteQueue(ctx context.Context, name string) error {
 
 // Queue returns a queue with one of its keys. If key is empty, it has up to 20 keys with the most waiting work.
 func (c *Client) Queue(ctx context.Context, name, key string) (q workflows.QueueStatus, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		m, err := queuesGet.call(ctx, n, &edriv1.GetQueueRequest{Name: name, Key: key})
-		if err == nil {
-			q = runwire.QueueOf(m)
-		}
-		return err
-	})
-	return q, err
+	m, err := invoke(ctx, c.ask, queuesGet, &edriv1.GetQueueRequest{Name: name, Key: key})
+	if err != nil {
+		return workflows.QueueStatus{}, err
+	}
+	return runwire.QueueOf(m), nil
 }
 
 // Queues returns all queues in the order of their names, without their keys.
 func (c *Client) Queues(ctx context.Context) (list []workflows.QueueStatus, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := queuesList.call(ctx, n, new(edriv1.ListQueuesRequest))
-		for _, m := range response.GetQueues() {
-			list = append(list, runwire.QueueOf(m))
-		}
-		return err
-	})
+	response, err := invoke(ctx, c.ask, queuesList, new(edriv1.ListQueuesRequest))
+	for _, m := range response.GetQueues() {
+		list = append(list, runwire.QueueOf(m))
+	}
 	return list, err
 }

@@ -53,28 +53,22 @@ func (change RetentionChange) request() *edriv1.SetRetentionRequest {
 // Retention returns how much of the history stays.
 func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Retention, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterGetRetention.call(ctx, n, request)
-		if err == nil {
-			r = newRetention(response)
-		}
-		return err
-	})
-	return r, err
+	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
+	if err != nil {
+		return Retention{}, err
+	}
+	return newRetention(response), nil
 }
 
 // SetRetention changes how much of the history stays, on all nodes. Events beyond the new limits
 // are removed permanently within seconds. Reading them fails with compacted.
 func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Retention, err error) {
 	request := change.request()
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterSetRetention.call(ctx, n, request)
-		if err == nil {
-			r = newRetention(response)
-		}
-		return err
-	})
-	return r, err
+	response, err := invoke(ctx, c.repeat, clusterSetRetention, request)
+	if err != nil {
+		return Retention{}, err
+	}
+	return newRetention(response), nil
 }
 
 // PurgeStream removes the events of a stream before a revision. From then on, no read on any node
@@ -83,10 +77,8 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 // events lose them, and are told. PreviewPurge names them.
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
-	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := clusterPurgeStream.call(ctx, n, request)
-		return err
-	})
+	_, err := invoke(ctx, c.repeat, clusterPurgeStream, request)
+	return err
 }
 
 // purgesAtOnce is how many streams PurgeStreams purges at a time.

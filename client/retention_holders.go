@@ -25,15 +25,12 @@ type RetentionHolder struct {
 // each rule. If one lets go, the next may take its place.
 func (c *Client) RetentionHolders(ctx context.Context, consistency Consistency) (holders []RetentionHolder, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire(), Holders: true}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterGetRetention.call(ctx, n, request)
-		if err != nil {
-			return err
-		}
-		for _, h := range response.Holders {
-			holders = append(holders, RetentionHolder{h.StreamPrefix, h.TypePrefix, event.Position(h.Position), h.Kind, h.Name})
-		}
-		return nil
-	})
-	return holders, err
+	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range response.Holders {
+		holders = append(holders, RetentionHolder{h.StreamPrefix, h.TypePrefix, event.Position(h.Position), h.Kind, h.Name})
+	}
+	return holders, nil
 }

@@ -27,14 +27,11 @@ type RetentionRule struct {
 // stays in the list until Retention.First has passed the events that it removed.
 func (c *Client) RetentionRules(ctx context.Context, consistency Consistency) (rules []RetentionRule, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterGetRetention.call(ctx, n, request)
-		if err == nil {
-			rules = newRules(response)
-		}
-		return err
-	})
-	return rules, err
+	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
+	if err != nil {
+		return nil, err
+	}
+	return newRules(response), nil
 }
 
 // SetRetentionRule creates a rule or changes its age, and returns all rules. It ignores Through.
@@ -43,14 +40,11 @@ func (c *Client) SetRetentionRule(ctx context.Context, rule RetentionRule) (rule
 	request := &edriv1.SetRetentionRuleRequest{
 		StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix, Age: int64(rule.Age),
 	}
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterSetRetentionRule.call(ctx, n, request)
-		if err == nil {
-			rules = newRules(response)
-		}
-		return err
-	})
-	return rules, err
+	response, err := invoke(ctx, c.repeat, clusterSetRetentionRule, request)
+	if err != nil {
+		return nil, err
+	}
+	return newRules(response), nil
 }
 
 func newRules(m *edriv1.RetentionResponse) []RetentionRule {

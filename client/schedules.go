@@ -33,9 +33,7 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 		return Schedule{}, err
 	}
 	request := &edriv1.CreateSchedule{Name: name, Spec: m}
-	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return schedulesCreate.call(ctx, n, request)
-	})
+	s, unsure, err := changeSchedule(ctx, c, schedulesCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.schedule(ctx, name, Linearizable); failed == nil && proto.Equal(there.Spec, m) {
 			return newSchedule(there)
@@ -52,19 +50,13 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 		return Schedule{}, err
 	}
 	get := &edriv1.GetScheduleRequest{Name: name, Consistency: Linearizable.wire()}
-	var was *edriv1.Schedule
-	err = c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
-		was, err = schedulesGet.call(ctx, n, get)
-		return err
-	})
+	was, err := invoke(ctx, c.askBeforeReplacing, schedulesGet, get)
 	if err != nil {
 		return Schedule{}, err
 	}
 	keepUnknown(m, was.GetSpec())
 	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
-	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return schedulesUpdate.call(ctx, n, request)
-	})
+	s, unsure, err := changeSchedule(ctx, c, schedulesUpdate, request)
 	if unsure && event.CodeOf(err) == event.CodeRevisionConflict {
 		there, failed := c.schedule(ctx, name, Linearizable)
 		if failed == nil && there.Revision == revision+1 && proto.Equal(there.Spec, m) {
@@ -85,23 +77,18 @@ func (c *Client) ResumeSchedule(ctx context.Context, name string) (Schedule, err
 }
 
 func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedule) (Schedule, error) {
-	s, _, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return schedulesPause.call(ctx, n, request)
-	})
+	s, _, err := changeSchedule(ctx, c, schedulesPause, request)
 	return s, err
 }
 
 // changeSchedule is repeat for calls that answer with the schedule. unsure: an answer was
 // lost on the way.
-func (c *Client) changeSchedule(ctx context.Context,
-	call func(context.Context, *server) (*edriv1.Schedule, error),
+func changeSchedule[Req any](ctx context.Context, c *Client,
+	procedure unary[Req, edriv1.Schedule], request *Req,
 ) (s Schedule, unsure bool, err error) {
 	var m *edriv1.Schedule
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := call(ctx, n)
-		if err == nil {
-			m = response
-		}
+	err = c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
+		m, err = procedure.call(ctx, n, request)
 		unsure = unsure || mayHaveHappened(err)
 		return err
 	})
@@ -129,14 +116,11 @@ func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 // repeat fires it again.
 func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) {
 	request := &edriv1.TriggerSchedule{Name: name}
-	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := schedulesTrigger.call(ctx, n, request)
-		if err == nil {
-			f = Fired{ID: response.Id, Position: event.Position(response.Position), Reason: response.Reason}
-		}
-		return err
-	})
-	return f, err
+	response, err := invoke(ctx, c.once, schedulesTrigger, request)
+	if err != nil {
+		return Fired{}, err
+	}
+	return Fired{ID: response.Id, Position: event.Position(response.Position), Reason: response.Reason}, nil
 }
 
 // Backfill begins to fire a schedule for its times in a past range, from and to included. It
@@ -159,23 +143,15 @@ func (c *Client) BackfillWith(ctx context.Context, name string, from, to time.Ti
 	request := &edriv1.BackfillSchedule{
 		Name: name, From: nanoseconds(from), To: nanoseconds(to), Overlap: edriv1.ScheduleSpec_Overlap(o.Overlap),
 	}
-	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := schedulesBackfill.call(ctx, n, request)
-		if err == nil {
-			batch = response.Batch
-		}
-		return err
-	})
-	return batch, err
+	response, err := invoke(ctx, c.once, schedulesBackfill, request)
+	return response.GetBatch(), err
 }
 
 // StopBackfill stops a backfill in progress (see [Schedule.Backfills]), or fails with not_found.
 // Requests and runs that it has started continue.
 func (c *Client) StopBackfill(ctx context.Context, name string, batch uint64) (Schedule, error) {
 	request := &edriv1.StopBackfill{Name: name, Batch: batch}
-	s, unsure, err := c.changeSchedule(ctx, func(ctx context.Context, n *server) (*edriv1.Schedule, error) {
-		return schedulesStopBackfill.call(ctx, n, request)
-	})
+	s, unsure, err := changeSchedule(ctx, c, schedulesStopBackfill, request)
 	if unsure && event.CodeOf(err) == event.CodeNotFound {
 		return c.Schedule(ctx, name, Linearizable) // an earlier try ended it
 	}
@@ -196,14 +172,7 @@ func (c *Client) schedule(ctx context.Context, name string, consistency Consiste
 		return nil, err
 	}
 	request := &edriv1.GetScheduleRequest{Name: name, Consistency: consistency.wire()}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := schedulesGet.call(ctx, n, request)
-		if err == nil {
-			m = response
-		}
-		return err
-	})
-	return m, err
+	return invoke(ctx, c.ask, schedulesGet, request)
 }
 
 // Schedules returns the schedules whose names begin with prefix, in the order of their
@@ -217,14 +186,7 @@ func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consi
 	return func(yield func(Schedule, error) bool) {
 		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}
 		for more := true; more; {
-			var page *edriv1.ListSchedulesResponse
-			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := schedulesList.call(ctx, n, request)
-				if err == nil {
-					page = response
-				}
-				return err
-			})
+			page, err := invoke(ctx, c.ask, schedulesList, request)
 			if err != nil {
 				yield(Schedule{}, err)
 				return
@@ -258,15 +220,9 @@ func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.
 }
 
 func (c *Client) preview(ctx context.Context, request *edriv1.PreviewScheduleRequest) (times []time.Time, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := schedulesPreview.call(ctx, n, request)
-		if err == nil {
-			times = times[:0]
-			for _, t := range response.Times {
-				times = append(times, time.Unix(0, t).UTC())
-			}
-		}
-		return err
-	})
+	response, err := invoke(ctx, c.ask, schedulesPreview, request)
+	for _, t := range response.GetTimes() {
+		times = append(times, time.Unix(0, t).UTC())
+	}
 	return times, err
 }

@@ -74,7 +74,7 @@ type OpenDelivery struct {
 // Story returns the story of the event at a position. It ends at events that the client may not read.
 // The error is compacted if retention has deleted the event.
 func (c *Client) Story(ctx context.Context, p event.Position, consistency Consistency) (Story, error) {
-	m, err := inspect(ctx, c, inspectStory, &edriv1.StoryRequest{Position: uint64(p), Consistency: consistency.wire()})
+	m, err := invoke(ctx, c.ask, inspectStory, &edriv1.StoryRequest{Position: uint64(p), Consistency: consistency.wire()})
 	story := Story{Missing: int(m.GetMissing()), More: m.GetMore(), DeletedCause: event.Position(m.GetDeletedCause())}
 	for _, e := range m.GetEvents() {
 		story.Events = append(story.Events, newStoryEvent(e))

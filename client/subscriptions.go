@@ -79,9 +79,7 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 		return SubscriptionInfo{}, err
 	}
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: startMessage(start)}
-	info, unsure, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return subscriptionsCreate.call(ctx, n, request)
-	})
+	info, unsure, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.Subscription(ctx, s.Name, Linearizable); failed == nil && sameConfig(there.Subscription, s) {
 			return there, nil
@@ -105,9 +103,7 @@ func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, s
 		return SubscriptionInfo{}, nil, err
 	}
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: startMessage(start), Ensure: true}
-	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return subscriptionsCreate.call(ctx, n, request)
-	})
+	info, _, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	return info, was, err
 }
 
@@ -117,10 +113,7 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 		return nil, nil, err
 	}
 	request := &edriv1.GetSubscriptionRequest{Name: s.Name, Consistency: Linearizable.wire()}
-	err = c.askBeforeReplacing(ctx, func(ctx context.Context, n *server) (err error) {
-		was, err = subscriptionsGet.call(ctx, n, request)
-		return err
-	})
+	was, err = invoke(ctx, c.askBeforeReplacing, subscriptionsGet, request)
 	config = configMessage(s)
 	keepUnknown(config, was.GetConfig())
 	return config, was, err
@@ -159,9 +152,7 @@ func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, f
 		return SubscriptionInfo{}, err
 	}
 	request := &edriv1.UpdateSubscription{Name: s.Name, Config: config, Force: force}
-	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return subscriptionsUpdate.call(ctx, n, request)
-	})
+	info, _, err := changeSubscription(ctx, c, subscriptionsUpdate, request)
 	return info, err
 }
 
@@ -176,9 +167,7 @@ func (c *Client) ResumeSubscription(ctx context.Context, name string) (Subscript
 }
 
 func (c *Client) pauseSubscription(ctx context.Context, request *edriv1.PauseSubscription) (SubscriptionInfo, error) {
-	info, _, err := c.changeSubscription(ctx, func(ctx context.Context, n *server) (*edriv1.Subscription, error) {
-		return subscriptionsPause.call(ctx, n, request)
-	})
+	info, _, err := changeSubscription(ctx, c, subscriptionsPause, request)
 	return info, err
 }
 
@@ -187,14 +176,7 @@ func (c *Client) pauseSubscription(ctx context.Context, request *edriv1.PauseSub
 // drops the deliveries handed out since.
 func (c *Client) SeekSubscription(ctx context.Context, name string, start managers.Start) (info SubscriptionInfo, err error) {
 	request := &edriv1.SeekSubscription{Name: name, Start: startMessage(start)}
-	var m *edriv1.Subscription
-	err = c.once(ctx, func(ctx context.Context, n *server) error {
-		response, err := subscriptionsSeek.call(ctx, n, request)
-		if err == nil {
-			m = response
-		}
-		return err
-	})
+	m, err := invoke(ctx, c.once, subscriptionsSeek, request)
 	if err != nil {
 		return info, err
 	}
@@ -231,15 +213,12 @@ func (c *Client) warnOfMembers(ctx context.Context, name string) {
 
 // changeSubscription is repeat for calls that answer with the subscription. unsure: an
 // answer was lost on the way.
-func (c *Client) changeSubscription(ctx context.Context,
-	call func(context.Context, *server) (*edriv1.Subscription, error),
+func changeSubscription[Req any](ctx context.Context, c *Client,
+	procedure unary[Req, edriv1.Subscription], request *Req,
 ) (info SubscriptionInfo, unsure bool, err error) {
 	var m *edriv1.Subscription
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := call(ctx, n)
-		if err == nil {
-			m = response
-		}
+	err = c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
+		m, err = procedure.call(ctx, n, request)
 		unsure = unsure || mayHaveHappened(err)
 		return err
 	})
@@ -291,14 +270,7 @@ func (c *Client) SubscriptionsAfter(ctx context.Context, prefix, after string, c
 	return func(yield func(SubscriptionInfo, error) bool) {
 		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}
 		for more := true; more; {
-			var page *edriv1.ListSubscriptionsResponse
-			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := subscriptionsList.call(ctx, n, request)
-				if err == nil {
-					page = response
-				}
-				return err
-			})
+			page, err := invoke(ctx, c.ask, subscriptionsList, request)
 			if err != nil {
 				yield(SubscriptionInfo{}, err)
 				return

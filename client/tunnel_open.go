@@ -116,11 +116,7 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 			return a, err
 		}
 	}
-	var t *edriv1.Tunnel
-	err = c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
-		t, err = tunnelsOpen.call(ctx, n, request)
-		return err
-	})
+	t, err := invoke(ctx, c.repeat, tunnelsOpen, request)
 	if err != nil {
 		return a, err
 	}

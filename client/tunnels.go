@@ -54,11 +54,7 @@ func (c *Client) Tunnels(ctx context.Context, ended bool) iter.Seq2[TunnelInfo, 
 func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended bool) iter.Seq2[TunnelInfo, error] {
 	return func(yield func(TunnelInfo, error) bool) {
 		for request := (&edriv1.ListTunnelsRequest{After: uint64(after), Ended: ended}); ; {
-			var page *edriv1.ListTunnelsResponse
-			err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
-				page, err = tunnelsList.call(ctx, n, request)
-				return err
-			})
+			page, err := invoke(ctx, c.ask, tunnelsList, request)
 			if err != nil {
 				yield(TunnelInfo{}, err)
 				return
@@ -78,23 +74,18 @@ func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended b
 
 // TunnelInfo describes a tunnel, until an hour after its end.
 func (c *Client) TunnelInfo(ctx context.Context, id event.Position) (info TunnelInfo, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		t, err := tunnelsGet.call(ctx, n, &edriv1.GetTunnelRequest{Id: uint64(id)})
-		if err == nil {
-			info = newTunnelInfo(t)
-		}
-		return err
-	})
-	return info, err
+	t, err := invoke(ctx, c.ask, tunnelsGet, &edriv1.GetTunnelRequest{Id: uint64(id)})
+	if err != nil {
+		return TunnelInfo{}, err
+	}
+	return newTunnelInfo(t), nil
 }
 
 // CloseTunnel ends a tunnel. Both ends get the error broken with the reason. A tunnel that has ended
 // stays as it is.
 func (c *Client) CloseTunnel(ctx context.Context, id event.Position, reason string) error {
-	return c.repeat(ctx, func(ctx context.Context, n *server) error {
-		_, err := tunnelsClose.call(ctx, n, &edriv1.CloseTunnel{Tunnel: uint64(id), Reason: reason})
-		return err
-	})
+	_, err := invoke(ctx, c.repeat, tunnelsClose, &edriv1.CloseTunnel{Tunnel: uint64(id), Reason: reason})
+	return err
 }
 
 func newTunnelInfo(t *edriv1.Tunnel) TunnelInfo {

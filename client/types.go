@@ -59,51 +59,40 @@ type ApplyTypesOptions struct {
 // differences, or none if the set already matches the file. It is safe to repeat.
 func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypesOptions) (differences []TypeDifference, err error) {
 	request := &edriv1.ApplyTypesRequest{File: file, Name: options.Name, DryRun: options.DryRun, BreakReason: options.Break}
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := typesApply.call(ctx, n, request)
-		if err != nil {
-			return err
-		}
-		differences = nil
-		for _, d := range response.Differences {
-			differences = append(differences, TypeDifference{Name: d.Name, Is: d.Is, Breaks: d.Breaks})
-		}
-		return nil
-	})
-	return differences, err
+	response, err := invoke(ctx, c.repeat, typesApply, request)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range response.Differences {
+		differences = append(differences, TypeDifference{Name: d.Name, Is: d.Is, Breaks: d.Breaks})
+	}
+	return differences, nil
 }
 
 // EventTypes returns the registered types and their sets, in the order of their names.
 func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeSet, err error) {
 	request := &edriv1.ListTypesRequest{Consistency: Linearizable.wire()}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := typesList.call(ctx, n, request)
-		if err != nil {
-			return err
-		}
-		list, sets = nil, nil
-		for _, t := range response.Types {
-			list = append(list, newEventType(t))
-		}
-		for _, s := range response.Sets {
-			sets = append(sets, TypeSet{Name: s.Name, Closed: s.Closed})
-		}
-		return nil
-	})
-	return list, sets, err
+	response, err := invoke(ctx, c.ask, typesList, request)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, t := range response.Types {
+		list = append(list, newEventType(t))
+	}
+	for _, s := range response.Sets {
+		sets = append(sets, TypeSet{Name: s.Name, Closed: s.Closed})
+	}
+	return list, sets, nil
 }
 
 // EventType returns a type as it was when the event at a position was appended; 0: as it is now.
 func (c *Client) EventType(ctx context.Context, name string, at event.Position) (t EventType, err error) {
 	request := &edriv1.GetTypeRequest{Name: name, Position: uint64(at), Consistency: Linearizable.wire()}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := typesGet.call(ctx, n, request)
-		if err == nil {
-			t = newEventType(response)
-		}
-		return err
-	})
-	return t, err
+	response, err := invoke(ctx, c.ask, typesGet, request)
+	if err != nil {
+		return EventType{}, err
+	}
+	return newEventType(response), nil
 }
 
 func newEventType(m *edriv1.EventType) EventType {

@@ -19,7 +19,7 @@ type ConnectedWorker struct {
 
 // Workers returns the workers of the workflows that the client may read, by name and then by Joined.
 func (c *Client) Workers(ctx context.Context) ([]ConnectedWorker, error) {
-	m, err := inspect(ctx, c, workflowsListVersions, &edriv1.ListVersionsRequest{WorkersOnly: true, ListWorkers: true})
+	m, err := invoke(ctx, c.ask, workflowsListVersions, &edriv1.ListVersionsRequest{WorkersOnly: true, ListWorkers: true})
 	var list []ConnectedWorker
 	for _, w := range m.GetWorkers() {
 		worker := ConnectedWorker{Name: w.Name, Joined: timeOf(w.Joined), Runs: w.Runs, Slots: int(w.Slots)}

@@ -55,14 +55,7 @@ func (c *Client) WorkflowWorkers(ctx context.Context, workflow string) ([]Workfl
 }
 
 func (c *Client) listVersions(ctx context.Context, request *edriv1.ListVersionsRequest) ([]WorkflowVersions, error) {
-	var m *edriv1.ListVersionsResponse
-	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsListVersions.call(ctx, n, request)
-		if err == nil {
-			m = response
-		}
-		return err
-	})
+	m, err := invoke(ctx, c.ask, workflowsListVersions, request)
 	if err != nil {
 		return nil, err
 	}
@@ -81,15 +74,8 @@ func (c *Client) listVersions(ctx context.Context, request *edriv1.ListVersionsR
 // SetWorkflowVersion sets the version for new runs whose start names no version, and returns it. 0
 // restores the default: the newest version that workers serve.
 func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, version uint32) (uint32, error) {
-	var newRuns uint32
-	err := c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsSetVersion.call(ctx, n, &edriv1.SetWorkflowVersion{Name: workflow, Version: version})
-		if err == nil {
-			newRuns = response.Version
-		}
-		return err
-	})
-	return newRuns, err
+	response, err := invoke(ctx, c.repeat, workflowsSetVersion, &edriv1.SetWorkflowVersion{Name: workflow, Version: version})
+	return response.GetVersion(), err
 }
 
 // MoveRuns moves runs from one version of a workflow to another. If to is 0, it uses the version
@@ -98,12 +84,6 @@ func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, versio
 // cluster.
 func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32) (moved uint64, err error) {
 	request := &edriv1.MoveRunsRequest{Workflow: workflow, From: from, To: to}
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsMoveRuns.call(ctx, n, request)
-		if err == nil {
-			moved = response.Moved
-		}
-		return err
-	})
-	return moved, err
+	response, err := invoke(ctx, c.repeat, workflowsMoveRuns, request)
+	return response.GetMoved(), err
 }

@@ -168,14 +168,7 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 // version. If there is none before ctx ends, the error is unavailable.
 func (c *Client) QueryRun(ctx context.Context, run RunID, name string, input []byte) ([]byte, error) {
 	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input)}
-	var m *edriv1.QueryRunResponse
-	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsQuery.call(ctx, n, request)
-		if err == nil {
-			m = response
-		}
-		return err
-	})
+	m, err := invoke(ctx, c.ask, workflowsQuery, request)
 	if err != nil {
 		return nil, unavailable(ctx, err)
 	}
@@ -222,41 +215,33 @@ func newOutcomeOf(id string, m *edriv1.RunOutcome) (RunOutcome, error) {
 // Define implements workflows.Cluster.
 func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
 	return runwire.Define(d, func(m *edriv1.DefineWorkflow) (kept bool, err error) {
-		err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-			response, err := workflowsDefine.call(ctx, n, m)
-			kept = response.GetKeptQueue() != ""
-			return err
-		})
-		return kept, err
+		response, err := invoke(ctx, c.repeat, workflowsDefine, m)
+		return response.GetKeptQueue() != "", err
 	})
 }
 
 // Definitions returns the workflows that are known, in the order of their names.
 func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error) {
+	response, err := invoke(ctx, c.ask, workflowsListDefinitions, &edriv1.ListWorkflowsRequest{})
+	if err != nil {
+		return nil, err
+	}
 	var list []workflows.Definition
-	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsListDefinitions.call(ctx, n, &edriv1.ListWorkflowsRequest{})
-		if err != nil {
-			return err
+	for _, m := range response.Workflows {
+		d := workflows.Definition{
+			Name: m.Name, Version: m.Version, Description: m.Description,
+			RetentionAge: time.Duration(m.RetentionAge), RetentionCount: m.RetentionCount,
+			Attributes: map[string]workflows.AttributeType{},
 		}
-		list = list[:0]
-		for _, m := range response.Workflows {
-			d := workflows.Definition{
-				Name: m.Name, Version: m.Version, Description: m.Description,
-				RetentionAge: time.Duration(m.RetentionAge), RetentionCount: m.RetentionCount,
-				Attributes: map[string]workflows.AttributeType{},
-			}
-			if q := m.Queue; q.GetName() != "" {
-				d.Queue, d.KeyAttribute = workflows.NewQueue(q.Name, runwire.LimitsOf(q.Limits)), m.KeyAttribute
-			}
-			for _, a := range m.Attributes {
-				d.Attributes[a.Name] = runwire.AttributeTypeOf(a.Type)
-			}
-			list = append(list, d)
+		if q := m.Queue; q.GetName() != "" {
+			d.Queue, d.KeyAttribute = workflows.NewQueue(q.Name, runwire.LimitsOf(q.Limits)), m.KeyAttribute
 		}
-		return nil
-	})
-	return list, err
+		for _, a := range m.Attributes {
+			d.Attributes[a.Name] = runwire.AttributeTypeOf(a.Type)
+		}
+		list = append(list, d)
+	}
+	return list, nil
 }
 
 // History implements workflows.Cluster.

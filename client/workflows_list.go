@@ -51,14 +51,7 @@ func (c *Client) RunPages(ctx context.Context, filter string, o ListOptions) ite
 			Filter: filter, Limit: uint32(max(o.Page, 0)), Cursor: o.Cursor, Consistency: o.Consistency.wire(), OldestFirst: o.OldestFirst,
 		}
 		for {
-			var m *edriv1.ListRunsResponse
-			err := c.ask(ctx, func(ctx context.Context, n *server) error {
-				response, err := workflowsList.call(ctx, n, request)
-				if err == nil {
-					m = response
-				}
-				return err
-			})
+			m, err := invoke(ctx, c.ask, workflowsList, request)
 			var page RunPage
 			if err == nil {
 				page, err = newRunPage(m)

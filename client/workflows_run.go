@@ -79,14 +79,7 @@ type OpenItem struct {
 // Run returns the state of a run.
 func (c *Client) Run(ctx context.Context, run RunID, consistency Consistency) (Run, error) {
 	request := &edriv1.GetRunRequest{Id: run.ID, Number: run.Number, Consistency: consistency.wire()}
-	var m *edriv1.WorkflowRun
-	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsGet.call(ctx, n, request)
-		if err == nil {
-			m = response
-		}
-		return err
-	})
+	m, err := invoke(ctx, c.ask, workflowsGet, request)
 	if err != nil {
 		return Run{}, err
 	}
