@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -143,7 +142,7 @@ func (a *app) writeBackup(info server.BackupInfo, found error) error {
 	if a.output != outputText {
 		return a.writeJSON(backupOutput{info, found == nil, damagedParts(found)})
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "backup\t%s\n", printable(info.Path))
 	fmt.Fprintf(table, "id\t%s\n", info.ID)
 	fmt.Fprintf(table, "taken\t%s of node %s\n", info.Created.Format(time.RFC3339), printable(info.Node))

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,7 +36,7 @@ func (a *app) writeMade(made []certs.Info, note string) error {
 	if a.output != outputText {
 		return a.writeJSON(made)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	for _, c := range made {
 		fmt.Fprintf(table, "%s\t%s\tvalid until %s\n", printable(c.Path), printable(c.Owner()), c.ValidUntil.Format(time.DateOnly))
 	}

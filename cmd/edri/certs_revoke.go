@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -96,7 +95,7 @@ func (a *app) writeRevoked(keys []client.RevokedKey) error {
 		}
 		return a.writeJSON(shown)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "KEY\tREVOKED\tNAME")
 	for _, k := range keys {
 		fmt.Fprintf(table, "%x\t%s\t%s\n", k.Key, formatTime(k.At), printable(k.Name))

@@ -78,7 +78,7 @@ func (a *app) writeCerts(shown []certs.Info) error {
 	if a.output != outputText {
 		return a.writeJSON(shown)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	for _, c := range shown {
 		writeCert(table, c)
 	}

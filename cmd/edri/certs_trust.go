@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -47,7 +46,7 @@ func (a *app) writeTrust(shown []certs.Info) error {
 	if a.output != outputText {
 		return a.writeJSON(shown)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	for _, c := range shown {
 		fmt.Fprintf(table, "%s\t%s\ttrusts %s\n", printable(c.Path), printable(c.Owner()), printable(strings.Join(c.Trusts, ", ")))
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"text/tabwriter"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -18,7 +17,7 @@ func (a *app) writeMembers(answers []explain.Node) error {
 	if !found {
 		return nil
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "\nMEMBER\tVOTES\tLAG\tANSWERED\tRAFT")
 	for _, m := range s.Members {
 		votes := "yes"

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -168,7 +167,7 @@ func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo
 	if slices.ContainsFunc(answers, func(n explain.Node) bool { return explain.IsHidden(n.Status) }) {
 		return a.writePlaces(answers)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "NODE\tURL\tROLE\tTERM\tAPPLIED\tDURABLE\tFIRST\tLAST POSITION\tCLOCK\tFREE\tLEVEL\tREADY")
 	for _, n := range answers {
 		s := n.Status
@@ -194,7 +193,7 @@ func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo
 
 // writePlaces writes the part of the status that every caller may have.
 func (a *app) writePlaces(answers []explain.Node) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "NODE\tURL\tROLE\tREADY")
 	for _, n := range answers {
 		ready := "yes"

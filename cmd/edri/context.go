@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -234,12 +233,8 @@ func (a *app) writeContext(name string, c savedContext, inUse bool) error {
 	if a.output != outputText {
 		return a.writeJSON(newShownContext(name, c, inUse))
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(what, value string) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", what, printable(value))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	row("context", name)
 	row("server", c.Server)
 	row("tls", c.TLS)

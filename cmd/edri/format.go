@@ -3,8 +3,10 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
+	"text/tabwriter"
 	"time"
 
 	"github.com/edri-io/edri/internal/ui/explain"
@@ -40,3 +42,17 @@ func texts[T fmt.Stringer](list []T) []string {
 func mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+// newTable returns a writer that aligns cells which are separated by tabs. The caller flushes it.
+func newTable(out io.Writer) *tabwriter.Writer {
+	return tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+}
+
+// rowWriter returns a function that adds a name and its value to a table, unless the value is "".
+func rowWriter(table io.Writer) func(name string, value any) {
+	return func(name string, value any) {
+		if value != "" {
+			fmt.Fprintf(table, "%s\t%s\n", name, printable(fmt.Sprint(value)))
+		}
+	}
+}

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -44,7 +43,7 @@ func (a *app) inspect(ctx context.Context, path string) error {
 	if a.output != outputText {
 		return errors.Join(a.writeJSON(i), err)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "%s\t%s\n", i.Kind, printable(i.Path))
 	if i.Created != nil {
 		fmt.Fprintf(table, "id\t%s, taken %s\n", i.ID, i.Created.Format(time.RFC3339))
@@ -91,7 +90,7 @@ func (a *app) writeSegments(segments []server.InspectedSegment) error {
 	if len(segments) == 0 {
 		return nil
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "\nFIRST\tLAST\tRECORDS\tSEALED\tDIGEST\tIN\tNOTE")
 	for _, s := range segments {
 		fmt.Fprintf(table, "%d\t%d\t%s\t%v\t%.16s\t%s\t%s\n", s.First, s.Last, mebibytes(s.Bytes), s.Sealed, s.Digest, printable(s.In), s.Note)

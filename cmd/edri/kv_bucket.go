@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -205,7 +204,7 @@ func (a *app) writeBucket(b client.BucketInfo) error {
 	if b.MaxKeys > 0 {
 		maxKeys = fmt.Sprint(b.MaxKeys)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	for _, row := range []struct {
 		name  string
 		value any

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -53,7 +52,7 @@ func (a *app) writeLinks(links []client.Link) error {
 	if len(links) == 0 {
 		return nil
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "NAME\tSTATE\tSENT\tRECEIVED\tBEHIND\tLAG\tEVENTS/S\tPROBLEM")
 	for _, l := range links {
 		problem := "-"
@@ -95,12 +94,8 @@ the dialling side gets a new leader.`,
 }
 
 func (a *app) writeLink(l client.Link) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(value))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	row("name", l.Name)
 	row("state", fmt.Sprintf("%s since %s", l.State, formatTime(l.Since)))
 	row("reason", l.Reason)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"reflect"
 	"strings"
-	"text/tabwriter"
 	"time"
 	"unicode/utf8"
 
@@ -97,12 +96,8 @@ func appendEventLine(b []byte, e *event.Recorded) []byte {
 // writeEvent writes all of one event for people.
 func writeEvent(w io.Writer, e *event.Recorded) error {
 	var out bytes.Buffer
-	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
-	row := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(value))
-		}
-	}
+	table := newTable(&out)
+	row := rowWriter(table)
 	row("position", e.Position.String())
 	row("stream", e.Stream)
 	row("revision", e.Revision.String())

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -72,7 +71,7 @@ func (a *app) queuesShowCommand() *cobra.Command {
 }
 
 func (a *app) writeQueue(q workflows.QueueStatus) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "name\t%s\nstate\t%s\nlimits\t%s\n", printable(q.Name), queueState(q), explain.QueueLimits(q.Limits))
 	if q.PausedBy != "" {
 		fmt.Fprintf(table, "paused by\t%s\n", printable(q.PausedBy))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -74,7 +73,7 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 		fmt.Fprint(a.stderr, restoreNotes(info))
 		return a.writeJSON(info)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "restored\t%s\n", printable(info.DataDir))
 	fmt.Fprintf(table, "server\t%s\n", printable(info.ServerID))
 	fmt.Fprintf(table, "epoch\t%s, before %s\n", info.Epoch, info.Before)

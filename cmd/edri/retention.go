@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strconv"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -85,7 +84,7 @@ func (a *app) writeRetention(r client.Retention, rules []client.RetentionRule, h
 			Usage         *explain.Usage `json:"usage,omitempty"`
 		}{event.FormatDays(r.Age), r.Bytes, r.Events, r.First, r.Last, shownRules(rules), shownHolders(holders), u})
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "age\t%s\n", orAny(r.Age > 0, event.FormatDays(r.Age)))
 	fmt.Fprintf(table, "bytes\t%s\n", orAny(r.Bytes > 0, event.FormatSize(int64(r.Bytes))))
 	fmt.Fprintf(table, "events\t%s\n", orAny(r.Events > 0, strconv.FormatUint(r.Events, 10)))

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -93,7 +92,7 @@ func (a *app) setRule(ctx context.Context, rule client.RetentionRule) error {
 		_, err := fmt.Fprintln(a.stdout, "no rules are left")
 		return wrapWrite(err)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	writeRules(table, rules)
 	return wrapWrite(table.Flush())
 }

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v4"
@@ -195,7 +194,7 @@ func (a *app) writeRoles(list client.AccessList) error {
 		ReadyMade  bool     `json:"ready_made"`
 		Principals []string `json:"principals"`
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	var all []shown
 	fmt.Fprintln(table, "ROLE\tPRINCIPALS")
 	for _, r := range list.Roles {

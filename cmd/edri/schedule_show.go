@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -33,12 +32,8 @@ func (a *app) scheduleShowCommand() *cobra.Command {
 }
 
 func (a *app) writeSchedule(s client.Schedule) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(name string, value any) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(fmt.Sprint(value)))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	spec := s.Spec
 	row("name", s.Name)
 	row("description", spec.Description)

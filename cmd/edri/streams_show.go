@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -54,7 +53,7 @@ func (a *app) showStream(ctx context.Context, name string) error {
 			Last          json.RawMessage `json:"last"`
 		}{streamInfo(s), first.Revision, first.AppendJSON(nil), last.AppendJSON(nil)})
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "stream\t%s\n", printable(s.Name))
 	fmt.Fprintf(table, "revision\t%d\n", s.Revision)
 	fmt.Fprintf(table, "position\t%d\n", s.Position)
@@ -73,7 +72,7 @@ func (a *app) showEmptyStream(s client.Stream) error {
 			FirstRevision event.Revision `json:"first_revision,string"`
 		}{streamInfo(s), s.Revision + 1})
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "stream\t%s\n", printable(s.Name))
 	fmt.Fprintf(table, "revision\t%d\n", s.Revision)
 	fmt.Fprintf(table, "position\t%d\n", s.Position)

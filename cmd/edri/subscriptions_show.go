@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -48,7 +47,7 @@ func (a *app) writePending(list []client.PendingEvent) error {
 	if len(list) == 0 {
 		return nil
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprint(table, "\nPENDING\tFAILED\tNEXT ATTEMPT\tLAST REASON\n")
 	for _, p := range list {
 		next, reason := cmp.Or(explain.PendingState(p), formatTime(p.Next)), "-"
@@ -61,12 +60,8 @@ func (a *app) writePending(list []client.PendingEvent) error {
 }
 
 func (a *app) writeSubscription(s client.SubscriptionInfo) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(name string, value any) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(fmt.Sprint(value)))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	row("name", s.Name)
 	row("description", s.Description)
 	row("state", explain.SubscriptionState(s))

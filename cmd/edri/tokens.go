@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -80,7 +79,7 @@ func (a *app) writeTokens(tokens []client.TokenInfo) error {
 		Ends *time.Time `json:"ends,omitempty"`
 	}
 	all := make([]shown, len(tokens))
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "ID\tMADE\tENDS\tNAME")
 	for i, t := range tokens {
 		all[i] = shown{ID: t.ID, Name: t.Name, Made: t.Made}

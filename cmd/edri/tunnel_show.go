@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -74,12 +73,8 @@ tunnels. "read" is the last message of the input that no handler gets again.`,
 }
 
 func (a *app) writeTunnel(t client.TunnelInfo) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(name string, value any) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(fmt.Sprint(value)))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	row("id", t.ID)
 	row("type", t.Type)
 	row("kind", explain.TunnelKind(t))

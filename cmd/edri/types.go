@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -168,7 +167,7 @@ func (a *app) writeTypes(types []client.EventType, sets []client.TypeSet) error 
 		Types []shownType `json:"types"`
 		Sets  []shownSet  `json:"sets"`
 	}{[]shownType{}, []shownSet{}}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "TYPE\tKIND\tSET")
 	for _, t := range types {
 		var s shownType

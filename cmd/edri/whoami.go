@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -62,7 +61,7 @@ func (a *app) writeIdentity(id client.Identity) error {
 	case len(may) == 0:
 		may = []string{fmt.Sprintf("nothing; an administrator gives you a role with '%s'", shell.Edri("roles bind", id.Principal, "ROLE"))}
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "principal\t%s\nroles\t%s\n", printable(id.Principal), printable(cmp.Or(strings.Join(id.Roles, ", "), "none")))
 	for i, line := range may {
 		fmt.Fprintf(table, "%s\t%s\n", []string{"may", ""}[min(i, 1)], printable(line))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -131,12 +130,8 @@ func untrailed(b []byte) []byte {
 }
 
 func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo uint32) {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	row := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(value))
-		}
-	}
+	table := newTable(out)
+	row := rowWriter(table)
 	row("run", fmt.Sprintf("%s/%d", r.ID, r.Number))
 	row("workflow", fmt.Sprintf("%s, version %d", r.Type, r.Version))
 	status := statusText(r)
@@ -212,7 +207,7 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 }
 
 func writeWaits(out *bytes.Buffer, r client.Run, t *explain.Timeline) {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	table := newTable(out)
 	for _, w := range t.Waits(r) {
 		due := ""
 		if !w.Due.IsZero() {
@@ -229,7 +224,7 @@ func writeWaits(out *bytes.Buffer, r client.Run, t *explain.Timeline) {
 // writePause writes why a run is paused, and how it can go on.
 func writePause(out *bytes.Buffer, d explain.Diagnosis) {
 	out.WriteString("\npaused\n")
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	table := newTable(out)
 	for _, f := range d.Facts {
 		fmt.Fprintf(table, "  %s\t%s\n", f.Name, printable(f.Value))
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/edri-io/edri/internal/ui/explain"
@@ -24,7 +23,7 @@ func bar(t *explain.Timeline, begin, end time.Time) string {
 }
 
 func writeTimeline(out *bytes.Buffer, t *explain.Timeline) {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	table := newTable(out)
 	fmt.Fprintln(table, "WHAT\tNAME\tNO\tTRIES\tAT\tTOOK\t\tSTATE")
 	for _, item := range t.Items {
 		end, took, state := item.End, "", t.StateOf(&item)
