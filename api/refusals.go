@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -67,11 +68,7 @@ func (r *Refusals) mayLog(principal string, now time.Time) bool {
 		return false
 	}
 	if len(r.logged) >= maxRefused {
-		for p, at := range r.logged {
-			if now.Sub(at) >= refusalInterval {
-				delete(r.logged, p)
-			}
-		}
+		maps.DeleteFunc(r.logged, func(_ string, at time.Time) bool { return now.Sub(at) >= refusalInterval })
 		if len(r.logged) >= maxRefused {
 			return false
 		}

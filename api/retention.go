@@ -75,8 +75,7 @@ func retentionChange(request *edriv1.SetRetentionRequest) (consensus.RetentionCh
 		if *request.Age < 0 {
 			return change, event.Errorf(event.CodeInvalid, "age %d: is negative", *request.Age)
 		}
-		age := time.Duration(*request.Age)
-		change.Age = &age
+		change.Age = new(time.Duration(*request.Age))
 	}
 	if change == (consensus.RetentionChange{}) {
 		return change, event.Errorf(event.CodeInvalid, "nothing to set: give age, bytes or events")

@@ -118,8 +118,7 @@ func (s *levelSamples) add(appended, limit outcome, limited bool) {
 func (s *levelSamples) level(k int) Level {
 	l := Level{Producers: k, Append: medianFigure(s.appends), Ratio: median(s.ratios), Errors: s.errors}
 	if len(s.limits) > 0 {
-		limit := medianFigure(s.limits)
-		l.Limit = &limit
+		l.Limit = new(medianFigure(s.limits))
 	}
 	if s.firstError != nil {
 		l.FirstError = s.firstError.Error()

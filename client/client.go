@@ -84,11 +84,7 @@ func (c *Client) Close() error {
 
 // start runs the lane until the client is closed.
 func (c *Client) start(l *lane) {
-	c.running.Add(1)
-	go func() {
-		defer c.running.Done()
-		l.run()
-	}()
+	c.running.Go(l.run)
 }
 
 // launch runs f, which ends with the client. False: the client is closed.
@@ -98,11 +94,7 @@ func (c *Client) launch(f func()) bool {
 	if c.closed {
 		return false
 	}
-	c.running.Add(1)
-	go func() {
-		defer c.running.Done()
-		f()
-	}()
+	c.running.Go(f)
 	return true
 }
 

@@ -95,11 +95,7 @@ func (c *Client) learnMembers() {
 		return
 	}
 	c.learning = true
-	c.running.Add(1)
-	go func() {
-		defer c.running.Done()
-		c.keepLearning()
-	}()
+	c.running.Go(c.keepLearning)
 }
 
 // keepLearning asks the server that is read from, at once and then from time to

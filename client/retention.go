@@ -44,8 +44,7 @@ type RetentionChange struct {
 func (change RetentionChange) request() *edriv1.SetRetentionRequest {
 	request := &edriv1.SetRetentionRequest{Bytes: change.Bytes, Events: change.Events}
 	if change.Age != nil {
-		age := int64(*change.Age)
-		request.Age = &age
+		request.Age = new(int64(*change.Age))
 	}
 	return request
 }

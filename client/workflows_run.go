@@ -105,8 +105,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		r.Failing = &FailingStep{Seq: f.Seq, Name: f.Name, Attempts: int(f.Attempts), Error: f.Error}
 	}
 	if m.Workers != nil {
-		n := int(*m.Workers)
-		r.Workers = &n
+		r.Workers = new(int(*m.Workers))
 	}
 	for _, o := range m.Open {
 		r.Open = append(r.Open, OpenItem{Kind: openNames[o.Kind], Seq: o.Seq, Due: timeOf(o.Due), What: o.What})

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 )
@@ -33,12 +34,7 @@ type IntroducedMember struct {
 
 // knows reports whether a server is among the members.
 func (in Introduction) knows(id raft.ServerID) bool {
-	for _, m := range in.Members {
-		if m.ServerID == string(id) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(in.Members, func(m IntroducedMember) bool { return m.ServerID == string(id) })
 }
 
 // Introduce answers a node that introduces itself.

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/core"
@@ -35,12 +37,7 @@ type Plan struct {
 
 // Breaks reports whether events that were accepted may be refused after the change.
 func (p *Plan) Breaks() bool {
-	for _, d := range p.Differences {
-		if len(d.Breaks) > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.Differences, func(d Difference) bool { return len(d.Breaks) > 0 })
 }
 
 // NewPlan compares a file with its set, and tries the last events of each type that changes.
@@ -153,9 +150,7 @@ func (p *Plan) close(ctx context.Context, v *core.View) error {
 	for _, t := range types {
 		after.puts[t.Name] = t.Encoded
 	}
-	for name, encoded := range p.Puts {
-		after.puts[name] = encoded
-	}
+	maps.Copy(after.puts, p.Puts)
 	for _, prefix := range p.Closed {
 		if closed[prefix] {
 			delete(closed, prefix)

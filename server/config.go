@@ -127,8 +127,5 @@ func (c Config) secured() bool {
 
 // raftAddress is where peers dial.
 func (c Config) raftAddress() string {
-	if c.RaftAdvertise != "" {
-		return c.RaftAdvertise
-	}
-	return c.RaftListen
+	return cmp.Or(c.RaftAdvertise, c.RaftListen)
 }

@@ -3,6 +3,7 @@ package workflows
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -151,11 +152,7 @@ func (m *machine) look(f func() error) *Error {
 }
 
 func unknownHandler[T any](what, name string, known map[string]T) *Error {
-	names := make([]string, 0, len(known))
-	for n := range known {
-		names = append(names, n)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(known))
 	has := "it has none"
 	if len(names) > 0 {
 		has = "it has: " + strings.Join(names, ", ")

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -197,10 +198,7 @@ func (h *host) begin(s Session) {
 	h.mu.Lock()
 	h.session = s
 	h.tellLoadLocked()
-	runs := make([]*live, 0, len(h.runs))
-	for _, r := range h.runs {
-		runs = append(runs, r)
-	}
+	runs := slices.Collect(maps.Values(h.runs))
 	h.mu.Unlock()
 	if s == nil {
 		return
@@ -234,10 +232,7 @@ func (h *host) giveCredit() {
 func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) {
 	h.mu.Lock()
 	h.closing = true
-	runs := make([]*live, 0, len(h.runs))
-	for _, r := range h.runs {
-		runs = append(runs, r)
-	}
+	runs := slices.Collect(maps.Values(h.runs))
 	h.emptiedLocked()
 	h.mu.Unlock()
 	for _, r := range runs {
@@ -278,10 +273,7 @@ func (h *host) leave() {
 	h.stop(errShutdown)
 	h.mu.Lock()
 	h.closing = true
-	runs := make([]*live, 0, len(h.runs))
-	for _, r := range h.runs {
-		runs = append(runs, r)
-	}
+	runs := slices.Collect(maps.Values(h.runs))
 	h.mu.Unlock()
 	for _, r := range runs {
 		r.post(r.drop)

@@ -30,8 +30,7 @@ func newPulseInfo(p client.Pulse) *pulseInfo {
 		DiskFreeBytes: p.DiskFree, DiskTotalBytes: p.DiskTotal, DiskReserveBytes: p.DiskReserve,
 		FeatureLevel: p.FeatureLevel, StateIndex: p.StateIndex, StateHash: fmt.Sprintf("%016x", p.StateHash)}
 	if p.ClockKnown {
-		skew := p.ClockSkew.Seconds()
-		info.ClockSkewSeconds = &skew
+		info.ClockSkewSeconds = new(p.ClockSkew.Seconds())
 	}
 	return info
 }

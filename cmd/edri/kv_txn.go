@@ -147,10 +147,7 @@ func parseTransaction(text []byte, bucket string) (client.KeyTxn, error) {
 }
 
 func (k keyJSON) in(bucket string) string {
-	if k.Bucket != "" {
-		return k.Bucket
-	}
-	return bucket
+	return cmp.Or(k.Bucket, bucket)
 }
 
 func (v valueJSON) bytes() []byte {
@@ -228,8 +225,7 @@ func (a *app) writeTransaction(r client.KeyTxnResult) error {
 		for i, s := range r.Steps {
 			results[i] = stepResultJSON{Revision: s.Revision, Previous: s.Previous}
 			if s.Entry != nil {
-				e := newEntryJSON(*s.Entry)
-				results[i].Entry = &e
+				results[i].Entry = new(newEntryJSON(*s.Entry))
 			}
 		}
 		return a.writeJSON(struct {

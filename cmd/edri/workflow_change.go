@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -73,7 +74,7 @@ func (a *app) changeCommand(ch change) *cobra.Command {
 		if b.filter != "" {
 			return a.changeAll(ctx, b, func(ctx context.Context, c *client.Client, run client.RunID) (string, error) {
 				done, err := ch.do(ctx, c, run, reason)
-				return firstText(done, ch.done), explain.SkipIfNeedless(ctx, c, run, err, ch.needless)
+				return cmp.Or(done, ch.done), explain.SkipIfNeedless(ctx, c, run, err, ch.needless)
 			})
 		}
 		return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
@@ -85,17 +86,10 @@ func (a *app) changeCommand(ch change) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.writeRunChanged(run, firstText(done, ch.done))
+			return a.writeRunChanged(run, cmp.Or(done, ch.done))
 		})
 	})
 	return cmd
-}
-
-func firstText(a, b string) string {
-	if a != "" {
-		return a
-	}
-	return b
 }
 
 // simple is a change that has nothing but a reason.

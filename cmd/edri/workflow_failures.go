@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -65,7 +66,7 @@ func (a *app) listUnresolved(ctx context.Context, workflow string) error {
 		},
 		fmt.Sprintf("%6s  %-9s  %-16s  %-16s  %-20s  %s", "RUNS", "STATE", "WORKFLOW", "GROUP", "EXAMPLE", "ERROR"),
 		func(b []byte, g client.FailureGroup) []byte {
-			return fmt.Appendf(b, "%6d  %-9s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), firstText(g.ID, "-"), runName(g.Example), printable(g.Error))
+			return fmt.Appendf(b, "%6d  %-9s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), cmp.Or(g.ID, "-"), runName(g.Example), printable(g.Error))
 		},
 		func(g client.FailureGroup) any {
 			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, changedJSON{ID: g.Example.ID, Number: g.Example.Number}}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -140,12 +141,7 @@ func (s *Segment) check(h *Head, before *Segment) error {
 }
 
 func (h *Head) names(id string) bool {
-	for _, a := range h.Since {
-		if a.ID == id {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(h.Since, func(a Ancestor) bool { return a.ID == id })
 }
 
 // end checks that the segments reach the backup's position.

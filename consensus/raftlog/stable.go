@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -140,9 +141,7 @@ func (s *Stable) Set(key, value []byte) error {
 		return ErrClosed
 	}
 	next := make(map[string][]byte, len(s.values)+1)
-	for k, v := range s.values {
-		next[k] = v
-	}
+	maps.Copy(next, s.values)
 	next[string(key)] = bytes.Clone(value)
 	if string(key) != voteTermKey {
 		if err := s.write(next); err != nil {
@@ -255,11 +254,7 @@ func encodeStable(tx uint64, values map[string][]byte) []byte {
 	b := []byte{stableVersion}
 	b = binary.LittleEndian.AppendUint64(b, tx)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(values)))
-	keys := make([]string, 0, len(values))
-	for k := range values {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
+	keys := slices.Sorted(maps.Keys(values))
 	for _, k := range keys {
 		b = binary.LittleEndian.AppendUint32(b, uint32(len(k)))
 		b = append(b, k...)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // pace lets bytes pass at a rate that all who wait share: each piece takes the
@@ -28,12 +30,5 @@ func (p *pace) wait(ctx context.Context, n int) error {
 	if delay <= 0 {
 		return ctx.Err()
 	}
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return timing.Sleep(ctx, delay)
 }

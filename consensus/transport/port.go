@@ -89,11 +89,9 @@ func Open(cfg Config) (*Port, error) {
 		Timeout:         rpcTimeout,
 	})
 	p.raft = WrapRaft(resolving{inner, p.cfg.Resolve, p.installing}, p.rounds, cfg.Local)
-	p.done.Add(1)
-	go p.accept()
+	p.done.Go(p.accept)
 	if cfg.Security != nil {
-		p.done.Add(1)
-		go p.endRevoked()
+		p.done.Go(p.endRevoked)
 	}
 	return p, nil
 }
@@ -133,7 +131,6 @@ func (p *Port) Close() error {
 }
 
 func (p *Port) accept() {
-	defer p.done.Done()
 	for {
 		conn, err := p.listener.Accept()
 		if err != nil {
@@ -150,11 +147,7 @@ func (p *Port) accept() {
 			return
 		}
 		p.greeting.enter(conn)
-		p.done.Add(1)
-		go func() {
-			defer p.done.Done()
-			p.greet(conn)
-		}()
+		p.done.Go(func() { p.greet(conn) })
 	}
 }
 

@@ -84,8 +84,7 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 		end:       end,
 	}
 	inner.SetHeartbeatHandler(t.hearts.handle)
-	t.done.Add(1)
-	go t.pump()
+	t.done.Go(t.pump)
 	if local.News != nil {
 		t.done.Go(t.sendNotices)
 	}
@@ -98,16 +97,11 @@ func (t *Raft) Consumer() <-chan raft.RPC { return t.queue }
 // pump moves calls to Raft's queue; a snapshot is received on its way, beside the
 // others. An inner transport without a fast path for heartbeats sends them here too.
 func (t *Raft) pump() {
-	defer t.done.Done()
 	for {
 		select {
 		case rpc := <-t.Inner.Consumer():
 			if req, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok {
-				t.done.Add(1)
-				go func() {
-					defer t.done.Done()
-					t.receive(rpc, req)
-				}()
+				t.done.Go(func() { t.receive(rpc, req) })
 				continue
 			}
 			if isHeartbeat(rpc) {

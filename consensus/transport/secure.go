@@ -116,7 +116,6 @@ func nodeName(id raft.ServerID) string {
 
 // endRevoked closes connections whose keys are revoked while they are open.
 func (p *Port) endRevoked() {
-	defer p.done.Done()
 	ticker := time.NewTicker(revokedInterval)
 	defer ticker.Stop()
 	for {

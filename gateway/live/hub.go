@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -219,11 +220,7 @@ func (h *Hub) beat() {
 func (h *Hub) allRooms() []host {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	rooms := make([]host, 0, len(h.rooms))
-	for _, r := range h.rooms {
-		rooms = append(rooms, r)
-	}
-	return rooms
+	return slices.Collect(maps.Values(h.rooms))
 }
 
 // recent returns the entries after a place and up to where the hub has followed; false: not all

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // Config has the settings of Start.
@@ -203,7 +205,7 @@ func (c *Cluster) Leader(ctx context.Context) (*Node, error) {
 		if leader := c.agreedLeader(ctx); leader != nil {
 			return leader, nil
 		}
-		if err := poll(ctx); err != nil {
+		if err := timing.Sleep(ctx, pollInterval); err != nil {
 			return nil, fmt.Errorf("wait for a leader: %w", err)
 		}
 	}
@@ -242,16 +244,4 @@ func (c *Cluster) Followers(leader *Node) []*Node {
 		}
 	}
 	return out
-}
-
-// poll waits for a moment, or until ctx ends.
-func poll(ctx context.Context) error {
-	timer := time.NewTimer(pollInterval)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-timer.C:
-		return nil
-	}
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // Status is a node's status, as far as tests need it.
@@ -82,7 +84,7 @@ func (n *Node) waitUntil(ctx context.Context, what string, holds func() error) e
 			code, _ := n.WaitExit(ctx) // it has ended, so this does not wait
 			return fmt.Errorf("wait for node %s to %s: it ended with exit code %d, see %s", n.Name, what, code, n.LogPath)
 		}
-		if ended := poll(ctx); ended != nil {
+		if ended := timing.Sleep(ctx, pollInterval); ended != nil {
 			return fmt.Errorf("wait for node %s to %s: %w; last: %w", n.Name, what, ended, err)
 		}
 	}

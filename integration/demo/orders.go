@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"path/filepath"
 	"sync"
@@ -167,9 +168,7 @@ func (o *placed) place(ctx context.Context, c *client.Client, waiter *client.Run
 		"customer": "c-17", "card": "4242", "address": "dock 1", "items": []string{"lamp", "rare shade"},
 		"total": 1999, "ship_within": "1h",
 	}
-	for name, v := range o.kind.order {
-		order[name] = v
-	}
+	maps.Copy(order, o.kind.order)
 	input, err := json.Marshal(order)
 	if err != nil {
 		return err

@@ -149,12 +149,7 @@ func (c *Cluster) commitLocked(appends []managers.Append) (event.Position, error
 }
 
 func streamOf(a managers.Append) string {
-	for _, s := range []string{a.Stream, a.Event.Subject} {
-		if s != "" {
-			return s
-		}
-	}
-	return a.Event.Source
+	return cmp.Or(a.Stream, a.Event.Subject, a.Event.Source)
 }
 
 func (c *Cluster) changedLocked() {

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/edri-io/edri/event"
@@ -15,10 +16,7 @@ import (
 func (l *Leader) Lose(s *Session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var gone []*task
-	for _, t := range s.held {
-		gone = append(gone, t)
-	}
+	gone := slices.Collect(maps.Values(s.held))
 	s.end(event.Errorf(event.CodeUnavailable, "the worker is gone"))
 	l.leave(s, false)
 	gone = slices.DeleteFunc(gone, func(t *task) bool { return t.until == 0 }) // nothing was under way

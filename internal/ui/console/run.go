@@ -197,8 +197,7 @@ func (p *runPage) show(chosen int) {
 	}
 	p.Chosen = &p.Rows[chosen-1-p.From]
 	if i := slices.IndexFunc(t.Items, func(i explain.Item) bool { return i.BacksOff() }); i >= 0 && p.IsOpen() && !p.Paused {
-		row := p.row(i)
-		p.Retrying = &row
+		p.Retrying = new(p.row(i))
 	}
 	if len(t.Items) > itemsShown {
 		p.Overview = overviewOf(t, p.From)
