@@ -69,7 +69,7 @@ func FuzzPackets(f *testing.F) {
 		}
 		// No packets bring an end down.
 		line := NewLine()
-		e := line.Attach(t.Context(), Config{Kept: kept, Commit: func(context.Context, []byte, any) error { return nil }})
+		e := line.Attach(t.Context(), Config{Kept: kept, Commit: func(context.Context, []byte, Effects) error { return nil }})
 		defer e.Detach()
 		_ = e.Send(Frame{Data: []byte("a")})
 		_ = line.Accept(message)
