@@ -85,15 +85,15 @@ func (n *network) newContainer(im *image, search string, mounts []mount) (*conta
 	if _, err := fmt.Sscanf(im.Config.User, "%d:%d", &c.user.Uid, &c.user.Gid); err != nil {
 		return nil, fmt.Errorf("the image's user %q: %w", im.Config.User, err)
 	}
-	var folders, binds string
+	var points, binds string
 	for _, m := range append(mounts, mount{"/proc", "/proc", false}, mount{"/dev", "/dev", false}) {
-		folders += " ." + m.to
+		points += fmt.Sprintf("if test -f %s; then install -D /dev/null .%s; else mkdir -p .%[2]s; fi\n", m.from, m.to)
 		binds += fmt.Sprintf("mount --bind -o %s %s %s%s\n", map[bool]string{true: "ro", false: "rw"}[m.readOnly], m.from, c.root, m.to)
 	}
-	return c, script(`mkdir %s; cp -al %s %[3]s; cd %[3]s; mkdir -p %s
+	return c, script(`mkdir %s; cp -al %s %[3]s; cd %[3]s; %s
 		printf 'nameserver %s\n%s\n' >etc/resolv.conf; echo 127.0.0.1 localhost >etc/hosts
 		mount --bind -o ro %[3]s %[3]s
-		%[7]s`, dir, im.files, c.root, folders, gateway, search, binds)
+		%[7]s`, dir, im.files, c.root, points, gateway, search, binds)
 }
 
 func (c *container) program(words []string) *exec.Cmd {

@@ -46,6 +46,7 @@ type containerSpec struct {
 	}
 	VolumeMounts []struct {
 		Name, MountPath string
+		SubPathExpr     string
 		ReadOnly        bool
 	}
 	StartupProbe, LivenessProbe, ReadinessProbe *probe

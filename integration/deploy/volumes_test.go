@@ -49,7 +49,8 @@ func (k *kubelet) mountVolumes(p *runningPod, spec containerSpec) (mounts []moun
 		}
 		for _, m := range spec.VolumeMounts {
 			if m.Name == v.Name {
-				mounts = append(mounts, mount{dir, m.MountPath, m.ReadOnly || v.PersistentVolumeClaim == nil && v.EmptyDir == nil})
+				from := filepath.Join(dir, strings.ReplaceAll(m.SubPathExpr, "$(POD_NAME)", p.Metadata.Name))
+				mounts = append(mounts, mount{from, m.MountPath, m.ReadOnly || v.PersistentVolumeClaim == nil && v.EmptyDir == nil})
 			}
 		}
 	}

@@ -31,6 +31,9 @@ certManager:
   # Each name gets the principal client/NAME, and the secret edri-client-NAME, if the release is edri.
   clients: [admin]
 
+# With true, no container of a pod mounts another pod's key. Each renewal then takes a rolling restart.
+ownKeyOnly: false
+
 # For the Prometheus operator. Prometheus shows the certificate in the secret edri-client-prometheus.
 serviceMonitor:
   enabled: false

@@ -54,6 +54,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "edri.selector" . | nindent 14 }}
+      {{- if not .Values.ownKeyOnly }}
       # All pods share one template, so the volume all-tls has every node's key. The node does not mount it.
       # These containers copy its own folder: before it starts, and after each renewal, which a subPath would miss.
       initContainers:
@@ -80,6 +81,7 @@ spec:
             - {name: all-tls, mountPath: /etc/edri/all-tls, readOnly: true}
             - {name: tls, mountPath: /etc/edri/tls}
         {{- end }}
+      {{- end }}
       containers:
         - name: edri
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -90,7 +92,7 @@ spec:
             - --node-id=$(POD_NAME)
             - --advertise=$(POD_NAME).{{ include "edri.domain" . }}:7420
             - --raft-advertise=$(POD_NAME).{{ include "edri.domain" . }}:7421
-            - --tls=/etc/edri/tls/$(POD_NAME)
+            - --tls=/etc/edri/tls{{ if not .Values.ownKeyOnly }}/$(POD_NAME){{ end }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -129,7 +131,14 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/edri}
             - {name: config, mountPath: /etc/edri/config, readOnly: true}
+            {{- if .Values.ownKeyOnly }}
+            # File by file: a mounted folder would become empty when any node's secret changes.
+            {{- range list "ca.crt" "node.crt" "node.key" }}
+            - {name: all-tls, mountPath: /etc/edri/tls/{{ . }}, subPathExpr: "$(POD_NAME)/{{ . }}", readOnly: true}
+            {{- end }}
+            {{- else }}
             - {name: tls, mountPath: /etc/edri/tls, readOnly: true}
+            {{- end }}
             {{- if .Values.secrets }}
             - {name: secrets, mountPath: /etc/edri/secrets, readOnly: true}
             {{- end }}
@@ -139,8 +148,10 @@ spec:
           downwardAPI:
             items:
               - {path: edri.yaml, fieldRef: {fieldPath: "metadata.annotations['edri/settings']"}}
+        {{- if not .Values.ownKeyOnly }}
         - name: tls
           emptyDir: {medium: Memory, sizeLimit: 4Mi}
+        {{- end }}
         - name: all-tls
           projected:
             defaultMode: 0440
