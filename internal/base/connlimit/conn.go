@@ -93,9 +93,10 @@ func Assign(r *http.Request) bool {
 	}
 	l := s.limiter
 	client := l.cfg.Proxies.Caller(r)
-	if l.move(s, l.keyOf(client)) {
+	limit := l.move(s, l.keyOf(client))
+	if limit == "" {
 		return true
 	}
-	l.refuse(PerAddress, client)
+	l.refuse(limit, client)
 	return false
 }

@@ -102,38 +102,46 @@ func (l *Limiter) enter(s *slot) (limit string) {
 		return OpenFiles
 	case l.open >= l.cfg.Most:
 		return InAll
-	case l.hasEnoughLocked(s.from, s.descriptor, ceiling):
-		return PerAddress
+	}
+	limit = l.reachedLocked(s.from, s.descriptor, ceiling)
+	if limit != "" {
+		return limit
 	}
 	l.open++
 	l.from[s.from]++
 	return ""
 }
 
-// hasEnoughLocked reports whether an address must not get one more connection, which has this descriptor.
-func (l *Limiter) hasEnoughLocked(from netip.Addr, descriptor, ceiling int) bool {
-	most := l.cfg.MostOfOne
-	if l.open >= l.cfg.Most-l.cfg.Most/8 || descriptor >= ceiling-ceiling/8 {
-		most = min(most, maxShare, 1+min(l.cfg.Most, ceiling)/32)
+// reachedLocked returns the limit, if any, that denies an address one more connection, which has this descriptor.
+func (l *Limiter) reachedLocked(from netip.Addr, descriptor, ceiling int) (limit string) {
+	hasShare := l.from[from] >= min(maxShare, 1+min(l.cfg.Most, ceiling)/32)
+	switch {
+	case !from.IsValid():
+		return ""
+	case l.from[from] >= l.cfg.MostOfOne, hasShare && l.open >= l.cfg.Most-l.cfg.Most/8:
+		return PerAddress
+	case hasShare && descriptor >= ceiling-ceiling/8:
+		return OpenFiles
 	}
-	return from.IsValid() && l.from[from] >= most
+	return ""
 }
 
-// move counts a connection for another address, unless that address has enough.
-func (l *Limiter) move(s *slot, to netip.Addr) bool {
+// move counts a connection for another address, or returns the limit that this address has reached.
+func (l *Limiter) move(s *slot, to netip.Addr) (limit string) {
 	ceiling := l.cfg.User.Ceiling()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if s.closed || s.from == to {
-		return true
+		return ""
 	}
-	if l.hasEnoughLocked(to, s.descriptor, ceiling) {
-		return false
+	limit = l.reachedLocked(to, s.descriptor, ceiling)
+	if limit != "" {
+		return limit
 	}
 	l.uncountLocked(s.from)
 	s.from = to
 	l.from[to]++
-	return true
+	return ""
 }
 
 func (l *Limiter) leave(s *slot) {

@@ -49,3 +49,18 @@ func TestOneAddressCannotShutTheOthersOut(t *testing.T) {
 		t.Errorf("after all have closed, %d connections count, from %v", l.Open(), l.from)
 	}
 }
+
+func TestARefusalSaysThatFilesRunShort(t *testing.T) {
+	t.Parallel()
+	for mostOfOne, want := range map[int]string{2000: OpenFiles, 2: PerAddress} {
+		l := New(Config{MostOfOne: mostOfOne, Logger: slog.New(slog.DiscardHandler)})
+		busy, lastFile := netip.MustParseAddr("10.0.0.2"), l.cfg.User.Ceiling()-1
+		fill(l, busy.String())
+		if got := l.enter(&slot{from: busy, descriptor: lastFile}); got != want {
+			t.Errorf("with %d for each address, the limit is %q, want %q", mostOfOne, got, want)
+		}
+		if got := l.move(&slot{descriptor: lastFile}, busy); got != want {
+			t.Errorf("with %d for each address, the limit behind a proxy is %q, want %q", mostOfOne, got, want)
+		}
+	}
+}
