@@ -42,7 +42,11 @@ func (a *app) writeHistory(ctx context.Context, c *client.Client, run client.Run
 		err := out.item(
 			func(b []byte) ([]byte, error) {
 				kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
-				return fmt.Appendf(b, "%d  %s  %-18s  %s", e.Revision, formatTime(e.Time), printable(kind), preview(e.Data)), nil
+				b = fmt.Appendf(b, "%d  %s  %-18s  ", e.Revision, formatTime(e.Time), printable(kind))
+				if e.Actor != "" {
+					b = fmt.Appendf(b, "by %s  ", printable(e.Actor))
+				}
+				return append(b, preview(e.Data)...), nil
 			},
 			func(b []byte) ([]byte, error) { return e.AppendJSON(b), nil },
 		)
