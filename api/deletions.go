@@ -31,13 +31,13 @@ func (s *service) previewDeletion(ctx context.Context, f *wire.Frame[edriv1.Prev
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}
-	p := preview{v: s.cfg.Node.View(), now: s.cfg.Node.Now()}
+	p := preview{v: s.cfg.Node.View(), now: s.cfg.Node.Now(), caller: callerOf(ctx)}
 	defer p.v.Close()
 	switch r := request.Deletion.(type) {
 	case *edriv1.PreviewDeletionRequest_Purge:
 		err = p.purge(r.Purge)
 	case *edriv1.PreviewDeletionRequest_PurgePrefix:
-		err = p.purgePrefix(callerOf(ctx), r.PurgePrefix)
+		err = p.purgePrefix(r.PurgePrefix)
 	case *edriv1.PreviewDeletionRequest_Retention:
 		err = p.retention(r.Retention)
 	case *edriv1.PreviewDeletionRequest_Rule:
@@ -62,6 +62,7 @@ func tryAgainIfCompacted(err error) error {
 type preview struct {
 	v      *core.View
 	now    int64
+	caller caller
 	answer edriv1.DeletionPreview
 
 	dependents []event.Position
@@ -103,7 +104,7 @@ func (p *preview) findDependents(purge core.Deletion, stream string, through eve
 }
 
 // purgePrefix also counts the streams that the caller cannot purge by their prefix, because it cannot list them.
-func (p *preview) purgePrefix(c caller, prefix string) error {
+func (p *preview) purgePrefix(prefix string) error {
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return err
 	}
@@ -115,13 +116,18 @@ func (p *preview) purgePrefix(c caller, prefix string) error {
 			return err
 		}
 		for _, head := range heads {
+			readable := p.caller.may(core.Read, core.Streams, head.Name)
 			if err := p.v.CheckPurge(head.Name, head.Revision+1); err != nil {
+				if !readable && event.CodeOf(err) == event.CodeCheckFailed {
+					return event.Errorf(event.CodeCheckFailed,
+						"purge streams with prefix %q: one that you may not read has the history of a run, which stays until the run is forgotten", prefix)
+				}
 				return err
 			}
 			if err := p.findDependents(d, head.Name, head.Position); err != nil {
 				return err
 			}
-			if !c.may(core.Read, core.Streams, head.Name) && head.Position >= p.v.Journal().Begin(log.Query{Stream: head.Name}) {
+			if !readable && head.Position >= p.v.Journal().Begin(log.Query{Stream: head.Name}) {
 				hidden.Count++
 			}
 			after = head.Name
@@ -195,6 +201,7 @@ func (p *preview) add(d core.Deletion) (err error) {
 			continue
 		}
 		m := lossMessage(l)
+		m.Name = p.caller.nameOf(l.Owner)
 		if d.By != core.ByPurge {
 			if m.Held, err = p.v.Holds(l, p.now); err != nil {
 				return err

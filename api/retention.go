@@ -36,17 +36,23 @@ func (s *service) getRetention(ctx context.Context, f *wire.Frame[edriv1.GetRete
 	return response, err
 }
 
-// retentionHolders names the holders to a caller who controls retention, or may read them.
+// nameOf returns an owner's name, or "" if the caller may not know it. Whoever controls retention
+// knows all names but the ids of runs, which are the users' data.
+func (c caller) nameOf(o core.Owner) string {
+	controls := o.Read.Object != core.Workflows && c.may(core.Control, core.Cluster, core.PartRetention)
+	if controls || c.may(o.Read.Verb, o.Read.Object, o.Read.Name) {
+		return o.Name
+	}
+	return ""
+}
+
 func (s *service) retentionHolders(c caller) (list []*edriv1.RetentionHolder, err error) {
 	v := s.cfg.Node.View()
 	defer v.Close()
 	holders, err := v.Holders(s.cfg.Node.Now())
 	for _, h := range holders {
-		if !c.may(core.Control, core.Cluster, core.PartRetention) && !c.may(h.Read.Verb, h.Read.Object, h.Read.Name) {
-			h.Name = ""
-		}
 		list = append(list, &edriv1.RetentionHolder{
-			StreamPrefix: h.StreamPrefix, TypePrefix: h.TypePrefix, Position: uint64(h.Position), Kind: h.Kind, Name: h.Name,
+			StreamPrefix: h.StreamPrefix, TypePrefix: h.TypePrefix, Position: uint64(h.Position), Kind: h.Kind, Name: c.nameOf(h.Owner),
 		})
 	}
 	return list, tryAgainIfCompacted(err)

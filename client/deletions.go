@@ -33,6 +33,7 @@ type Loss struct {
 	// Kind is "subscription", "push", "dead_letter", "request", "link", "run" or "tunnel".
 	Kind string `json:"kind"`
 	// Name is that of the subscription or link, the id of the run, or the position of the request or tunnel.
+	// It is empty for a run whose workflow the caller may not read.
 	Name string `json:"name"`
 	// Events counts the events. If More is true, there may be others.
 	Events uint64 `json:"events"`

@@ -17,7 +17,7 @@ type RetentionHolder struct {
 	// Kind is "subscription", "dead_letter", "request" or "run".
 	Kind string
 	// Name is the subscription's name, also for a dead letter; the request's position; or the run's
-	// id. It is empty if the caller may neither read that thing nor control retention.
+	// id. It is empty if the caller may not read that thing. Control of retention shows all names but those of runs.
 	Name string
 }
 

@@ -37,6 +37,10 @@ func lossText(l client.Loss) string {
 	switch l.Kind {
 	case "subscription", "push":
 		which = "that it has not handled"
+	case "run":
+		if l.Name == "" {
+			reader = "a run"
+		}
 	case "dead_letter":
 		reader, which = "subscription "+l.Name, "of dead letters"
 	case "link":
