@@ -233,6 +233,24 @@ func TestBothSidesRaiseAnAlarmWhileTheLineIsCut(t *testing.T) {
 	})
 }
 
+func TestTheDialledSideDatesAPause(t *testing.T) {
+	t.Parallel()
+	for side, link := range map[string]string{"hub": "site", "site": "hub"} {
+		inWorld(t, func(t *testing.T, w *world) {
+			site, hub := w.open("site", nil), w.open("hub", nil)
+			site.link("hub", &edriv1.LinkConfig{Send: orders}, nil)
+			time.Sleep(time.Minute)
+			at := time.Now()
+			must(w.cluster(side).leads().Pause(w.ctx, link, ""))
+			time.Sleep(time.Minute)
+			m := hub.status("site")
+			if off := time.Unix(0, m.Since).Sub(at); m.State != statePaused || off.Abs() > 2*lookEvery {
+				t.Errorf("after a pause at %s the link is %s, since %v after the pause", side, m.State, off)
+			}
+		})
+	}
+}
+
 func TestALinkWhoseEventsDoNotArriveRaisesAnAlarm(t *testing.T) {
 	t.Parallel()
 	inWorld(t, func(t *testing.T, w *world) {

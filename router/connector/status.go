@@ -55,6 +55,8 @@ type state struct {
 	heard  time.Time
 	report *edriv1.Link
 	well   time.Time // when it last reported no trouble, or began to call
+	paused bool      // at the last look
+	turned time.Time // when paused last changed
 }
 
 func (c *Connector) stateOf(l *links.Link) *state {
@@ -194,7 +196,21 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 		k.since = slices.MaxFunc([]time.Time{k.since, sentAt, receivedAt}, time.Time.Compare)
 		k.refused(sent, received, "with '"+shell.Edri("links skip", l.Name).String()+"'")
 	}
+	if l.Accepted {
+		s.datePauseLocked(&k)
+	}
 	return k
+}
+
+// datePauseLocked dates the beginning and the end of a pause of a link that the other side dials.
+// Nothing runs for such a link that could enter a state.
+func (s *state) datePauseLocked(k *condition) {
+	if paused := k.state == statePaused; paused != s.paused {
+		s.paused, s.turned = paused, time.Now()
+	}
+	if s.paused || k.since.Before(s.turned) {
+		k.since = s.turned
+	}
 }
 
 // refused stops the link if an event is refused on its way out or in.
