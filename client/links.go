@@ -84,7 +84,7 @@ type Link struct {
 	State    LinkState
 	// Since is when the state began, at the earliest when the leader began.
 	Since time.Time
-	// Reason says why the link is not connected.
+	// Reason says why the link is not connected, or why a connected link is stalled.
 	Reason         string
 	Sent, Received LinkFlow
 	// PausedBy is the principal who has paused it; empty: nobody with a name.

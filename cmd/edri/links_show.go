@@ -26,7 +26,7 @@ func (a *app) linksListCommand() *cobra.Command {
   BEHIND    positions from the oldest waiting event to the end, in both directions
   LAG       age of the oldest waiting event
   EVENTS/S  recent rate, in both directions
-  PROBLEM   since when and why the link is not connected`,
+  PROBLEM   since when and why the link is not connected, or why it is stalled`,
 		Example: `  edri links ls`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
@@ -58,6 +58,8 @@ func (a *app) writeLinks(links []client.Link) error {
 		problem := "-"
 		if l.State != client.LinkConnected {
 			problem = strings.TrimSuffix("since "+formatTime(l.Since)+": "+printable(l.Reason), ": ")
+		} else if l.Reason != "" {
+			problem = "stalled: " + printable(l.Reason)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%d/%d\t%d/%d\t%d\t%s\t%.0f\t%s\n", printable(l.Name), l.State,
 			l.Sent.Cursor, l.Sent.End, l.Received.Cursor, l.Received.End, l.Sent.Behind+l.Received.Behind,
