@@ -112,7 +112,12 @@ func (q *queue) stuckSince() string {
 
 func (q *queue) tellMembers() string {
 	members := fmt.Sprintf("%s %d of %d pending events", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
-	if q.memberCount() == 0 {
+	switch target := !q.Config.Target.IsZero(); { // its members are the nodes, not workers
+	case target && q.memberCount() == 0:
+		members = "its target takes no events"
+	case target:
+		members = fmt.Sprintf("its target has %d of %d pending events", q.in[stateLeased], len(q.open))
+	case q.memberCount() == 0:
 		members = "it has no members"
 	}
 	if q.full() {

@@ -150,3 +150,18 @@ func TestFirstAttemptsThatFinishNothingAreAnAlarm(t *testing.T) {
 	}
 	s.expectAlarm("s", "1 member has 1 of 20 pending")
 }
+
+func TestTheAlarmOfAStuckPushTellsOfItsTarget(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	config := patient("a")
+	config.Target = &edriv1.SubscriptionTarget{Push: "http://receiver.test/"}
+	s.subscribe("s", config)
+	s.append("a")
+	s.wait(stuckAfter + 2*checkpointTick)
+	s.expectAlarm("s", "; its target takes no events")
+	s.join("s", "n1", 1)
+	s.run()
+	s.wait(checkpointTick)
+	s.expectAlarm("s", "; its target has 1 of 1 pending events")
+}

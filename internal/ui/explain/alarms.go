@@ -38,6 +38,7 @@ var alarmKinds = []struct {
 	pattern               *regexp.Regexp
 	kind, advice, command string
 }{
+	{regexp.MustCompile(`^subscription (".*?") has been stuck .*; its target [^"]*$`), "subscription", "Check its target.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck .*it has no members`), "subscription", "Start the program that consumes it.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck `), "subscription", "Look at its oldest pending event. Fix the handler, or skip the event.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has no free slot `), "subscription", "", "edri subscriptions show"},

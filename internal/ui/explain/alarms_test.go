@@ -30,6 +30,16 @@ func TestAlarmsLeadToTheirPlaces(t *testing.T) {
 	}
 }
 
+func TestAStuckTargetIsNotBlamedOnWorkers(t *testing.T) {
+	t.Parallel()
+	for _, end := range []string{"its target takes no events", "its target has 1 of 2 pending events"} {
+		got := alarmOf(`subscription "hook" has been stuck since noon: events wait; ` + end)
+		if got.Name != "hook" || got.Advice != "Check its target." {
+			t.Errorf("got %+v", got)
+		}
+	}
+}
+
 func TestHealthInOneSentence(t *testing.T) {
 	t.Parallel()
 	ready, silent := Node{Status: client.Status{Ready: true}}, Node{Err: errors.New("no route")}

@@ -24,6 +24,7 @@ var alarmsByIncident = map[string][]string{
 	},
 	"stuck-subscription": {
 		`subscription "a" [has been stuck since] noon: events wait; it has no members`,
+		`subscription "a" has been stuck since noon: events wait; [its target takes no events]`,
 		`2 [more subscriptions are] stuck`,
 		`subscription "a" [has no free slot] for new tunnels`,
 		`subscription "a": [its target takes no events]`,
