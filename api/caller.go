@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/pki"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // Rights knows callers by their credentials, and their grants; see access.Access.

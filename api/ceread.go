@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	origins "github.com/edri-io/edri/internal/format/origin"
+	origins "github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router"
 )
 

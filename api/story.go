@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
-	origins "github.com/edri-io/edri/internal/format/origin"
+	origins "github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/workflows"

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 func TestTheEnvironmentDescribesACluster(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 // epochHeader has the epoch of the node that answers.

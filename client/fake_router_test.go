@@ -47,13 +47,6 @@ type fakeMember struct {
 	wake    chan struct{}
 }
 
-func (m *fakeMember) signal() {
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
-}
-
 // fakeRouter has the subscriptions of a fakeCluster; under cluster.mu.
 type fakeRouter struct {
 	subscriptions map[string]*fakeSubscription

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )

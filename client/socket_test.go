@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // socketPath is short: the kernel allows about 100 bytes.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // errExpectsTLS is why a connection without TLS ends.

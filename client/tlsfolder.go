@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // TLSFolder returns a [Config.TLS] with the certificates of a folder that `edri certs` made: ca.crt

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/duplex"
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 type packetsFrame = wire.Frame[edriv1.TunnelPackets]

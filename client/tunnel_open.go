@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // Peer is a member of the fixed set with which a cluster begins.

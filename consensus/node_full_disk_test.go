@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // fillsUp is a disk that has room for some file operations, and for none after them.

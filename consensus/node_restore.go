@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/fault"
 	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
 

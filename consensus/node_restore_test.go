@@ -18,7 +18,7 @@ import (
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // loneNode is a cluster of one that has a history, a session and a producer.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // timeouts is less than Raft waits for a silent leader.

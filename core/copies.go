@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/store"
 )
 

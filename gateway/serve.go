@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/oslimit"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // stopTime is how long a stopping gateway waits for its requests.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/workload"
-	"github.com/edri-io/edri/internal/base/fault/trace"
+	"github.com/edri-io/edri/internal/fault/trace"
 )
 
 const (

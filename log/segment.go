@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/fault"
 	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
 

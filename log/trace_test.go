@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/fault/trace"
+	"github.com/edri-io/edri/internal/fault/trace"
 	"github.com/edri-io/edri/store"
 )
 

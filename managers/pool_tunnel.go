@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
 

@@ -7,9 +7,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 // The calls of requests with idempotency keys. A caller's key begins a call. A link's key stands for one

@@ -7,9 +7,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
-	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 // A request that crosses a link has its effect in one cluster. Two rows see to that.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 func TestAProgramMayHaveTheNameOfALinksSubscription(t *testing.T) {

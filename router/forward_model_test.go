@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 // switchModel is a cluster whose requests three sites answer. Each delivery begins a transfer, which

@@ -12,9 +12,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 var (

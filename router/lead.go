@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/timers"
 )
 

@@ -1,6 +1,6 @@
 package router
 
-import "github.com/edri-io/edri/internal/format/forward"
+import "github.com/edri-io/edri/internal/forward"
 
 // NextChange returns the next change of a subscription that this node applies. Call it before you
 // take the view that the change will outdate. A snapshot is a change without a stamp. It is told

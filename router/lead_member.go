@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/log"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 func TestAHandlersLateResponseAnswersARequestWithoutAKey(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 // StateMachine returns the machine with its table of operations.

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
 

@@ -4,9 +4,9 @@ import (
 	"bytes"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
 

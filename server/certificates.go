@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/consensus/transport"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 const (

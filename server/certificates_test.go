@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // certified makes certificates of one authority.

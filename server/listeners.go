@@ -14,7 +14,7 @@ import (
 
 	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/internal/base/oslimit"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // handed is a listener for connections that somebody else has accepted.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/pki"
 	"github.com/edri-io/edri/internal/base/spelling"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // Sources are the places from which settings are read.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // sources returns the settings of a cluster of one, with those that the test adds.

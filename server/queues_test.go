@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )

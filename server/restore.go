@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/internal/node/machines"
 )
 

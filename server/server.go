@@ -20,7 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/internal/node/machines"
-	"github.com/edri-io/edri/internal/node/virtual"
+	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router/connector"

@@ -9,7 +9,7 @@ import (
 	"os"
 	"unicode/utf8"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // A small file of one line carries the CRC-32C of its text as a second line of white space,

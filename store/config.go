@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edri-io/edri/internal/base/fault"
 	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // Config describes the database to open. The zero value is a database without tables.

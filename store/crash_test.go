@@ -11,8 +11,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/fault"
-	"github.com/edri-io/edri/internal/base/fault/trace"
+	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/fault/trace"
 )
 
 var crashScript = script{seed: 1, flushes: 4}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 func readFile(t *testing.T, path string) []byte {

@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/fault/trace"
+	"github.com/edri-io/edri/internal/fault/trace"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")

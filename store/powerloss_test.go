@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/fault/trace"
+	"github.com/edri-io/edri/internal/fault/trace"
 )
 
 // TestPowerLossAtEverySystemCall replays the system calls of a process against

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // BoltSize returns how many bytes of an open file that nobody writes hold its content: bbolt

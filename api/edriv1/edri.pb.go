@@ -2838,7 +2838,7 @@ type SendRequest struct {
 	// If the caller has used the key before, no request is made: the answer is that of the first.
 	Once *Once `protobuf:"bytes,6,opt,name=once,proto3" json:"once,omitempty"`
 	// Set by links alone, from feature level 4 on: the request's first position and the clusters that
-	// it has passed, as in internal/format/origin, and the name of the link at this side. Such requests share
+	// it has passed, as in internal/origin, and the name of the link at this side. Such requests share
 	// their idempotency keys. Without a key, Call does not record one unless its type here says so.
 	Origin        []byte `protobuf:"bytes,7,opt,name=origin,proto3" json:"origin,omitempty"`
 	Link          string `protobuf:"bytes,8,opt,name=link,proto3" json:"link,omitempty"`
@@ -5883,7 +5883,7 @@ type RetentionHolder struct {
 	// "subscription", "dead_letter", "request" or "run".
 	Kind string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The subscription's name, also for a dead letter; the request's position; or the run's
-	// id. Empty if the caller may neither read that thing nor control retention.
+	// id. Empty if the caller may not read that thing; control of retention shows all but runs.
 	Name          string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -626,7 +626,7 @@ type Link struct {
 	State string `protobuf:"bytes,8,opt,name=state,proto3" json:"state,omitempty"`
 	// When the state began, in nanoseconds since 1970; at the earliest when the leader began.
 	Since int64 `protobuf:"varint,9,opt,name=since,proto3" json:"since,omitempty"`
-	// Why the link is not connected.
+	// Why the link is not connected, or is stalled.
 	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
 	// From this side to the other, and back.
 	Sent     *LinkFlow `protobuf:"bytes,11,opt,name=sent,proto3" json:"sent,omitempty"`

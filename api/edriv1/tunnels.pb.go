@@ -433,7 +433,7 @@ func (x *TunnelPackets) GetPackets() []*TunnelPacket {
 	return nil
 }
 
-// TunnelPacket goes between one end of a tunnel and its node. The package internal/format/frames
+// TunnelPacket goes between one end of a tunnel and its node. The package internal/frames
 // describes the exchange.
 type TunnelPacket struct {
 	state protoimpl.MessageState `protogen:"open.v1"`

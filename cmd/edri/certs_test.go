@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 func TestAnExpiredCertificateIsAnError(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 // onlyMoves is the log of a command without --verbose. It keeps the client's warning that it has moved

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/server"
 )
 

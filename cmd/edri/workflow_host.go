@@ -19,7 +19,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/oslimit"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/server"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // A tail that was created just before a crash may have its name only in memory, and

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/edri-io/edri/internal/base/fault"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
 

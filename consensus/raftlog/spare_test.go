@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // await waits until the file has what is due.

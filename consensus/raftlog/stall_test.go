@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // stalling opens a log whose syncs wait until release is closed, once stall is set.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // authority makes the security of nodes in tests.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/server/servertest"
 )
 

@@ -19,8 +19,8 @@ const module = "github.com/edri-io/edri"
 
 // groups are names for several folders in the tables below. Each may name others.
 var groups = map[string]string{
-	"BASE":     "event internal/base/...",
-	"FORMATS":  "BASE internal/format/...",
+	"BASE":     "event internal/base/... internal/fault/... internal/pki",
+	"FORMATS":  "BASE internal/format/... internal/forward internal/frames internal/origin",
 	"STATE":    "FORMATS store log core",
 	"MACHINES": "STATE access registry timers router router/links router/tunnels managers/kv cron workflows/engine",
 	"SDK":      "event schema managers workflows client",
@@ -41,12 +41,20 @@ var layers = map[string]string{
 
 	"internal/format/duplex": "PROTO",
 
+	// Exported signatures name the types of these, so their paths are fixed. Each has the rule of its floor.
+	"internal/fault/...": "BASE",
+	"internal/pki":       "BASE",
+	"internal/forward":   "FORMATS",
+	"internal/frames":    "FORMATS schema",
+	"internal/origin":    "FORMATS",
+	"internal/virtual":   "MACHINES consensus workflows internal/node/...",
+
 	// Names and storage.
 	"event":               "",
 	"schema":              "event",
 	"schema/check":        "FORMATS schema",
 	"api/edriv1/...":      "PROTO",
-	"store":               "internal/base/...",
+	"store":               "internal/base/... internal/fault",
 	"log":                 "FORMATS store",
 	"core":                "FORMATS store log",
 	"consensus/raftlog":   "FORMATS store",
@@ -85,8 +93,8 @@ var layers = map[string]string{
 	// Programs.
 	"cmd/...":               "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
 	"cmd/internal/...":      "BASE client cmd/internal/cli",
-	"cmd/internal/testnode": "BASE internal/node/virtual consensus server",
-	"cmd/internal/conform":  "FORMATS SDK internal/node/virtual sdk/conformance cmd/internal/testnode",
+	"cmd/internal/testnode": "BASE internal/virtual consensus server",
+	"cmd/internal/conform":  "FORMATS SDK internal/virtual sdk/conformance cmd/internal/testnode",
 	"sdk/conformance/...":   "SDK",
 	"examples/...":          "SDK server",
 	"bench":                 "BASE SDK gateway",
@@ -174,7 +182,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "server", imports: []string{"log"}},
 		{dir: "server", test: true, imports: []string{"log"}},
 		{dir: "store", imports: []string{"testing/fstest"}},
-		{dir: "internal/base/fault", imports: []string{"github.com/google/uuid"}},
+		{dir: "internal/fault", imports: []string{"github.com/google/uuid"}},
 		{dir: "schema", imports: []string{module + "/schema/check"}},
 		{dir: "schema", imports: []string{"github.com/google/uuid"}},
 		{dir: "gateway", imports: []string{module + "/internal/node/machines"}},

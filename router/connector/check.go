@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/redact"
 	"github.com/edri-io/edri/internal/base/secrets"
-	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router/links"
 )
 

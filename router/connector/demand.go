@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
 )

@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/router/links"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/forward"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/forward"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 // olderSide raises an alarm while calls go to a cluster that takes each attempt for new work.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/forward"
 )
 
 func TestACallToAnOlderClusterIsAnAlarm(t *testing.T) {

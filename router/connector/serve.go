@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pace"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/router/links"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/forward"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
 )

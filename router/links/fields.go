@@ -2,8 +2,8 @@ package links
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/origin"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 // Rows and operations are protobuf messages. Each lists its fields once, for both encode and decode.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/store"
 )
 

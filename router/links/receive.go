@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 // The events that tell of copies which never arrive. They stand in the stream links/NAME.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 func TestANewLeaderKnowsTheLastCredentialOfAnAbsentCaller(t *testing.T) {

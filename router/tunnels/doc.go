@@ -1,5 +1,5 @@
 // Package tunnels is the state machine of tunnels, and each node's relay between their ends. The ends
-// themselves are in internal/format/frames, whose doc describes the packets.
+// themselves are in internal/frames, whose doc describes the packets.
 //
 // # The machine
 //

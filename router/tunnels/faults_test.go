@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"

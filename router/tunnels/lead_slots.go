@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/router"
 )
 

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 // Session is a stream from a client, or the far side of another node's PeerStream. One goroutine calls Handle,

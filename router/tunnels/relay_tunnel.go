@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 // tunnel is a tunnel in a node's memory.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 // Write sends one frame of input to the handler of a live tunnel, and waits until the handler has taken it.

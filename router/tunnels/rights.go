@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 // opens returns the rights to append the opening event. A caller that attaches again needs the right to

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/frames"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 // A node looks at its callers' credentials twice a second, so this must take less than the other half.

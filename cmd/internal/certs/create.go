@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // The folders that Create makes beside those of the nodes.

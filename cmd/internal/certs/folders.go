@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // holderFolders returns the folders of nodes and clients among the paths and their subfolders.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // Info describes a certificate. Its JSON form is stable.

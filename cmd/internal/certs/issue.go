@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // localHosts are in each node's certificate, so that programs on its machine reach it.

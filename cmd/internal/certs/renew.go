@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // RenewConfig says how to renew certificates. Errors name its fields as flags.

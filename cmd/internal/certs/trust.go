@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/edri-io/edri/internal/base/pki"
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // Trust adds the authorities of ca, a folder or a file, to the nodes and clients in the paths.

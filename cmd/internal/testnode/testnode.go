@@ -10,7 +10,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/freeport"
-	"github.com/edri-io/edri/internal/node/virtual"
+	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/server"
 )
 

@@ -1,4 +1,4 @@
-"""The caller's end of a tunnel. internal/format/frames describes the exchange with the nodes.
+"""The caller's end of a tunnel. internal/frames describes the exchange with the nodes.
 
 Each direction numbers its frames, and a receiver takes only the next number. So after a broken
 stream the end joins again at any node, and frames are sent again. A live tunnel's frames stay in

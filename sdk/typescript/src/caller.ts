@@ -1,4 +1,4 @@
-// The caller's end of a tunnel. internal/format/frames/doc.go describes the exchange.
+// The caller's end of a tunnel. internal/frames/doc.go describes the exchange.
 //
 // A live tunnel's frames stay in the queue until the handler has taken them, and are sent again when
 // the node asks both ends to resume. A kept tunnel's frames are committed in batches, one at a time.

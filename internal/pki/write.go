@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/internal/format/origin"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 // The idempotency key of a forwarded request stands for one attempt, and names the call if there is one:

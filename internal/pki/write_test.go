@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/fault"
+	"github.com/edri-io/edri/internal/fault"
 )
 
 // steps runs a function with a fault at each of its steps, as a crash and as an error.
