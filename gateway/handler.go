@@ -84,7 +84,7 @@ type Handler struct {
 	recheckInterval time.Duration
 	// unreadTime is how long the spool keeps files that no handler reads.
 	unreadTime time.Duration
-	credential credentialWatch
+	credential *credentialWatch
 
 	webhookAlarms *webhookAlarms
 
@@ -126,7 +126,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	h := &Handler{
 		dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop,
 		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime, secrets: secrets.Dir(o.Secrets),
-		webhookAlarms: newWebhookAlarms(o.Alarms),
+		webhookAlarms: newWebhookAlarms(o.Alarms), credential: new(credentialWatch),
 	}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
