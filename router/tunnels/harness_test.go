@@ -51,7 +51,7 @@ type cluster struct {
 	alarms      sync.Map // by subject
 	// barred is the verb that nobody has any more; nil: all have all rights.
 	barred atomic.Pointer[core.Verb]
-	// revokedCredential is a string. Only a new leader sees its change.
+	// revokedCredential is a string.
 	revokedCredential atomic.Value
 
 	mu     sync.Mutex
@@ -259,6 +259,9 @@ func (n *node) Await(context.Context, bool, event.Position) error {
 
 // Edition implements Rights.
 func (c *cluster) Edition() uint64 {
+	if c.revokedCredential.Load() != nil {
+		return 1000
+	}
 	if c.barred.Load() == nil {
 		return 0
 	}
