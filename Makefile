@@ -19,6 +19,9 @@ GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1
 
+# The program that makes the site. By default micromamba installs it.
+export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook
+
 GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go $(BIN)/protoc-gen-connect-go
 GENERATE   := $(BIN)/buf generate api --template api/buf.gen.yaml
 
@@ -35,8 +38,22 @@ help: ## List what can be made
 build: ## Build ./bin/edri and ./bin/edri-server, static
 	$(GO) build -o $(BIN)/ ./cmd/edri ./cmd/edri-server
 
+.PHONY: examples
+examples: ## Build the manual's examples into ./bin
+	$(GO) build -o $(BIN)/ ./examples/...
+
+.PHONY: site
+site: $(MDBOOK) ## Write the manual as a site with search to ./bin/site
+	$(GO) run -C packaging/site . -mdbook $(MDBOOK)
+	@echo "open $(BIN)/site/index.html"
+
+.PHONY: mdbook
+mdbook: $(MDBOOK) ## Install mdBook, with which make test checks the site (needs micromamba)
+$(BIN)/.mdbook/bin/mdbook:
+	micromamba create --yes --quiet --prefix $(BIN)/.mdbook --override-channels --channel conda-forge mdbook=0.5.2
+
 .PHONY: dist
-dist: ## Write archives, Linux packages, images, wheels and npm packages to ./dist (needs git and npm)
+dist: site ## Write archives, Linux packages, images, wheels, npm packages and examples to ./dist (needs git and npm)
 	cd packaging && $(GO) run . -targets '$(TARGETS)'
 
 .PHONY: dist-check
@@ -45,14 +62,15 @@ dist-check: dist ## Install, use, upgrade and remove what make dist writes (need
 
 # A file system in memory, if it has 6 GiB free and may hold programs.
 MEMORY = $(shell grep -qs ' /dev/shm .*noexec' /proc/mounts || df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 6291456 { print $$6 }')
+CORES  = $(shell getconf _NPROCESSORS_ONLN)
 DISK  := $(or $(TMPDIR),/tmp)
 
 # Tests that inject faults sync very often, and are up to four times as fast in memory. The nodes
 # of ./integration stay on the disk.
-# The slowest packages start first. One more runs than there are processors, since tests often wait.
+# The slowest packages start first. More packages and tests run than there are processors, since tests often wait.
 # go vet is left to make lint, which runs all of its checks.
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
-# EDRI_POISON has borrowed memory overwritten, see internal/poison.
+# EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
 .PHONY: test
 test: export GOGC ?= 400
 test: export RAPID_SEED ?= 1
@@ -60,13 +78,18 @@ test: export EDRI_POISON ?= 1
 test: export TMPDIR = $(or $(MEMORY),$(DISK))
 test: export EDRI_TEST_DISK = $(DISK)
 test: ## Run all tests (about 15 minutes on two cores)
-	$(GO) test -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 45m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
+	$(GO) test -vet=off -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2)) -timeout 45m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 15m ./...); done
 
 .PHONY: axe
 axe: ## Install axe, with which make test checks the console's accessibility (needs npm)
 	mkdir -p $(BIN)/.axe && cp .ci/axe/package*.json $(BIN)/.axe
 	npm ci --prefix $(BIN)/.axe --ignore-scripts --no-audit --no-fund
+
+.PHONY: senders
+senders: ## Install the libraries of GitHub, Stripe and Standard Webhooks, with which make test signs webhooks (needs npm)
+	mkdir -p $(BIN)/.senders && cp .ci/senders/package*.json $(BIN)/.senders
+	cd $(BIN)/.senders && npm ci --ignore-scripts --no-audit --no-fund
 
 .PHONY: otel
 otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test checks the SDK's spans and values (needs micromamba)
@@ -133,9 +156,10 @@ pictures: build ## Take the pictures of docs/console.md from the demo's cluster 
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
+	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
 
 .PHONY: deploy-check
@@ -145,8 +169,13 @@ deploy-check: dist ## Run the compose file and the Helm chart on the image of ma
 	  $(GO) test -count=1 -timeout 1h -v ./integration/deploy $(ARGS)
 
 .PHONY: generate
-generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto
+generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto, and the console's copy of docs/incidents
 	$(GENERATE)
+	$(GO) run -C packaging/site . -console
+
+.PHONY: packages
+packages: ## Write PACKAGES.md from the packages' docs
+	$(GO) test ./internal/project -run TestTheListOfPackagesIsCurrent -update
 
 # Tools are built again when their version above changes.
 $(BIN)/buf: Makefile

@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 const (
@@ -183,7 +183,8 @@ func parseToken(key, row []byte) (Token, error) {
 	if ends := int64(r.BE8()); ends != 0 {
 		t.Ends = time.Unix(0, ends)
 	}
-	if t.Name = string(r.Rest()); len(key) != len(t.Hash) {
+	t.Name = string(r.Rest())
+	if len(key) != len(t.Hash) {
 		r.Fail()
 	} else {
 		t.Hash = Key(key)

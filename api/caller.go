@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -214,7 +215,7 @@ func (c caller) mayCall() *event.Error {
 		return event.Errorf(event.CodeUnauthenticated, "this cluster serves only callers with a token, or a certificate of an authority that this node trusts; "+
 			"'edri certs client' and 'edri tokens create' make them")
 	}
-	return event.Errorf(event.CodeDenied, "%s has no role; an administrator gives it one with 'edri roles bind %s ROLE'", c.principal, c.principal)
+	return event.Errorf(event.CodeDenied, "%s has no role; an administrator gives it one with '%s'", c.principal, shell.Edri("roles bind", c.principal, "ROLE"))
 }
 
 func identify(rights Rights, r *http.Request) (caller, *event.Error) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/cehttp"
+	"github.com/edri-io/edri/internal/format/cehttp"
 )
 
 // Media types of the CloudEvents HTTP binding.
@@ -34,7 +34,7 @@ func (s *service) mountCloudEvents(mux *http.ServeMux) {
 			if err := handle(w, r.WithContext(ctx)); err != nil {
 				e := s.failures.public(r.Context(), err)
 				p := newProblem(e)
-				if unknown := (*encodingError)(nil); errors.As(err, &unknown) {
+				if _, ok := errors.AsType[*encodingError](err); ok {
 					p.Status = http.StatusUnsupportedMediaType
 					w.Header().Set("Accept-Encoding", "gzip")
 				}

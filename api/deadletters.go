@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
 )
@@ -86,7 +86,7 @@ func (s *service) listDead(ctx context.Context, f *wire.Frame[edriv1.ListDeadReq
 			return nil, err
 		}
 		if m.Event != nil && hides != nil && hides(m.Event.Stream) {
-			m.Event = nil
+			m.Event, m.Hidden = nil, true
 		}
 		response.Dead = append(response.Dead, m)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/router"
 )
 
@@ -72,7 +72,7 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 			return err
 		}
 	}
-	return serveDuplex(ctx, s, stream, duplex{inFlight: d.inFlight, handle: d.handle, flush: d.flush, pushed: d.member.Ready(), leave: d.member.Leave})
+	return serveDuplex(ctx, s, stream, servedStream{inFlight: d.inFlight, handle: d.handle, flush: d.flush, pushed: d.member.Ready(), leave: d.member.Leave})
 }
 
 func joinOf(r *wire.DeliverRequest, header http.Header) router.Join {

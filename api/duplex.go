@@ -12,7 +12,9 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 const (
@@ -23,11 +25,11 @@ const (
 	resetTime = 50 * time.Millisecond
 )
 
-// duplex is the part of a two-way stream that differs between procedures. serveDuplex does the rest.
+// servedStream is the part of a two-way stream that differs between procedures. serveDuplex does the rest.
 //
 //	caller ──▶ handle ── inFlight.admit ─▶ node       in a goroutine of its own
 //	caller ◀── flush ◀── inFlight.finish ◀─┘          in the handler's goroutine
-type duplex struct {
+type servedStream struct {
 	inFlight *inFlight
 	// handle carries out one frame of the caller. ctx ends with the stream, and when the node stops.
 	handle func(ctx context.Context, frame []byte) error
@@ -44,7 +46,7 @@ type duplex struct {
 // serveDuplex runs a two-way stream. It returns nil if the caller has ended its side and all its
 // results were sent. It returns an error after a bad frame, if the caller is gone, and when the node
 // stops. handle is not running any more when serveDuplex returns.
-func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.BidiStream[wire.Frame[In], wire.Frame[Out]], d duplex) error {
+func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.BidiStream[wire.Frame[In], wire.Frame[Out]], d servedStream) error {
 	ctx, cancel := s.untilStop(ctx)
 	received := make(chan error, 1)
 	unsure := d.leave != nil && stream.RequestHeader().Get(abort.Header) == ""
@@ -64,7 +66,7 @@ func serveDuplex[In, Out any](ctx context.Context, s *service, stream *connect.B
 
 // receive handles frames until the stream ends. It returns nil if the caller has ended its side.
 // unsure says that such an end may be the first step of an abort.
-func (d *duplex) receive(ctx context.Context, unsure bool, next func() ([]byte, error)) error {
+func (d *servedStream) receive(ctx context.Context, unsure bool, next func() ([]byte, error)) error {
 	for {
 		frame, err := next()
 		switch {
@@ -82,7 +84,7 @@ func (d *duplex) receive(ctx context.Context, unsure bool, next func() ([]byte, 
 }
 
 // send flushes whenever something is queued, until the stream ends. ended says that receive has returned.
-func (d *duplex) send(ctx context.Context, received <-chan error, write func([]byte) error) (ended bool, _ error) {
+func (d *servedStream) send(ctx context.Context, received <-chan error, write func([]byte) error) (ended bool, _ error) {
 	var sent bool
 	send := func(frame []byte) error {
 		sent = true
@@ -106,7 +108,8 @@ func (d *duplex) send(ctx context.Context, received <-chan error, write func([]b
 		case <-d.inFlight.ready:
 		case <-d.pushed:
 		case err := <-received:
-			if ended, received = true, nil; err != nil {
+			ended, received = true, nil
+			if err != nil {
 				return true, err
 			}
 			if d.leave != nil {
@@ -150,14 +153,14 @@ func (f *inFlight) admit(ctx context.Context, n int) error {
 // finish says that a request's result is queued for flush. It never blocks, so apply may call it.
 func (f *inFlight) finish() {
 	f.finished.Add(1)
-	signal(f.ready)
+	wakeup.Send(f.ready)
 }
 
 // release removes n requests whose results were sent.
 func (f *inFlight) release(n int64) {
 	if n > 0 {
 		f.open.Add(-n)
-		signal(f.room)
+		wakeup.Send(f.room)
 	}
 }
 
@@ -201,10 +204,7 @@ func noFirstFrame(err error) error {
 // awaitReset is called when a worker or a member has ended its side of a stream. It returns nil if
 // the caller still listens, and so stops gracefully.
 func awaitReset(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(resetTime):
-	}
+	_ = timing.Sleep(ctx, resetTime)
 	return ctx.Err()
 }
 
@@ -214,11 +214,4 @@ func reuse(b []byte) []byte {
 		return nil
 	}
 	return b[:0]
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -3,7 +3,7 @@ package api
 import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // getManyRequest is a decoded edri.v1.GetManyKeysRequest. Its keys alias its bytes.
@@ -24,7 +24,8 @@ func (r *getManyRequest) decode(b []byte) error {
 	for f.Next() {
 		switch f.Number {
 		case 1:
-			if n++; n > maxManyKeys || !f.WantBytes() {
+			n++
+			if n > maxManyKeys || !f.WantBytes() {
 				continue
 			}
 			k, err := decodeKeyPlace(f.Bytes)

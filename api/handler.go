@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wake"
+	"github.com/edri-io/edri/internal/node/wake"
 )
 
 // Frames that several files use.
@@ -31,17 +31,17 @@ type (
 
 // service is the handlers' common state.
 type service struct {
-	cfg       Config
-	failures  failures
-	metrics   *metrics
-	leader    *http.Client // for calls that only the leader can answer
-	trunks    trunks
-	progress  time.Duration // progressInterval, but in tests
-	files     fileRelay
-	sleepers  *wake.Watcher // has the tails and watches that have read everything
-	parking   parking
-	readiness atomic.Pointer[readiness]
-	epochText atomic.Pointer[string]
+	cfg         Config
+	failures    failures
+	metrics     *metrics
+	leader      *http.Client // for calls that only the leader can answer
+	peerStreams peerStreams
+	progress    time.Duration // progressInterval, but in tests
+	files       fileRelay
+	sleepers    *wake.Watcher // has the tails and watches that have read everything
+	parking     parking
+	readiness   atomic.Pointer[readiness]
+	epochText   atomic.Pointer[string]
 }
 
 // Handler returns the handler of a node's whole HTTP interface.
@@ -145,7 +145,7 @@ type chunkedBody struct{ io.ReadCloser }
 // Read implements io.Reader.
 func (b chunkedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
+	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		err = rpcError(event.TooLarge("request in bytes", large.Limit+1, large.Limit))
 	}
 	return n, err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
 // Wrong tokens and certificates of one address. Right ones are served all the time, since many
@@ -63,7 +63,8 @@ func (l *wrongLogins) makeRoomLocked() {
 		if looked == 0 || forgotten.Before(l.from[least]) {
 			least = from
 		}
-		if looked++; looked == failingLookers {
+		looked++
+		if looked == failingLookers {
 			break
 		}
 	}

@@ -105,7 +105,8 @@ func (c *cutOff) check(notReady error) error {
 		*c = 0
 		return nil
 	}
-	if *c++; *c >= maxNotReady {
+	*c++
+	if *c >= maxNotReady {
 		return event.Errorf(event.CodeUnavailable, "the node is cut off from its cluster")
 	}
 	return nil
@@ -135,6 +136,7 @@ func newQuery(r *edriv1.ReadRequest) (log.Query, error) {
 		Subject: r.Subject, Source: r.Source, Correlation: r.Correlation, Actor: r.Actor,
 		From: event.Position(r.From), To: event.Position(r.To),
 		Since: r.Since, Until: r.Until, Reverse: r.Reverse,
+		EventID: r.EventId, HideOwn: r.HideOwn,
 	}
 	q.StreamPrefixes = r.StreamPrefixes
 	if len(q.StreamPrefixes) > maxPrefixes {

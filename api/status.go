@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 func init() {
@@ -28,6 +29,11 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 	if !callerOf(ctx).may(core.Read, core.Cluster, core.PartStatus) {
 		return wayToLeader(status), nil
 	}
+	for i, alarm := range status.PrivateAlarms {
+		if !callerOf(ctx).may(core.Read, alarm.Object, alarm.Name) {
+			status.Alarms[i] = alarm.Public
+		}
+	}
 	response := &edriv1.StatusResponse{
 		NodeId: status.ServerID, Version: s.cfg.Version, Role: status.Role, Term: status.Term,
 		LeaderId: status.LeaderID, LeaderUrl: status.LeaderURL,
@@ -44,7 +50,7 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 		response.Members = append(response.Members, &edriv1.Member{
 			ServerId: m.ServerID, RaftAddress: m.RaftAddress, ApiUrl: m.APIURL, Voter: m.Voter, Leader: m.Leader,
 			Pulse:      wirePulse(m.Pulse),
-			MatchIndex: m.Match, SilentMilliseconds: silence(m.LastContact),
+			MatchIndex: m.Match, SilentMilliseconds: silenceOf(m.LastContact),
 		})
 	}
 	addChanges(response, status)
@@ -60,7 +66,7 @@ func (s *service) addWaitingLinks(response *edriv1.StatusResponse) error {
 	defer v.Close()
 	names, err := s.cfg.WaitingLinks(v)
 	for _, name := range names {
-		response.Alarms = append(response.Alarms, fmt.Sprintf("link %s is paused: this cluster was restored; it waits for 'edri links resume %[1]s'", name))
+		response.Alarms = append(response.Alarms, fmt.Sprintf("link %s is paused: this cluster was restored; it waits for '%s'", name, shell.Edri("links resume", name)))
 	}
 	return err
 }

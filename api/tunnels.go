@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -12,8 +13,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/router/tunnels"
 )
 
@@ -172,9 +173,7 @@ func (s *service) listTunnels(ctx context.Context, f *wire.Frame[edriv1.ListTunn
 	if r.Limit > maxTunnelsListed {
 		return nil, event.Errorf(event.CodeInvalid, "limit %d: at most %d tunnels at a time", r.Limit, maxTunnelsListed)
 	}
-	if r.Limit == 0 {
-		r.Limit = maxTunnelsListed
-	}
+	r.Limit = cmp.Or(r.Limit, maxTunnelsListed)
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}

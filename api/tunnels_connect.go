@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/router/tunnels"
 )
 
@@ -31,9 +32,10 @@ func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) err
 		defer session.Close()
 		return s.serveSession(ctx, stream, session)
 	}
-	defer s.useTrunks()()
+	defer s.usePeerStreams()()
 	c := callerOf(ctx)
 	session := s.cfg.Tunnels.Connect(s.cfg.Node, func(r core.Right) error { return c.needs(r) }, func() bool { return s.isRevoked(c) })
+	session.RecordCallers(s.cfg.Lifetime, c.credential(), s.cfg.Node)
 	defer func() {
 		session.Recheck()
 		session.Close()
@@ -52,9 +54,20 @@ func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) err
 }
 
 func (s *service) serveSession(ctx context.Context, stream *packetsStream, session *tunnels.Session) error {
-	return serveDuplex(ctx, s, stream, duplex{
+	return serveDuplex(ctx, s, stream, servedStream{
 		inFlight: newInFlight(1), handle: session.Handle, borrows: true, flush: session.Flush, pushed: session.Ready(),
 	})
+}
+
+// credential returns the id of the caller's token or key; empty: the cluster cannot revoke it.
+func (c caller) credential() string {
+	switch {
+	case strings.HasPrefix(c.token, access.TokenPrefix):
+		return access.TokenCredential(c.token)
+	case c.token == "" && c.cert != nil:
+		return access.KeyCredential(pki.KeyHash(c.cert))
+	}
+	return ""
 }
 
 // isRevoked reports whether somebody has taken the caller's credential away. An expired token does not count.

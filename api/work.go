@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	intwire "github.com/edri-io/edri/internal/wire"
+	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -74,7 +74,7 @@ func (s *service) work(ctx context.Context, stream *connect.BidiStream[workFrame
 		return err
 	}
 	defer func() { w.session.Leave(err == nil) }()
-	return serveDuplex(ctx, s, stream, duplex{inFlight: w.inFlight, handle: w.handle, flush: w.flush, pushed: w.session.Ready(), leave: w.session.Leave})
+	return serveDuplex(ctx, s, stream, servedStream{inFlight: w.inFlight, handle: w.handle, flush: w.flush, pushed: w.session.Ready(), leave: w.session.Leave})
 }
 
 // addHeader adds to a worker's first frame the fields that come in the header.

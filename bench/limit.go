@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
 // The disk's own limit, "limit3": the best rate on this disk for any store that syncs
@@ -123,10 +125,7 @@ func (l *diskLimit) submit(answer chan error) error {
 	}
 	l.pending = append(l.pending, answer)
 	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default: // the writer is woken already
-	}
+	wakeup.Send(l.wake)
 	return <-answer
 }
 
@@ -201,10 +200,7 @@ func (l *diskLimit) close() error {
 	}
 	l.closed = true
 	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(l.wake)
 	<-l.stopped
 	var errs []error
 	for _, f := range l.files {

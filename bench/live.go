@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -37,7 +38,8 @@ func (t *liveTimes) note(times []time.Time, i int) {
 		return
 	}
 	times[i] = now
-	if t.left--; t.left == 0 {
+	t.left--
+	if t.left == 0 {
 		close(t.all)
 	}
 }
@@ -117,7 +119,7 @@ func (d *deliverRun) appendAtRate(ctx context.Context, n int, times *liveTimes) 
 	defer appends.Wait()
 	for i := range n {
 		if wait := time.Until(began.Add(time.Duration(i) * interval)); wait > 0 {
-			pause(ctx, wait)
+			_ = timing.Sleep(ctx, wait)
 		}
 		if ctx.Err() != nil {
 			break

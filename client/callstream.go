@@ -12,6 +12,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
 )
 
 type (
@@ -102,7 +104,7 @@ func (c *calls) join(request []byte) (id uint64, result chan callResult) {
 	result = make(chan callResult, 1)
 	c.open[c.lastID] = result
 	c.out = wire.AppendCall(c.out, c.lastID, request)
-	c.signal()
+	wakeup.Send(c.wake)
 	return c.lastID, result
 }
 
@@ -118,32 +120,25 @@ func (c *calls) giveUp(id uint64) {
 	if c.open[id] != nil {
 		delete(c.open, id)
 		c.out = wire.AppendCancelledCall(c.out, id)
-		c.signal()
-	}
-}
-
-func (c *calls) signal() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
+		wakeup.Send(c.wake)
 	}
 }
 
 // run is the goroutine of a stream, until it breaks or there are no calls.
 func (c *calls) run() {
 	ctx, abort := context.WithCancelCause(c.client.ctx)
-	unused := newAlarm(c.signal)
+	unused := newAlarm(func() { wakeup.Send(c.wake) })
 	defer unused.stop()
-	c.end(runDuplex(ctx, abort, requestsCallStream.open(ctx, c.server), duplexUser{
-		take: c.take, wake: c.wake, accept: c.accept,
-		idle: func() bool {
+	c.end(duplex.Run(ctx, abort, requestsCallStream.open(ctx, c.server), duplex.User{
+		Take: c.take, Wake: c.wake, Accept: c.accept,
+		Idle: func() bool {
 			if unused.rang() && c.idle() {
 				abort(nil)
 			}
 			unused.set(callsIdle)
 			return false
 		},
-		silence: silenceWatch{server: c.server, look: c.client.silenceAfter, owes: c.owed},
+		Watch: silenceWatch{server: c.server, look: c.client.silenceAfter, owes: c.owed}.watch,
 	}))
 }
 
@@ -179,7 +174,7 @@ func (c *calls) take(dst []byte) ([]byte, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	dst, c.out = c.out, dst
-	return ifAny(dst)
+	return duplex.IfAny(dst)
 }
 
 // accept hands results to their callers.

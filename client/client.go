@@ -13,13 +13,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/workflows"
 )
 
 const (
 	eventsCommit       unary[commitFrame, commitResultFrame] = edriv1connect.EventsCommitProcedure
-	eventsCommitStream duplex[commitsFrame, resultsFrame]    = edriv1connect.EventsCommitStreamProcedure
+	eventsCommitStream twoWay[commitsFrame, resultsFrame]    = edriv1connect.EventsCommitStreamProcedure
 )
 
 // Client talks to one cluster. Call Close when you no longer need it.
@@ -42,7 +42,7 @@ type Client struct {
 	running sync.WaitGroup // lanes, reads of keys, and the watch of the members
 
 	// watchInterval, firstPatience and leastPatience, but in tests.
-	watchEvery, silenceAfter, lookoutPatience time.Duration
+	watchEvery, silenceAfter, monitorPatience time.Duration
 
 	mu       sync.Mutex
 	closed   bool
@@ -61,7 +61,7 @@ func New(cfg Config) (*Client, error) {
 	if checking {
 		callers.network, callers.sockets = &http.Client{Transport: noCluster{}}, nil
 	}
-	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, lookoutPatience: leastPatience}
+	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, monitorPatience: leastPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	c.urgent, c.epochs.logger = urgent, urgent
 	c.pool.client, c.servers.client = c, c
@@ -84,11 +84,7 @@ func (c *Client) Close() error {
 
 // start runs the lane until the client is closed.
 func (c *Client) start(l *lane) {
-	c.running.Add(1)
-	go func() {
-		defer c.running.Done()
-		l.run()
-	}()
+	c.running.Go(l.run)
 }
 
 // launch runs f, which ends with the client. False: the client is closed.
@@ -98,11 +94,7 @@ func (c *Client) launch(f func()) bool {
 	if c.closed {
 		return false
 	}
-	c.running.Add(1)
-	go func() {
-		defer c.running.Done()
-		f()
-	}()
+	c.running.Go(f)
 	return true
 }
 

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -11,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/silence"
 )
 
 // refusals are the servers with which no connection comes about until a person changes
@@ -66,7 +69,7 @@ func (d *tlsDialer) dial(ctx context.Context, network, address string) (net.Conn
 	}
 	within, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	conn := tls.Client(&quietWriter{Conn: raw}, cfg)
+	conn := tls.Client(silence.Wrap(&quietWriter{Conn: raw}), cfg)
 	if err := conn.HandshakeContext(within); err != nil {
 		_ = raw.Close()
 		if ctx.Err() != nil {
@@ -95,9 +98,7 @@ func (d *tlsDialer) config(address string) (*tls.Config, error) {
 			cfg = given.Clone()
 		}
 	}
-	if cfg.ServerName == "" {
-		cfg.ServerName = host
-	}
+	cfg.ServerName = cmp.Or(cfg.ServerName, host)
 	cfg.NextProtos = []string{"h2"}
 	return cfg, nil
 }
@@ -143,7 +144,7 @@ func (d *plainDialer) dial(ctx context.Context, network, address string) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	return &plainConn{Conn: &quietWriter{Conn: conn}, dialer: d, address: address}, nil
+	return silence.Wrap(&plainConn{Conn: &quietWriter{Conn: conn}, dialer: d, address: address}), nil
 }
 
 // speaksTLS asks a server by the beginning of a handshake.

@@ -61,7 +61,7 @@
 //
 // # Silent streams
 //
-// One loop, in duplex.go, runs every two-way stream and watches it for silence. Reads of keys and
+// One loop, in package duplex, runs every two-way stream and watches it for silence. Reads of keys and
 // settlements are as patient as commits. A call, a wait for a run and a worker may get no frame for any
 // time. After 12 s without one, the client asks the node for its status. It gives the stream up if the
 // node does not answer or knows no leader, twice in a row.
@@ -69,9 +69,9 @@
 // # Lost hosts
 //
 // The connections to a lost host stay open. So while a request is open at a node, the client asks
-// another node to tell it when the cluster has lost the first; see lookout.go. All requests at that
-// node then go on elsewhere, as after a broken connection. If the client reaches no other node, its
-// pings end the connection after 4 s.
+// another node to tell it when the cluster has lost the first; see monitor.go. All requests at that
+// node then go on elsewhere, as after a broken connection. If the client reaches no other node, it
+// ends the connection after 4 s without a byte.
 //
 // # Which servers are asked
 //
@@ -120,6 +120,6 @@
 // # Concurrency
 //
 // Client and Producer may be used from many goroutines, a Reader from one at a
-// time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu and lookout.mu are held
-// with no other, except that lookout.mu comes before Client.mu.
+// time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu and monitor.mu are held
+// with no other, except that monitor.mu comes before Client.mu.
 package client

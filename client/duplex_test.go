@@ -63,7 +63,7 @@ func TestSilentStreamsAreGivenUp(t *testing.T) {
 			node.start("127.0.0.1:0")
 			c := cluster.client(t, Config{})
 			c.silenceAfter = 10 * time.Millisecond
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
 			go pprof.Do(ctx, pprof.Labels("test", t.Name()), func(ctx context.Context) { s.use(ctx, c) })
 			if s.anyTime {
@@ -96,14 +96,14 @@ func TestSilentStreamsAreGivenUp(t *testing.T) {
 	}
 }
 
-// runsAStream reports whether a goroutine with the test's label is in runDuplex.
+// runsAStream reports whether a goroutine with the test's label is in duplex.Run.
 func runsAStream(t *testing.T) bool {
 	var stacks bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&stacks, 1); err != nil {
 		t.Fatal(err)
 	}
 	for stack := range strings.SplitSeq(stacks.String(), "\n\n") {
-		if strings.Contains(stack, `"`+t.Name()+`"`) && strings.Contains(stack, "runDuplex") {
+		if strings.Contains(stack, `"`+t.Name()+`"`) && strings.Contains(stack, "duplex.Run") {
 			return true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const clusterErase unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1connect.ClusterEraseProcedure
@@ -19,14 +20,8 @@ const erasedPoll = 500 * time.Millisecond
 // Erase deletes purged events, and those that retention has removed, from the disks of all nodes.
 // Each node does this in the background. To wait for it, pass the returned position to WaitErased.
 func (c *Client) Erase(ctx context.Context) (position event.Position, err error) {
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterErase.call(ctx, n, &edriv1.EraseRequest{})
-		if err == nil {
-			position = event.Position(response.Position)
-		}
-		return err
-	})
-	return position, err
+	response, err := invoke(ctx, c.repeat, clusterErase, &edriv1.EraseRequest{})
+	return event.Position(response.GetPosition()), err
 }
 
 // WaitErased waits until all members have finished an erasure. If waiting is not nil, it gets the
@@ -53,9 +48,7 @@ func (c *Client) WaitErased(ctx context.Context, position event.Position, waitin
 			waiting(left)
 			told = len(left)
 		}
-		select {
-		case <-time.After(erasedPoll):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, erasedPoll) != nil {
 			return ended(ctx, event.Errorf(event.CodeUnavailable, "%s: events are not erased yet", strings.Join(left, ", ")))
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -74,8 +74,6 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 // it may have been appended already.
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
 	request := &edriv1.CancelLater{Source: source, Id: id}
-	return c.once(ctx, func(ctx context.Context, n *server) error {
-		_, err := schedulesCancelLater.call(ctx, n, request)
-		return err
-	})
+	_, err := invoke(ctx, c.once, schedulesCancelLater, request)
+	return err
 }

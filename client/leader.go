@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -94,11 +95,7 @@ func (c *Client) learnMembers() {
 		return
 	}
 	c.learning = true
-	c.running.Add(1)
-	go func() {
-		defer c.running.Done()
-		c.keepLearning()
-	}()
+	c.running.Go(c.keepLearning)
 }
 
 // keepLearning asks the server that is read from, at once and then from time to
@@ -110,19 +107,17 @@ func (c *Client) keepLearning() {
 		if status, err := n.askStatus(c.ctx); err == nil && c.servers.heed(n, status) == nil {
 			wait = maxWatch
 		}
-		select {
-		case <-c.ctx.Done():
+		if timing.Sleep(c.ctx, wait) != nil {
 			return
-		case <-time.After(wait):
 		}
 	}
 }
 
 func (n *server) askStatus(ctx context.Context) (*edriv1.StatusResponse, *event.Error) {
-	return askStatusVia(ctx, n, n.lookout.over(n.http))
+	return askStatusVia(ctx, n, n.monitor.over(n.http))
 }
 
-// askStatusVia also tells the node's lookout who has answered, and how soon.
+// askStatusVia also tells the node's monitor who has answered, and how soon.
 func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edriv1.StatusResponse, *event.Error) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()
@@ -131,7 +126,7 @@ func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edri
 	if err := exchange(ctx, own, &edriv1.StatusRequest{}, response); err != nil {
 		return nil, fromRPC(err)
 	}
-	n.lookout.learn(response.NodeId, time.Since(began))
+	n.monitor.learn(response.NodeId, time.Since(began))
 	return response, nil
 }
 
@@ -154,12 +149,11 @@ func (c *Client) lost(n *server, err *event.Error, answered bool) {
 // watch returns the leader's URL when it is another than n's and answers, empty
 // when ctx ends.
 func (l *lane) watch(ctx context.Context, n *server) string {
-	interval, seen := l.client.watchEvery, l.sequence()
+	looks := timing.Backoff{First: l.client.watchEvery, Max: maxWatch}
+	seen := l.sequence()
 	for {
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, looks.Pause()) != nil {
 			return ""
-		case <-time.After(interval):
 		}
 		now := l.sequence()
 		if now == seen {
@@ -177,6 +171,6 @@ func (l *lane) watch(ctx context.Context, n *server) string {
 		if _, err := l.client.consult(ctx, leader); err == nil {
 			return leader.url
 		}
-		interval = min(2*interval, maxWatch)
+		looks.Next()
 	}
 }

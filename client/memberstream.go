@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/internal/worker/hosted"
 )
 
 const (
@@ -51,7 +53,8 @@ func (m *member) serve() (progress bool, f failure) {
 	}
 	copy(m.epoch[:], epoch)
 	ctx, abort := context.WithCancelCause(m.life)
-	s := &memberStream{member: m, abort: abort, again: newAlarm(m.signal), leases: newAlarm(m.signal)}
+	wake := func() { wakeup.Send(m.wake) }
+	s := &memberStream{member: m, abort: abort, again: newAlarm(wake), leases: newAlarm(wake)}
 	defer s.again.stop()
 	defer s.leases.stop()
 	conn := subscriptionsDeliver.open(ctx, n)
@@ -59,9 +62,9 @@ func (m *member) serve() (progress bool, f failure) {
 	if s.onJoin = hosted.Joined(m.life); s.onJoin != nil {
 		conn.RequestHeader().Set(foreign.JoinHeader, "true")
 	}
-	f = streamFailure(n, runDuplex(ctx, abort, conn, duplexUser{
-		take: s.take, wake: m.wake, idle: s.idle, accept: s.accept, reuse: spareFrame,
-		silence: silenceWatch{n, m.client.silenceAfter, m.owed, &m.patience},
+	f = streamFailure(n, duplex.Run(ctx, abort, conn, duplex.User{
+		Take: s.take, Wake: m.wake, Idle: s.idle, Accept: s.accept, Reuse: spareFrame,
+		Watch: silenceWatch{n, m.client.silenceAfter, m.owed, &m.patience}.watch,
 	}))
 	if !m.left() {
 		m.client.lost(n, f.err, f.answered)
@@ -82,7 +85,7 @@ func (s *memberStream) take(dst []byte) ([]byte, bool) {
 	if s.leases.rang() || !s.leases.armed {
 		s.leases.set(m.renew(time.Now()))
 	}
-	return ifAny(m.take(dst))
+	return duplex.IfAny(m.take(dst))
 }
 
 // idle reports whether the member has left. The node then ends the stream.
@@ -104,7 +107,8 @@ func (s *memberStream) accept(frame []byte) error {
 		return err
 	}
 	progress, bad := s.member.accept(&s.parts)
-	if s.progress = s.progress || progress; bad != nil {
+	s.progress = s.progress || progress
+	if bad != nil {
 		return bad
 	}
 	return nil
@@ -117,5 +121,5 @@ func (m *member) pause() time.Duration {
 	if len(m.again) == 0 {
 		return 0
 	}
-	return min(againPause<<min(m.setbacks, 10), longestPause)
+	return m.setbacks.Pause()
 }

@@ -7,7 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/internal/abort"
+	"github.com/edri-io/edri/internal/base/abort"
 )
 
 // A procedure is a constant: its value is the name, and its type has the kind and the messages. The
@@ -19,7 +19,7 @@ import (
 type (
 	unary[Req, Res any]    string // one request, one response
 	download[Req, Res any] string // one request, a stream of responses
-	duplex[Req, Res any]   string // a stream in each direction
+	twoWay[Req, Res any]   string // a stream in each direction
 )
 
 var procedureOptions = connect.WithClientOptions(
@@ -43,7 +43,7 @@ func (p download[Req, Res]) open(ctx context.Context, n *server, request *Req) (
 }
 
 // open returns a stream that is aborted when ctx ends.
-func (p duplex[Req, Res]) open(ctx context.Context, n *server) *connect.BidiStreamForClient[Req, Res] {
+func (p twoWay[Req, Res]) open(ctx context.Context, n *server) *connect.BidiStreamForClient[Req, Res] {
 	stream := clientOf[Req, Res](n, n.over(abort.Client{Next: n.http}), string(p)).CallBidiStream(ctx)
 	stream.RequestHeader().Set(abort.Header, "true")
 	return stream
@@ -58,6 +58,18 @@ func (p unary[Req, Res]) call(ctx context.Context, n *server, request *Req) (*Re
 		return nil, err
 	}
 	return response, nil
+}
+
+// retryPolicy decides which servers a call is tried on, and how often: Client.ask, repeat or once.
+type retryPolicy func(context.Context, func(context.Context, *server) error) error
+
+// invoke calls a procedure under a retry policy, and returns the response to the last try.
+func invoke[Req, Res any](ctx context.Context, try retryPolicy, procedure unary[Req, Res], request *Req) (response *Res, err error) {
+	err = try(ctx, func(ctx context.Context, n *server) (err error) {
+		response, err = procedure.call(ctx, n, request)
+		return err
+	})
+	return response, err
 }
 
 // exchange makes a unary call. Its errors have the codes that connect gives to a codec's errors.

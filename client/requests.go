@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -8,7 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -16,7 +17,7 @@ const (
 	requestsSend       unary[sendFrame, edriv1.RequestSent]      = edriv1connect.RequestsSendProcedure
 	requestsCall       unary[sendFrame, outcomeFrame]            = edriv1connect.RequestsCallProcedure
 	requestsAttach     unary[edriv1.AttachRequest, outcomeFrame] = edriv1connect.RequestsAttachProcedure
-	requestsCallStream duplex[callFrame, callResultFrame]        = edriv1connect.RequestsCallStreamProcedure
+	requestsCallStream twoWay[callFrame, callResultFrame]        = edriv1connect.RequestsCallStreamProcedure
 )
 
 // DefaultRequestTimeout is how long responses to a request are accepted by default.
@@ -193,9 +194,7 @@ func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) 
 	if o.Timeout < 0 {
 		return nil, 0, event.Errorf(event.CodeInvalid, "timeout %v is negative", o.Timeout)
 	}
-	if o.Timeout == 0 {
-		o.Timeout = DefaultRequestTimeout
-	}
+	o.Timeout = cmp.Or(o.Timeout, DefaultRequestTimeout)
 	if stream != "" {
 		if err := event.CheckStream("stream", stream); err != nil {
 			return nil, 0, err

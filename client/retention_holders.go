@@ -17,7 +17,7 @@ type RetentionHolder struct {
 	// Kind is "subscription", "dead_letter", "request" or "run".
 	Kind string
 	// Name is the subscription's name, also for a dead letter; the request's position; or the run's
-	// id. It is empty if the caller may neither read that thing nor control retention.
+	// id. It is empty if the caller may not read that thing. Control of retention shows all names but those of runs.
 	Name string
 }
 
@@ -25,15 +25,12 @@ type RetentionHolder struct {
 // each rule. If one lets go, the next may take its place.
 func (c *Client) RetentionHolders(ctx context.Context, consistency Consistency) (holders []RetentionHolder, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire(), Holders: true}
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := clusterGetRetention.call(ctx, n, request)
-		if err != nil {
-			return err
-		}
-		for _, h := range response.Holders {
-			holders = append(holders, RetentionHolder{h.StreamPrefix, h.TypePrefix, event.Position(h.Position), h.Kind, h.Name})
-		}
-		return nil
-	})
-	return holders, err
+	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range response.Holders {
+		holders = append(holders, RetentionHolder{h.StreamPrefix, h.TypePrefix, event.Position(h.Position), h.Kind, h.Name})
+	}
+	return holders, nil
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -45,7 +45,8 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 	var first spans.Item
 	count := 0
 	for item := range spans.Items(encoded) {
-		if count++; count == 1 {
+		count++
+		if count == 1 {
 			first = item
 		}
 	}
@@ -97,10 +98,10 @@ func (m *member) handleInSpan(ctx context.Context, d *delivery) managers.Settlem
 	})
 	s := m.consumer.Handle(ctx, d.Delivery)
 	d.span = span
-	switch s.Verb {
-	case managers.Nak:
+	switch {
+	case s.Verb == managers.Nak && !s.Hosted.GivesBack():
 		span.End("nak")
-	case managers.Park:
+	case s.Verb == managers.Park:
 		span.End("park")
 	default:
 		span.End("")

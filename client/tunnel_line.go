@@ -11,16 +11,15 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/managers"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 type packetsFrame = wire.Frame[edriv1.TunnelPackets]
 
 const (
-	tunnelsConnect duplex[packetsFrame, packetsFrame]        = edriv1connect.TunnelsConnectProcedure
+	tunnelsConnect twoWay[packetsFrame, packetsFrame]        = edriv1connect.TunnelsConnectProcedure
 	tunnelsAttach  unary[edriv1.AttachTunnel, edriv1.Tunnel] = edriv1connect.TunnelsAttachProcedure
 )
 
@@ -69,10 +68,10 @@ func errTunnelsClosed() error {
 }
 
 // commitTunnel implements frames.Config.Commit.
-func (c *Client) commitTunnel(ctx context.Context, write []byte, effects any) error {
+func (c *Client) commitTunnel(ctx context.Context, write []byte, effects frames.Effects) error {
 	list := []Op{{encoded: wire.AppendOp(nil, ops.WriteTunnel, write, nil)}}
 	if effects != nil {
-		encoded, err := runwire.EncodeEffects(effects.(*managers.Effects))
+		encoded, err := effects()
 		if err != nil {
 			return err
 		}
@@ -143,19 +142,20 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 	})
 	defer linger.stop()
 	heard := false
-	f = streamFailure(n, runDuplex(ctx, abort, tunnelsConnect.open(ctx, n), duplexUser{
-		take: func(dst []byte) ([]byte, bool) { return ifAny(line.Take(dst)) },
-		wake: line.Wake(),
-		idle: func() bool {
-			if linger.rang(); line.Len() == 0 {
+	f = streamFailure(n, duplex.Run(ctx, abort, tunnelsConnect.open(ctx, n), duplex.User{
+		Take: func(dst []byte) ([]byte, bool) { return duplex.IfAny(line.Take(dst)) },
+		Wake: line.Wake(),
+		Idle: func() bool {
+			linger.rang()
+			if line.Len() == 0 {
 				linger.stop()
 				linger.set(lineLinger)
 			}
 			return false
 		},
-		accept:  func(message []byte) error { heard = true; return line.Accept(message) },
-		reuse:   math.MaxInt,
-		silence: silenceWatch{n, c.silenceAfter, func() bool { return false }, nil},
+		Accept: func(message []byte) error { heard = true; return line.Accept(message) },
+		Reuse:  math.MaxInt,
+		Watch:  silenceWatch{n, c.silenceAfter, func() bool { return false }, nil}.watch,
 	}))
 	if line.Len() > 0 {
 		c.lost(n, f.err, f.answered)
@@ -164,7 +164,7 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 }
 
 // attacher returns the function by which a manager takes over the tunnel that a delivery opens.
-func (m *member) attacher(d *delivery) frames.Attacher {
+func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.End, error) {
 	return func(ctx, life context.Context) (*frames.End, error) {
 		// The lease is lost as soon as the attach is applied. That must not end the call.
 		deadline, _ := ctx.Deadline()

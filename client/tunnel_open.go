@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/internal/spans"
 	"github.com/edri-io/edri/schema"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -74,7 +74,8 @@ func OpenTunnelEvent(ctx context.Context, c *Client, e event.Event, o TunnelOpti
 // after the tunnel's end. The error is not_found if no tunnel of the type has the key. An empty type is any.
 func AttachTunnel[In, Out any](ctx context.Context, c *Client, typ schema.Tunnel[In, Out], key string, options ...TunnelOptions) (*Tunnel[In, Out], error) {
 	o := firstOptions(options)
-	if o.Key = key; key == "" {
+	o.Key = key
+	if key == "" {
 		return nil, event.Errorf(event.CodeInvalid, "the tunnel's key is missing")
 	}
 	return typedTunnel[In, Out](c.openTunnel(ctx, nil, string(typ), o))
@@ -115,11 +116,7 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 			return a, err
 		}
 	}
-	var t *edriv1.Tunnel
-	err = c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
-		t, err = tunnelsOpen.call(ctx, n, request)
-		return err
-	})
+	t, err := invoke(ctx, c.repeat, tunnelsOpen, request)
 	if err != nil {
 		return a, err
 	}
@@ -162,7 +159,8 @@ func (c *Client) WriteTunnel(ctx context.Context, key string, m schema.Message, 
 	if end {
 		f, err = frames.Frame{Kind: frames.KindClose}, nil
 	}
-	if f.Number = m.Number; cmp.Or(err, f.Check()) != nil {
+	f.Number = m.Number
+	if cmp.Or(err, f.Check()) != nil {
 		return cmp.Or(err, f.Check())
 	}
 	request := &edriv1.WriteTunnelRequest{Key: key, Frame: &edriv1.TunnelFrame{Number: f.Number, Kind: edriv1.TunnelFrame_Kind(f.Kind), Data: f.Data}}

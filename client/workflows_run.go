@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -27,8 +28,8 @@ type Run struct {
 	// Advance counts the commits that its code has made, Events the events in them.
 	Advance, Events uint64
 	History         []workflows.Range
-	Attributes      map[string]any
-	Memo            []byte // JSON
+	Attributes      map[string]any // a number is a float64, or a json.Number if that would change its digits
+	Memo            []byte         // JSON
 	Correlation     string
 	Result          []byte // JSON
 	Err             *workflows.Error
@@ -41,6 +42,8 @@ type Run struct {
 	Open         []OpenItem
 	Busy         bool   // steps are under way, or its code is to be called
 	Worker       string // the worker that holds the run
+	// HashedIDs says that the effect ids of its steps are hashes. Otherwise they are counted.
+	HashedIDs bool
 	// Queued says that it waits for a permit of its workflow's queue. Permits are those that it and its steps have
 	// or wait for; lists leave them out.
 	Queued  bool
@@ -51,6 +54,10 @@ type Run struct {
 	Workers *int
 	// Failing is the first step that is being retried or blocks the run; nil: none.
 	Failing *FailingStep
+	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
+	PausedBy, CanceledBy string
+	// Fault is the beginning of the panic, exception or divergence that has paused it.
+	Fault string
 }
 
 // FailingStep is a step whose last attempt has failed.
@@ -72,14 +79,7 @@ type OpenItem struct {
 // Run returns the state of a run.
 func (c *Client) Run(ctx context.Context, run RunID, consistency Consistency) (Run, error) {
 	request := &edriv1.GetRunRequest{Id: run.ID, Number: run.Number, Consistency: consistency.wire()}
-	var m *edriv1.WorkflowRun
-	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := workflowsGet.call(ctx, n, request)
-		if err == nil {
-			m = response
-		}
-		return err
-	})
+	m, err := invoke(ctx, c.ask, workflowsGet, request)
 	if err != nil {
 		return Run{}, err
 	}
@@ -95,21 +95,23 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		History: rangesOf(m.History), ScheduledFor: timeOf(m.ScheduledFor),
 	}
 	r.Signals, r.Queued = m.AwaitedSignals, m.Queued
+	r.PausedBy, r.CanceledBy = m.PausedBy, m.CanceledBy
+	r.HashedIDs = m.HashedIds
 	for _, p := range m.Permits {
 		r.Permits = append(r.Permits, runwire.PermitOf(p))
 	}
+	r.Fault = m.Fault
 	if f := m.Failing; f != nil {
 		r.Failing = &FailingStep{Seq: f.Seq, Name: f.Name, Attempts: int(f.Attempts), Error: f.Error}
 	}
 	if m.Workers != nil {
-		n := int(*m.Workers)
-		r.Workers = &n
+		r.Workers = new(int(*m.Workers))
 	}
 	for _, o := range m.Open {
 		r.Open = append(r.Open, OpenItem{Kind: openNames[o.Kind], Seq: o.Seq, Due: timeOf(o.Due), What: o.What})
 	}
 	if m.Attributes != "" {
-		if err := json.Unmarshal([]byte(m.Attributes), &r.Attributes); err != nil {
+		if err := json.Unmarshal([]byte(m.Attributes), (*lossless.Attributes)(&r.Attributes)); err != nil {
 			return r, event.Errorf(event.CodeUnavailable, "decode attributes: %v", err)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -65,10 +67,10 @@ func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Sessio
 		return nil, end(err)
 	}
 	go func() {
-		s.ended <- end(runDuplex(life, abort, conn, duplexUser{
-			take: s.take, wake: s.wake, idle: s.drained, accept: s.accept,
+		s.ended <- end(duplex.Run(life, abort, conn, duplex.User{
+			Take: s.take, Wake: s.wake, Idle: s.drained, Accept: s.accept,
 			// A worker always waits for runs.
-			silence: silenceWatch{server: n, look: c.silenceAfter, owes: func() bool { return true }},
+			Watch: silenceWatch{server: n, look: c.silenceAfter, owes: func() bool { return true }}.watch,
 		}))
 	}()
 	return s, nil
@@ -95,13 +97,6 @@ func (s *workSession) take(dst []byte) (frame []byte, ok bool) {
 	}
 	ok, s.alive = s.alive || len(dst) > 0, false
 	return dst, ok
-}
-
-func (s *workSession) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
 }
 
 // Receive implements workflows.Session.
@@ -150,7 +145,7 @@ func (s *workSession) Send(r workflows.Reply) {
 	}
 	s.alive = s.alive || r.Alive
 	s.mu.Unlock()
-	s.signal()
+	wakeup.Send(s.wake)
 }
 
 // refuse answers a reply that cannot be encoded, as the cluster would have.
@@ -160,8 +155,7 @@ func (s *workSession) refuse(r workflows.Reply, err error) {
 		return
 	}
 	failed := event.Errorf(event.CodeInvalid, "%v", err)
-	var own *event.Error
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*event.Error](err); ok {
 		failed = own
 	}
 	told := workflows.Advanced{Number: r.Advance.Number, Advance: r.Advance.Advance, Err: failed}
@@ -175,10 +169,11 @@ func (s *workSession) Close(graceful bool) {
 	if s.closing {
 		return
 	}
-	if s.closing = true; !graceful {
+	s.closing = true
+	if !graceful {
 		s.abort(nil)
 		return
 	}
 	s.late = time.AfterFunc(farewell, func() { s.abort(nil) })
-	s.signal()
+	wakeup.Send(s.wake)
 }

@@ -101,7 +101,8 @@ func (i *inspector) identity(context.Context) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if i.id = id; err == nil {
+	i.id = id
+	if err == nil {
 		i.ServerID = string(id.ServerID())
 	}
 	return i.note(filepath.Join(i.dir, identityFile), err)
@@ -271,7 +272,7 @@ func (i *inspector) raftLog(context.Context) (err error) {
 	}
 	for _, err := range i.RaftLog.Damage {
 		path := dir
-		if damage := (*raftlog.CorruptError)(nil); errors.As(err, &damage) {
+		if damage, ok := errors.AsType[*raftlog.CorruptError](err); ok {
 			path = damage.File
 		}
 		i.Damage = append(i.Damage, FileDamage{i.relative(path), err})

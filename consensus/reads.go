@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // reads is the part of a node that knows from when on it may answer a read.
@@ -77,8 +78,7 @@ func (r *reads) readError(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return event.Errorf(event.CodeDeadlineExceeded, "the node did not catch up in time for this read; try again, or ask another node")
 	}
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		return r.nameLeader(refused)
 	}
 	return err
@@ -201,9 +201,7 @@ func (r *reads) localReadIndex(ctx context.Context) (uint64, error) {
 		if err == nil || own == nil || own.State() != raft.Leader || r.leads() || event.CodeOf(err) != event.CodeUnavailable {
 			return index, err
 		}
-		select {
-		case <-time.After(establishPoll):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, establishPoll) != nil {
 			return 0, ctx.Err()
 		}
 	}

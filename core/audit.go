@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Each change of the cluster that a person can ask for leaves an event in the stream
@@ -17,7 +17,7 @@ import (
 // auditTypes begin the types of all events in the audit stream, and of none elsewhere.
 var auditTypes = [...]string{
 	"edri.role.", "edri.token.", "edri.key.",
-	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", erasureType,
+	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", erasureType, actTypePrefix,
 }
 
 // typesOfTypes begin the types of all events in the stream of changes of event types.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Field numbers of edri.v1.Commit.
@@ -74,7 +74,8 @@ func (c *commit) decode(b []byte, maxOps int) (int, error) {
 			if !f.WantBytes() {
 				break
 			}
-			if n++; n > maxOps {
+			n++
+			if n > maxOps {
 				continue
 			}
 			o, err := decodeOp(f.Bytes)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
 )
 
@@ -59,7 +59,8 @@ func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 	for _, span := range [...][2][]byte{{[]byte(prefix), []byte(prefix + "1")}, {prefixEnd(prefix + "9"), prefixEnd(prefix)}} {
 		it := t.tx.Scan(t.core.tables.streams, span[0], span[1], false)
 		found, err := it.Next(), it.Err()
-		if it.Close(); found || err != nil {
+		it.Close()
+		if found || err != nil {
 			return found, err
 		}
 	}

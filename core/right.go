@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // Right is something that a caller must be allowed to do: a verb, and the object that it is
@@ -22,7 +22,7 @@ type Right struct {
 	Of string
 	// Missing is the error for callers who may not read the object, if they have named it by
 	// something that can be guessed, as a run's id. They must not learn that it exists, unless they may
-	// read the cluster's status, whose alarms name it. Nil: they are told that they lack a right.
+	// read the cluster's status. Nil: they are told that they lack a right.
 	Missing *event.Error
 	// Event is the encoded event for whose append the right is asked; nil: none.
 	Event []byte
@@ -206,7 +206,8 @@ func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err err
 		if err != nil {
 			return false, err
 		}
-		if unseen = !found; producer != "" {
+		unseen = !found
+		if producer != "" {
 			ask(Right{Verb: Produce, Object: Producers, Name: producer})
 		}
 	}

@@ -3,7 +3,7 @@ package cron
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // action is the work of a fire. Each kind has one implementation.
@@ -72,7 +72,8 @@ func decodeAction(b []byte) (action, error) {
 			return nil, event.Errorf(event.CodeInvalid, "action: is given twice")
 		}
 		var body []byte
-		if f.SetBytes(&body); f.Number < 1<<8 {
+		f.SetBytes(&body)
+		if f.Number < 1<<8 {
 			a = newAction(actionKind(f.Number))
 		}
 		if a == nil {

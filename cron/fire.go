@@ -8,8 +8,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // defaultSource is that of events whose action names none.
@@ -114,8 +114,7 @@ func (m *Machine) act(tx *core.Tx, s *schedule, f fire, batch uint64) (fired, er
 		}
 		return err
 	})
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		s.Failed++
 		return fired{id: f.id(), reason: refused.Error()}, tellFailed(tx, s, f, refused.Error())
 	}

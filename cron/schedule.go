@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxSchedules is how many schedules there may be.
@@ -186,7 +186,10 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 	if err := m.finish(tx, s); err != nil {
 		return nil, err
 	}
-	s.paused, s.note = o.paused, o.note
+	s.paused, s.note, s.pausedBy = o.paused, o.note, ""
+	if o.paused {
+		s.pausedBy = tx.Actor()
+	}
 	if was == o.paused {
 		s.put(tx)
 	} else {
@@ -224,7 +227,8 @@ func count(tx *core.Tx, by int) error {
 	if err != nil {
 		return err
 	}
-	if n += uint64(by); n > maxSchedules {
+	n += uint64(by)
+	if n > maxSchedules {
 		return event.Errorf(event.CodeQuotaExceeded, "there are %d schedules, as many as may be", maxSchedules)
 	}
 	tx.Put(countKey, binary.AppendUvarint(nil, n))

@@ -1,10 +1,11 @@
 package cron
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // overlap is the policy for a schedule that fires while the run of an earlier fire has not
@@ -115,18 +116,14 @@ func decodeSpec(b []byte) (Spec, error) {
 }
 
 func (s *Spec) setDefaults() {
-	if s.zone == "" {
-		s.zone = "UTC"
-	}
+	s.zone = cmp.Or(s.zone, "UTC")
 	if _, lasts := s.action.(lasting); lasts && s.overlap == overlapUnset {
 		s.overlap = overlapSkip
 	}
 	if s.catchUp == catchUpUnset {
 		s.catchUp = catchUpLast
 	}
-	if s.catchUpCap == 0 {
-		s.catchUpCap = defaultCatchUpCap
-	}
+	s.catchUpCap = cmp.Or(s.catchUpCap, defaultCatchUpCap)
 }
 
 // addText takes a repeated text.

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func (x *exchange) setHeaders(reply managers.Reply) {
 
 // setProblemHeaders sets the headers and cookies that came with a handler's problem, if err is one.
 func (x *exchange) setProblemHeaders(err error) {
-	if answered := (*client.Problem)(nil); errors.As(err, &answered) {
+	if answered, ok := errors.AsType[*client.Problem](err); ok {
 		reply, _ := replyOf(&answered.Response) // the problem matters more than a mistake in its headers
 		x.setHeaders(reply)
 	}
@@ -126,10 +127,7 @@ func (x *exchange) reply(reply managers.Reply, a *event.Recorded) {
 		}
 	}
 	x.setHeaders(reply)
-	status := reply.Status
-	if status == 0 {
-		status = http.StatusOK
-	}
+	status := cmp.Or(reply.Status, http.StatusOK)
 	if status == http.StatusOK && len(a.Data) == 0 {
 		status = http.StatusNoContent
 	}

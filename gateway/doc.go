@@ -21,11 +21,13 @@
 //	page                   cache.go, page.go, functions*.go, number.go, live.go
 //	data under with        read.go, list.go, paging.go, json.go
 //
-// Some routes then keep the connection (session.go), or take files:
+// Some routes then keep the connection (guarded.go), or take files:
 //
 //	socket                 socket*.go, internal/ws
 //	tunnel                 tunnel*.go, tunnel.js
 //	max_body               upload*.go, internal/spool
+//
+// A webhook's route has neither guard nor fields. It checks a signature, and stores the body unchanged (webhook*.go).
 //
 // # Data
 //

@@ -66,14 +66,17 @@ func (x *exchange) end() {
 // fail answers with an error. It logs the details that clients must not see, except in development mode.
 func (x *exchange) fail(err error) {
 	p := problemOf(err)
-	if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
+	if rt := x.routeOf(x.r); rt != nil && rt.webhook != nil {
+		x.noteRefusedWebhook(rt, p.Status, err)
+	} else if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
 		level := slog.LevelWarn
 		if p.Status == http.StatusInternalServerError {
 			level = slog.LevelError // a mistake of the site, a handler or edri
 		}
 		x.logger.Log(x.r.Context(), level, "request failed", "request", x.id, "route", x.r.Pattern, "status", p.Status, "error", err)
 	}
-	if x.varyByAccept(); x.comesBack(p.Status) {
+	x.varyByAccept()
+	if x.comesBack(p.Status) {
 		return
 	}
 	if x.develops && p.Status >= http.StatusInternalServerError {

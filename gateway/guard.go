@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 const (
@@ -132,7 +132,7 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 		return known, true, nil
 	}
 	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, encoded(q)))
-	if refused := (*client.Problem)(nil); errors.As(err, &refused) && refused.Status == 0 {
+	if refused, ok := errors.AsType[*client.Problem](err); ok && refused.Status == 0 {
 		refused.Status = http.StatusForbidden
 	}
 	if err != nil {
@@ -143,7 +143,8 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 		return nil, false, err
 	}
 	if reply.Status != 0 {
-		if x.varyByAccept(); !x.comesBack(reply.Status) {
+		x.varyByAccept()
+		if !x.comesBack(reply.Status) {
 			x.reply(reply, &answer)
 		}
 		return nil, false, nil

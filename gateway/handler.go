@@ -17,9 +17,10 @@ import (
 	"github.com/edri-io/edri/gateway/internal/accounts"
 	"github.com/edri-io/edri/gateway/internal/spool"
 	"github.com/edri-io/edri/gateway/live"
-	"github.com/edri-io/edri/internal/linger"
-	"github.com/edri-io/edri/internal/remote"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/linger"
+	"github.com/edri-io/edri/internal/base/remote"
+	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 // Limits of a request.
@@ -59,6 +60,10 @@ type Options struct {
 	// SpoolReserve is how many bytes of the spool's disk must stay free. The default and minimum is 2 GiB, or
 	// a tenth of the disk if that is less.
 	SpoolReserve int64
+	// Secrets is the folder with the secrets that webhooks name. Default: none, so webhooks get 503.
+	Secrets string
+	// Alarms is told of each route that keeps refusing webhooks. Default: they are only logged.
+	Alarms Alarms
 }
 
 // Handler serves the site in a folder. It is safe for concurrent use. Call Close when done.
@@ -74,10 +79,14 @@ type Handler struct {
 	develops bool
 	tasks    *tasks
 	spool    *spool.Spool
+	secrets  secrets.Dir
 	// recheckInterval is how often the guard is asked about the client of a session.
 	recheckInterval time.Duration
 	// unreadTime is how long the spool keeps files that no handler reads.
 	unreadTime time.Duration
+	credential *credentialWatch
+
+	webhookAlarms *webhookAlarms
 
 	mu     sync.Mutex
 	hub    *live.Hub // nil: no client has needed it
@@ -96,6 +105,7 @@ type served struct {
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
 	applied    sync.Map
 	warned     sync.Map    // the topics of warnOnce
+	refusals   sync.Map    // when noteRefusedWebhook last logged, by route and status
 	hasBuckets atomic.Bool // see createBuckets
 }
 
@@ -115,7 +125,8 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	}
 	h := &Handler{
 		dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop,
-		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime,
+		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime, secrets: secrets.Dir(o.Secrets),
+		webhookAlarms: newWebhookAlarms(o.Alarms), credential: new(credentialWatch),
 	}
 	if err != nil {
 		site = &Site{origins: newOrigins()}
@@ -149,6 +160,7 @@ func (h *Handler) serve(site *Site) {
 	if site.docs {
 		s.handleDocs()
 	}
+	s.checkSecrets()
 	h.serving.Store(s)
 }
 
@@ -185,6 +197,7 @@ func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 // files. Afterwards uploads get 503. Other requests are served as before.
 func (h *Handler) Close() {
 	h.tasks.close()
+	h.webhookAlarms.clearAll()
 	h.mu.Lock()
 	hub := h.hub
 	h.closed = true

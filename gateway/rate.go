@@ -7,10 +7,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
-var errRate = refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
+var (
+	errRate        = refusal{http.StatusTooManyRequests, "too many requests from this address; try again in a second"}
+	errConnections = refusal{http.StatusTooManyRequests, "too many connections from this address; close some of them"}
+	errOpenFiles   = refusal{http.StatusServiceUnavailable, "the site has too many files open; try again later"}
+)
 
 // rate counts the requests of each address within a second.
 type rate struct {

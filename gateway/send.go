@@ -10,7 +10,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/schema/check"
 )
 
@@ -18,8 +19,14 @@ import (
 func (x *exchange) follow(rt *route) error {
 	x.route = rt
 	x.varyByAccept()
+	if rt.isEndless(x.r) && !connlimit.Assign(x.r) {
+		return errConnections
+	}
 	if rt.framesOf != nil {
 		return x.postFrame(rt.framesOf)
+	}
+	if rt.webhook != nil {
+		return x.receiveWebhook(rt)
 	}
 	wrong, err := x.receive(rt)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 const (
@@ -52,7 +52,7 @@ type socketAnswer struct {
 
 // socket is a client's WebSocket to a route with the option socket.
 type socket struct {
-	*session
+	*guardedConn
 	x     *exchange
 	route *route
 	conn  *ws.Conn
@@ -68,16 +68,17 @@ func (x *exchange) serveSocket(rt *route) error {
 	if err != nil {
 		return err
 	}
-	session, err := x.beginSession(rt)
+	session, err := x.guardConn(rt)
 	if err != nil {
 		return err
 	}
 	defer session.close()
+	defer x.credential.add(session, x.client)()
 	conn := ws.Accept(x.w, x.r, maxMessage)
 	if conn == nil {
 		return nil
 	}
-	s := &socket{session: session, x: x, route: rt, conn: conn, slots: make(chan struct{}, maxUnanswered)}
+	s := &socket{guardedConn: session, x: x, route: rt, conn: conn, slots: make(chan struct{}, maxUnanswered)}
 	work, endWork := context.WithCancel(x.r.Context()) // messages outlast the session by up to drainTime
 	defer endWork()
 	read := func() { s.workers.Go(func() { s.end(s.read(work)) }) }

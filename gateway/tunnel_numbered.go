@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -158,7 +159,8 @@ func (s *tunnelSocket) forward(input <-chan numbered) {
 		default:
 			err = s.tunnel.Send(m.message())
 		}
-		if sent = max(sent, m.N); err == nil && len(input) == 0 {
+		sent = max(sent, m.N)
+		if err == nil && len(input) == 0 {
 			_, err = s.confirm()
 		}
 	}
@@ -189,10 +191,7 @@ func (s *tunnelSocket) write(message []byte) error {
 	if s.conn.Write(message, false) == nil {
 		return nil
 	}
-	select {
-	case <-s.ctx.Done():
-	case <-time.After(time.Second):
-	}
+	_ = timing.Sleep(s.ctx, time.Second)
 	return errClientLeft
 }
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"time"
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/ws"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -17,7 +17,7 @@ var errTunnelEnded = closing{ws.Normal, ""}
 
 // tunnelSocket joins a WebSocket to a tunnel.
 type tunnelSocket struct {
-	*session
+	*guardedConn
 	x      *exchange
 	conn   *ws.Conn
 	tunnel *tunnel
@@ -37,7 +37,7 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 	default:
 		call.options.Key, call.options.After, call.resumes = "", 0, false
 	}
-	session, err := x.beginSession(rt)
+	session, err := x.guardConn(rt)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 	if conn == nil {
 		return nil
 	}
-	s := &tunnelSocket{session: session, x: x, conn: conn}
+	s := &tunnelSocket{guardedConn: session, x: x, conn: conn}
 	t, detach, err := x.openTunnel(s.ctx, call)
 	if err != nil {
 		s.end(err)
@@ -78,10 +78,7 @@ func (s *tunnelSocket) readPlain() error {
 	for {
 		data, binary, err := s.conn.Read()
 		if ws.IsGoodbye(err) && s.tunnel.CloseSend() == nil {
-			select {
-			case <-s.ctx.Done():
-			case <-time.After(drainTime):
-			}
+			_ = timing.Sleep(s.ctx, drainTime)
 		}
 		if err != nil {
 			return errClientLeft

@@ -123,7 +123,8 @@ func (u *upload) close() {
 
 // add spools a file of a field.
 func (u *upload) add(field, name, media string, content io.Reader) (err error) {
-	if u.count++; u.count > maxFiles {
+	u.count++
+	if u.count > maxFiles {
 		return invalid{{Detail: fmt.Sprintf("has more than %d files", maxFiles)}}
 	}
 	if u.file == nil {
@@ -137,7 +138,8 @@ func (u *upload) add(field, name, media string, content io.Reader) (err error) {
 		n := 0
 		for n < len(buffer) && !ended { // a part comes in pieces of 4 KiB
 			more, err := content.Read(buffer[n:])
-			if n, ended = n+more, err == io.EOF; err != nil && !ended {
+			n, ended = n+more, err == io.EOF
+			if err != nil && !ended {
 				return bodyError(err)
 			}
 		}
@@ -175,10 +177,11 @@ func bodyError(err error) error {
 func (g *received) addUpload(r *http.Request, u *upload) error {
 	media, parameters, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	disposition := r.Header.Get("Content-Disposition")
+	isFile := g.route.raw || disposition != ""
 	var err error
 	switch {
-	case disposition == "" && r.ContentLength == 0: // neither fields nor a file
-	case disposition == "" && media == contentParts:
+	case !isFile && r.ContentLength == 0: // neither fields nor a file
+	case !isFile && media == contentParts:
 		// Package multipart takes the end of the body within a part's header for the end of the form.
 		body := io.MultiReader(r.Body, strings.NewReader("\r\n"), noFinalBoundary{})
 		err = g.spoolParts(multipart.NewReader(body, parameters["boundary"]), u)
@@ -187,7 +190,7 @@ func (g *received) addUpload(r *http.Request, u *upload) error {
 				err = bodyError(err)
 			}
 		}
-	case disposition == "" && (media == contentForm || media != "" && event.IsJSONType(media)):
+	case !isFile && (media == contentForm || media != "" && event.IsJSONType(media)):
 		err = g.addBody(r)
 		g.refuseForgedFiles()
 	default:
@@ -241,7 +244,8 @@ func (g *received) spoolParts(parts *multipart.Reader, u *upload) error {
 		if err != nil {
 			return err
 		}
-		if size += len(name) + len(text); size > maxBody {
+		size += len(name) + len(text)
+		if size > maxBody {
 			return event.TooLarge("fields other than files, in bytes", int64(size), maxBody)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -66,10 +67,7 @@ func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan 
 	for digest, content := range u.content {
 		files[digest] = watchedFile{content, func() {
 			unread.Reset(s.unreadTime)
-			select {
-			case read <- struct{}{}:
-			default: // the last report is still there
-			}
+			wakeup.Send(read)
 		}}
 	}
 	go func() {
@@ -137,7 +135,8 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 
 // offerUntilAnswered offers the files, if any, of a request whose client may not wait.
 func (x *exchange) offerUntilAnswered(request event.Position) {
-	if c := x.client; x.upload.hasFiles() {
+	c := x.client
+	if x.upload.hasFiles() {
 		x.offerFiles(func(ctx context.Context) error {
 			_, err := c.Attach(ctx, request)
 			return err
@@ -157,6 +156,9 @@ func (x *exchange) restartTimer() {
 func (rt *route) describeUpload(c components) object {
 	t, own := rt.request, rt.ownNames()
 	file := object{"type": "string", "format": "binary"}
+	if rt.raw {
+		return object{"required": true, "content": object{contentBytes: object{"schema": file}}}
+	}
 	properties, required := object{}, []string{}
 	for name, s := range t.properties {
 		switch {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,20 +23,20 @@ import (
 // at or behind all that was acknowledged before it began, and nothing else.
 func TestBackupUnderLoadIsRestoredWhole(t *testing.T) {
 	t.Parallel()
-	c := start(t, 3, "--segment-bytes", "512KiB")
-	w, l := load(t, c, 8)
+	c := start(t, 3, "--segment-bytes", "128KiB")
+	w, l := loadAtPace(t, c, 8, 4*time.Millisecond)
 	follower := notLeader(t, c)
 	dir := t.TempDir()
 	first, second, third := filepath.Join(dir, "sunday.edri"), filepath.Join(dir, "monday.edri"), filepath.Join(dir, "tuesday.edri")
 
-	waitLast(t, c, 8_000)
+	waitLast(t, c, 2_000)
 	takeBackup(t, c, follower, first)
-	waitLast(t, c, lastPosition(t, c)+8_000)
+	waitLast(t, c, lastPosition(t, c)+2_000)
 	info := takeBackup(t, c, follower, second, "--since", first)
 	if info.Here >= info.Segments || !slices.Equal(info.Since, []string{"sunday.edri"}) {
 		t.Errorf("the second backup has %d of %d segments, since %v", info.Here, info.Segments, info.Since)
 	}
-	waitLast(t, c, lastPosition(t, c)+8_000)
+	waitLast(t, c, lastPosition(t, c)+2_000)
 	info = takeBackup(t, c, leader(t, c), third, "--since", second) // all nodes have the same segments
 	if info.Here >= info.Segments || len(info.Since) != 2 {
 		t.Errorf("the third backup has %d of %d segments, since %v", info.Here, info.Segments, info.Since)
@@ -163,19 +164,21 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 	takeBackup(t, c, c.Nodes()[0], path)
 	intact, err := os.ReadFile(path)
 	must(t, err)
+	// The file's digest, and a year in the manifest that stays valid: no part's digest covers these.
+	years := regexp.MustCompile(`\d-\d\d-\d\dT`).FindAllIndex(intact, -1)
+	places := []int{len(intact) - 20, years[len(years)-1][0]}
 	for i := range 10 {
-		at := i*len(intact)/10 + 17
+		places = append(places, i*len(intact)/10+17)
+	}
+	for i, at := range places {
 		content := slices.Clone(intact)
-		content[at] ^= 0x10
+		content[at] ^= 1
 		must(t, os.WriteFile(path, content, 0o600))
 		if out := edri(t, "", nil, "backup", "verify", path, "--quiet"); out.code != exitCorruption {
 			t.Errorf("flip at %d of %d: verify ends with %d: %s", at, len(intact), out.code, out.stderr)
 		}
 		data := filepath.Join(dir, fmt.Sprint(i))
 		out := edri(t, "", nil, "restore", path, "--data-dir", data, "--node-id", "n1", "--raft-advertise", "127.0.0.1:1", "--quiet")
-		if out.code == 0 {
-			continue // in the manifest's own trailer: verify finds it, and no part is touched
-		}
 		if _, err := os.Stat(filepath.Join(data, "CURRENT")); out.code != exitCorruption || err == nil {
 			t.Errorf("flip at %d: restore ends with %d, CURRENT: %v", at, out.code, err)
 		}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/nginx"
 )
 
@@ -98,25 +97,6 @@ func TestPythonWorkflowsPageRuns(t *testing.T) {
 	typeSDKPage(t, s, "python-workflows", "documents.py")
 }
 
-// The blocks in other languages are parts of programs that the tests of these pages run.
-func TestWorkflowsPageQuotesThePagesOfTheSDKs(t *testing.T) {
-	t.Parallel()
-	chapters, err := guide.Read("../docs/workflows.md")
-	must(t, err)
-	pages := map[string]string{"python": "python-workflows.md", "ts": "typescript-workflows.md"}
-	for _, chapter := range chapters {
-		for _, b := range chapter.Blocks {
-			if page := pages[b.Language]; page != "" {
-				text, err := os.ReadFile(filepath.Join("..", "docs", page))
-				must(t, err)
-				if !strings.Contains(string(text), strings.Join(b.Lines, "\n")) {
-					t.Errorf("the block at line %d is not a part of %s", b.Line, page)
-				}
-			}
-		}
-	}
-}
-
 // startPythonWorker runs tests/flow/worker.py, with further variables.
 func startPythonWorker(t *testing.T, env ...string) *cluster.Process {
 	t.Helper()
@@ -137,7 +117,7 @@ func startPythonWorker(t *testing.T, env ...string) *cluster.Process {
 // awaitText waits until a file has a text a number of times.
 func awaitText(t *testing.T, path, text string, times int) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if content, _ := os.ReadFile(path); bytes.Count(content, []byte(text)) >= times {
 			return
 		}

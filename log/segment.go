@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
@@ -98,8 +99,9 @@ func (s *segment) create() error {
 
 // openWritable opens the file of the active segment.
 func (s *segment) openWritable(segmentBytes int64) error {
+	mapped := min(max(minMmapBytes, 2*segmentBytes), oslimit.AddressSpace()/16)
 	db, err := store.OpenBolt(s.seam, s.path, &bbolt.Options{
-		NoFreelistSync: true, FreelistType: bbolt.FreelistMapType, InitialMmapSize: int(max(minMmapBytes, 2*segmentBytes)),
+		NoFreelistSync: true, FreelistType: bbolt.FreelistMapType, InitialMmapSize: int(mapped),
 	})
 	if err != nil {
 		return fmt.Errorf("open segment: %w", err)
@@ -168,7 +170,8 @@ func (s *segment) end(tx *bbolt.Tx) {
 func (s *segment) unpin() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.pins--; s.pins > 0 {
+	s.pins--
+	if s.pins > 0 {
 		return
 	}
 	s.idle.Broadcast()

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/edri-io/edri/internal/pace"
+	"github.com/edri-io/edri/internal/base/pace"
 )
 
 const (
@@ -211,7 +211,8 @@ func (i *instance) readStderr() {
 			i.logDropped(dropped)
 			second, logged, dropped = now, 0, 0
 		}
-		if logged++; logged > maxLogLines {
+		logged++
+		if logged > maxLogLines {
 			dropped++
 			continue
 		}

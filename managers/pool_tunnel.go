@@ -6,12 +6,11 @@ import (
 	"io"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
 
 type rawTunnel = Tunnel[schema.Message, schema.Message]
-
-var errNoTunnelSlot = errors.New("the worker processes serve as many tunnels as their hello allows")
 
 // servesTunnel reports whether a delivery may be a tunnel for the processes. For a worker that has not
 // asked for tunnels, an opening event is an ordinary event.
@@ -29,7 +28,7 @@ func (p *pool) servesTunnel(d *Delivery) bool {
 func (r *run) handleTunnel(ctx context.Context, p *pool, d *Delivery) (Effects, error) {
 	i := p.takeTunnelSlot()
 	if i == nil {
-		return Effects{}, errNoTunnelSlot
+		return Effects{}, frames.ErrWorkersFull
 	}
 	err := r.attach(ctx, d, func(ctx context.Context, s *served) error { return i.serveTunnel(ctx, &rawTunnel{served: s}) })
 	if err != nil {
@@ -144,7 +143,8 @@ func (o *workerOutput) send(f *frameMessage) error {
 	if o.next > o.sent+1 {
 		return event.Errorf(event.CodeInvalid, "the worker wrote frame %d after frame %d; leave no gap", o.next, o.sent)
 	}
-	if o.next++; o.next <= o.sent+1 {
+	o.next++
+	if o.next <= o.sent+1 {
 		return nil
 	}
 	o.sent++

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // RunChange starts a run of a workflow, or signals one. If it does both, a run with the ID that is under way gets
@@ -78,12 +78,12 @@ func (o origin) cause(chosenID string, index int) string {
 
 // workerStart and workerSignal are effects of an ack.
 type workerStart struct {
-	ID         name            `json:"id"`
-	Workflow   name            `json:"workflow"`
-	Input      json.RawMessage `json:"input"`
-	Attributes map[string]any  `json:"attributes"`
-	Priority   int             `json:"priority"`
-	Signal     *workerSignal   `json:"signal"`
+	ID         name                `json:"id"`
+	Workflow   name                `json:"workflow"`
+	Input      json.RawMessage     `json:"input"`
+	Attributes lossless.Attributes `json:"attributes"`
+	Priority   int                 `json:"priority"`
+	Signal     *workerSignal       `json:"signal"`
 }
 
 type workerSignal struct {

@@ -22,20 +22,22 @@ type served struct {
 	end      *frames.End
 	delivery *Delivery
 	source   string
+	encode   func(*Effects) ([][]byte, error)
 }
 
-// complete returns effects for frames.End: a *Effects, or nil if there are none.
-func (s *served) complete(place string, e Effects) (any, error) {
+// complete returns effects for frames.End, or nil if there are none.
+func (s *served) complete(place string, e Effects) (frames.Effects, error) {
 	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
 	if err != nil || len(e.Appends)+len(e.Keys)+len(e.Runs) == 0 {
 		return nil, err
 	}
-	return &e, nil
+	return func() ([][]byte, error) { return s.encode(&e) }, nil
 }
 
 // serving has the tunnels of a run.
 type serving struct {
-	life     context.Context // of all tunnels
+	life     context.Context         // of all tunnels
+	stop     context.CancelCauseFunc // ends life
 	handlers sync.WaitGroup
 	slots    atomic.Int64 // that are taken
 }
@@ -47,7 +49,7 @@ var errStopping = errors.New("the manager stops")
 // handlers. No tunnel may begin during end.
 func (s *serving) begin(ctx context.Context, grace time.Duration) (end func()) {
 	life, stop := context.WithCancelCause(context.WithoutCancel(ctx))
-	s.life = life
+	s.life, s.stop = life, stop
 	ctx, cancel := context.WithCancel(ctx)
 	stopped := make(chan struct{})
 	context.AfterFunc(ctx, func() {
@@ -93,16 +95,16 @@ func (r *run) tunnelHandlerOf(d *Delivery) handler {
 
 // attach takes a slot, attaches to the delivery's tunnel, and starts h. If it returns an error, h is not called.
 func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
-	attacher := frames.AttacherOf(ctx)
-	if attacher == nil {
+	attacher, ok := frames.AttacherOf[Effects](ctx)
+	if !ok {
 		return errors.New("this cluster cannot serve tunnels; run the manager with a client.Client")
 	}
 	slots := &r.serving.slots
 	if slots.Add(1) > int64(r.cfg.Tunnels) {
 		slots.Add(-1)
-		return fmt.Errorf("the manager serves %d tunnels, which is its limit", r.cfg.Tunnels)
+		return frames.ManagerFull(r.cfg.Tunnels)
 	}
-	end, err := attacher(ctx, r.serving.life)
+	end, err := attacher.Attach(ctx, r.serving.life)
 	if err != nil {
 		slots.Add(-1)
 		switch event.CodeOf(err) {
@@ -116,7 +118,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 	}
 	r.serving.handlers.Go(func() {
 		defer slots.Add(-1)
-		r.serve(&served{end: end, delivery: d, source: r.cfg.Source}, h)
+		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, encode: attacher.Encode}, h)
 	})
 	return nil
 }
@@ -131,7 +133,7 @@ func (r *run) serve(s *served, h tunnelHandler) {
 		if err != nil {
 			last = Effects{}
 		}
-		var effects any
+		var effects frames.Effects
 		if effects, err = s.complete(endPlace, last); err == nil {
 			if err = s.end.Finish(frames.Ending{Verb: frames.Done}, effects); err == nil {
 				return
@@ -164,7 +166,7 @@ const maxProblemText = 400
 
 // endingOf says how an attempt ends whose handler has returned an error.
 func (r *run) endingOf(ctx context.Context, err error) frames.Ending {
-	if p := (*Problem)(nil); errors.As(err, &p) && !errors.As(err, new(*verdict)) {
+	if p, ok := errors.AsType[*Problem](err); ok && !errors.As(err, new(*verdict)) {
 		encoded, _ := json.Marshal(p) // it has only texts and a number
 		if len(encoded) > maxReasonBytes {
 			encoded, _ = json.Marshal(Problem{cut(p.Type, maxProblemText), cut(p.Title, maxProblemText), p.Status, cut(p.Detail, maxProblemText)})
@@ -175,7 +177,7 @@ func (r *run) endingOf(ctx context.Context, err error) frames.Ending {
 	switch {
 	case s.Verb == Park:
 		return frames.Ending{Verb: frames.Reject, Reason: s.Reason}
-	case r.serving.life.Err() != nil:
+	case r.serving.life.Err() != nil || isHostStopping(err):
 		return frames.Ending{Verb: frames.GiveBack, Reason: errStopping.Error()}
 	}
 	return frames.Ending{Verb: frames.Fail, Reason: s.Reason, Delay: min(s.Delay, 7*24*time.Hour)}

@@ -182,6 +182,9 @@ func TestTheUnitUnderSystemd(t *testing.T) {
 		{"a killed node comes back", `
 			kill -9 "$(state MainPID)"
 			await '[ "$(state NRestarts) $(state ActiveState) $(state StatusText)" = "1 active ready" ]'`},
+		{"a crashed node comes back", `
+			kill -ABRT "$(state MainPID)"
+			await '[ "$(state NRestarts) $(state ActiveState) $(state StatusText)" = "2 active ready" ]'`},
 		{"the page's settings allow a low port", `
 			mkdir /etc/systemd/system/edri.service.d
 			printf '%s\n' '[Service]' Environment=EDRI_LISTEN=127.0.0.1:443 ` + lowPortSettings() + ` >/etc/systemd/system/edri.service.d/port.conf
@@ -207,7 +210,7 @@ func TestTheUnitUnderSystemd(t *testing.T) {
 }
 
 func lowPortSettings() string {
-	_, line, _ := strings.Cut(page("install.md"), "For a port below 1024, add `")
+	_, line, _ := strings.Cut(page("operations.md"), "For a port below 1024, add `")
 	line, _, _ = strings.Cut(line, "`.\n")
 	return strings.ReplaceAll(line, "` and `", " ")
 }

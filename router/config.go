@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // decodeConfig reads an edri.v1.SubscriptionConfig as it came, with the filter left as
@@ -112,6 +112,9 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 			return s, err
 		}
 	}
+	if hasHeadersWithoutPush(s.Target) { // retarget drops or refuses them
+		s.Target.Headers = ""
+	}
 	s.Name = string(name)
 	return s.Normalised()
 }
@@ -126,6 +129,8 @@ func levelOfCreate(o createOp) uint32 {
 // levelOfConfig returns the feature level from which on all nodes know the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	switch s, _, err := decodeConfig(config); {
+	case err == nil && s.Target != nil && s.Target.Headers != "":
+		return feature.PushHeaders
 	case err == nil && s.Target != nil:
 		return feature.Targets
 	case err == nil && (s.Stream != "" || s.StreamPrefix != "" || s.OnDead != ""):

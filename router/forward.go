@@ -7,9 +7,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
-	"github.com/edri-io/edri/internal/wire"
 )
 
 // A request that crosses a link has its effect in one cluster. Two rows see to that.
@@ -91,7 +91,8 @@ func decodeClaim(b []byte) (claimOp, error) {
 			f.SetUint64((*uint64)(&o.request))
 		case 3:
 			var id []byte
-			if f.SetBytes(&id); len(id) != len(o.cluster) {
+			f.SetBytes(&id)
+			if len(id) != len(o.cluster) {
 				f.Failf("the id of a cluster has %d bytes, not %d", len(o.cluster), len(id))
 			}
 			copy(o.cluster[:], id)

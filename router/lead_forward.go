@@ -6,9 +6,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
@@ -58,7 +58,8 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) 
 		if !mayGo(rec, c, m) {
 			continue
 		}
-		if there = true; m.credits > 0 {
+		there = true
+		if m.credits > 0 {
 			return m, true
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
 )
 
@@ -94,7 +94,8 @@ func (h *held) look() error {
 		if err != nil {
 			return err
 		}
-		if looked++; looked > maxHeldLooked || len(h.generations) >= maxHeldReleases {
+		looked++
+		if looked > maxHeldLooked || len(h.generations) >= maxHeldReleases {
 			return nil
 		}
 		h.d.looked = p

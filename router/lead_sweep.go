@@ -2,7 +2,7 @@ package router
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // sweep has some of the rows deleted that deleted subscriptions and earlier generations
@@ -17,7 +17,8 @@ func (d *dispatcher) sweep() error {
 	if err != nil {
 		return err
 	}
-	if d.garbage = found; !found {
+	d.garbage = found
+	if !found {
 		return nil
 	}
 	d.sweeping = true

@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A request may come with an idempotency key. Then the key, and the outcome, are known for as long as the
@@ -16,7 +16,8 @@ import (
 // setOnce takes a field that holds an edri.v1.Once.
 func setOnce(f *wire.Fields, dst **onceOp) {
 	var b []byte
-	if f.SetBytes(&b); f.Err() == nil {
+	f.SetBytes(&b)
+	if f.Err() == nil {
 		o, err := decodeOnce(b)
 		*dst = &o
 		f.Fail(err)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxSubscriptions is how many subscriptions there may be.
@@ -146,7 +146,10 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 		return nil, err
 	}
 	if s.paused != o.paused || !bytes.Equal(s.note, o.note) {
-		s.paused, s.note = o.paused, o.note
+		s.paused, s.note, s.pausedBy = o.paused, o.note, ""
+		if o.paused {
+			s.pausedBy = tx.Actor()
+		}
 		putSubscription(tx, o.name, &s)
 		tx.Note(noteSubscription{string(o.name), tx.Stamp()})
 		_, err = tellTarget(tx, o.name)
@@ -247,7 +250,8 @@ func countRows(tx *core.Tx, key []byte, what string, by, most int) error {
 			return err
 		}
 	}
-	if n += by; n > most {
+	n += by
+	if n > most {
 		return event.Errorf(event.CodeQuotaExceeded, "there are %d %s, as many as may be", most, what)
 	}
 	tx.Put(key, binary.AppendUvarint(nil, uint64(n)))

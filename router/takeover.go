@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Taken is a delivery that another state machine has taken over. That machine keeps it in a row:
@@ -27,6 +27,7 @@ const (
 	Failed                   // as by a nak
 	Lost                     // as when a member's lease ends
 	Rejected                 // to the dead letters now
+	Afresh                   // no attempt so far counts
 )
 
 func (t Taken) parse() (generation uint64, position event.Position, f failures, err error) {
@@ -63,6 +64,9 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 	if err != nil {
 		return false, err
 	}
+	if why == Afresh {
+		failed = failures{}
+	}
 	g, ok, err := getProgress(tx, generation)
 	if !ok || err != nil {
 		return false, err
@@ -79,7 +83,7 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 	tx.Note(noteReturned{generation, position, failed.count})
 	o := settleOp{name: g.name, reason: []byte(reason), delay: int64(delay), delayed: delay > 0}
 	switch why {
-	case Unfinished:
+	case Unfinished, Afresh:
 		return true, nil
 	case Rejected:
 		c.verb = verbPark

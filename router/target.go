@@ -10,8 +10,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/secrets"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A subscription with a target is delivered like any other: each node joins it as a member (package
@@ -52,6 +52,11 @@ func decodeTarget(b []byte) (*event.Target, error) {
 			f.SetString(&t.RunID)
 		case 7:
 			f.SetString(&t.Maker)
+		case 8:
+			f.SetString(&t.Headers)
+			if t.Headers == "" { // levelOfConfig would not see the field, and older nodes cannot read it
+				f.Unknown()
+			}
 		default:
 			f.Unknown()
 		}
@@ -77,7 +82,7 @@ func withTarget(config []byte, t *event.Target) []byte {
 	}
 	b := wire.AppendBool(wire.AppendBytes(wire.AppendBytes(nil, 1, t.Push), 2, t.Secret), 3, t.Binary)
 	b = wire.AppendBytes(wire.AppendBytes(wire.AppendBytes(b, 4, t.StartWorkflow), 5, t.Signal), 6, t.RunID)
-	return wire.AppendMessage(out, fieldTarget, wire.AppendBytes(b, 7, t.Maker))
+	return wire.AppendMessage(out, fieldTarget, wire.AppendBytes(wire.AppendBytes(b, 7, t.Maker), 8, t.Headers))
 }
 
 // targetOf returns the target of a config, nil if it has none.
@@ -97,6 +102,13 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 		return nil, err
 	}
 	is, err := targetOf(name, config)
+	if hasHeadersWithoutPush(is) {
+		// A client that does not know headers sends the stored ones back, also when it removes the push.
+		if was == nil || was.Headers != is.Headers {
+			return nil, event.Errorf(event.CodeInvalid, "headers: needs push")
+		}
+		is.Headers = ""
+	}
 	switch {
 	case err != nil || was == nil && is == nil:
 		return config, err
@@ -123,6 +135,8 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 	return withTarget(config, is), nil
 }
 
+func hasHeadersWithoutPush(t *event.Target) bool { return t != nil && t.Push == "" && t.Headers != "" }
+
 // tellTarget notes a change of a subscription if it has a target, and reports whether it has.
 func tellTarget(tx *core.Tx, name []byte) (bool, error) {
 	row, err := tx.Get(targetKey(name))
@@ -141,13 +155,16 @@ func unlistTarget(tx *core.Tx, name []byte) error {
 	return countRows(tx, targetCountKey, "subscriptions with a target", -1, maxTargets)
 }
 
-// checkSecret refuses a target whose secret is not the name of a file.
+// checkSecret refuses a target whose secrets are not the names of files.
 func checkSecret(t *event.Target) error {
-	if t == nil || t.Secret == "" {
+	if t == nil {
 		return nil
 	}
-	if err := secrets.CheckName(t.Secret); err != nil {
+	if err := secrets.CheckName(t.Secret); t.Secret != "" && err != nil {
 		return event.Errorf(event.CodeInvalid, "secret: %v", err)
+	}
+	if err := secrets.CheckName(t.Headers); t.Headers != "" && err != nil {
+		return event.Errorf(event.CodeInvalid, "headers: write them into a secret, one on each line; %v", err)
 	}
 	return nil
 }
@@ -162,6 +179,7 @@ func targetRights(t *event.Target) (rights []core.Right) {
 	}
 	need(core.Push, core.URLs, t.Push)
 	need(core.Use, core.Secrets, t.Secret)
+	need(core.Use, core.Secrets, t.Headers)
 	need(core.Start, core.Workflows, t.StartWorkflow)
 	if t.Signal != "" {
 		need(core.Signal, core.Workflows, t.StartWorkflow)
@@ -198,7 +216,8 @@ func pausePushes(tx *core.Tx) error {
 		names = append(names, bytes.Clone(it.Key()[1:]))
 	}
 	err := it.Err()
-	if it.Close(); err != nil {
+	it.Close()
+	if err != nil {
 		return err
 	}
 	for _, name := range names {

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func pushingTo(url string) *edriv1.SubscriptionConfig {
@@ -23,6 +23,32 @@ func TestTargetsNeedTheFeatureLevel(t *testing.T) {
 	for _, op := range []*edriv1.Op{create("s", pushingTo("https://a.example"), atNow()), update("s", pushingTo(""))} {
 		if got := m.Level(bodyOf(t, op)); got != feature.Targets {
 			t.Errorf("%v needs level %d", op, got)
+		}
+	}
+	config := pushingTo("https://a.example")
+	config.Target.Headers = "a.headers"
+	if got := m.Level(bodyOf(t, update("s", config))); got != feature.PushHeaders {
+		t.Errorf("headers need level %d", got)
+	}
+}
+
+func TestAClientThatDoesNotKnowHeadersCanRemoveAPush(t *testing.T) {
+	t.Parallel()
+	for workflow, listed := range map[string]int{"": 0, "ship": 1} {
+		h := newHall(t)
+		push := pushingTo("https://a.example")
+		push.Target.Headers = "a.headers"
+		h.must(create("s", push, atNow()))
+		next := &edriv1.SubscriptionConfig{Target: &edriv1.SubscriptionTarget{StartWorkflow: workflow, Headers: "other.headers"}}
+		for _, op := range []*edriv1.Op{update("s", next), create("t", next, atNow())} {
+			if got := code(h.do(op)); got != string(event.CodeInvalid) {
+				t.Errorf("%v: got %q, want invalid", op, got)
+			}
+		}
+		next.Target.Headers = push.Target.Headers
+		h.must(update("s", next))
+		if got := h.rows(kindTarget); got != listed {
+			t.Errorf("with the workflow %q: got %d targets, want %d", workflow, got, listed)
 		}
 	}
 }

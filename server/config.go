@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"net/netip"
@@ -40,6 +41,8 @@ type Config struct {
 	HeaderTimeout            time.Duration // also limits the TLS handshake
 	IdleTimeout              time.Duration // of connections to the API
 
+	PushMemory int64 // bytes for the requests of each node's pushes
+
 	LogLevel  slog.Level
 	LogFormat string // "text" or "json"
 
@@ -65,6 +68,7 @@ type Config struct {
 	LeaseTimeout     time.Duration // 0: HeartbeatTimeout
 
 	PushAllow []netip.Prefix // loopback and link-local networks to which pushes may go
+	PushProxy PushProxy
 
 	Gateway Gateway
 	Workers []Worker   // only in the file, under "workers"
@@ -82,6 +86,8 @@ type Gateway struct {
 
 	TrustedProxies string // see gateway.Options
 
+	MaxConnections, MaxConnectionsPerAddress int // see gateway.Service
+
 	Spool      string // folder for uploads; empty: "spool" in the data directory
 	SpoolQuota int64  // bytes
 }
@@ -98,10 +104,7 @@ type Peer struct {
 
 // APIURL returns the URL of this node's API that the cluster gives to clients.
 func (c Config) APIURL() string {
-	address := c.Advertise
-	if address == "" {
-		address = c.Listen
-	}
+	address := cmp.Or(c.Advertise, c.Listen)
 	if isURL(address) {
 		return address
 	}
@@ -124,8 +127,5 @@ func (c Config) secured() bool {
 
 // raftAddress is where peers dial.
 func (c Config) raftAddress() string {
-	if c.RaftAdvertise != "" {
-		return c.RaftAdvertise
-	}
-	return c.RaftListen
+	return cmp.Or(c.RaftAdvertise, c.RaftListen)
 }

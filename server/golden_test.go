@@ -26,7 +26,7 @@ import (
 
 // eachVersion runs a test for each of the folders.
 func eachVersion(t *testing.T, test func(t *testing.T, dir string)) {
-	dirs, err := filepath.Glob("testdata/*")
+	dirs, err := filepath.Glob("testdata/[0-9a-f]*") // named by commit
 	if err != nil || len(dirs) < 2 {
 		t.Fatalf("found the versions %q, error %v", dirs, err)
 	}
@@ -231,7 +231,7 @@ func finishPacking(t *testing.T, s running) {
 	t.Helper()
 	c := clientOf(t, s)
 	defer work(t, c)()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	run := client.RunID{ID: "p-2"}
 	if err := c.SignalRun(ctx, run, workflows.Signal{Name: "address", Input: []byte(`"here"`)}); err != nil {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/spelling"
 	"github.com/edri-io/edri/internal/pki"
-	"github.com/edri-io/edri/internal/spelling"
 )
 
 // Sources are the places from which settings are read.

@@ -94,8 +94,10 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"peer-cert": "/p.crt", "peer-key": "/p.key", "peer-ca": "/p.ca",
 		"oidc-issuer": "https://login.example.org", "oidc-audience": "edri", "oidc-claim": "email", "oidc-secret": "console",
 		"max-connections": "50", "max-connections-per-address": "5", "header-timeout": "1s", "idle-timeout": "1h",
+		"gateway-max-connections": "70", "gateway-max-connections-per-address": "7", "push-memory": "8MiB",
 		"site": "/shop", "gateway-listen": "127.0.0.1:8081", "gateway-cert": "/s.crt", "gateway-key": "/s.key", "gateway-insecure": "true", "gateway-rate": "9", "gateway-trusted-proxies": "10.0.0.0/8",
 		"gateway-spool": "/spool", "gateway-spool-quota": "1GiB",
+		"push-proxy": "http://proxy.test:3128", "push-proxy-secret": "proxy.login", "push-proxy-except": "example.org",
 		"push-allow": "127.0.0.0/8,::1/128", "log-level": "debug", "log-format": "json",
 		"max-event-bytes": "10KiB", "max-commit-bytes": "2MiB", "max-commit-ops": "7", "dedup-window": "5",
 		"segment-bytes": "1MiB", "retention-age": "1d", "flush-interval": "1s", "session-ttl": "2h",
@@ -111,6 +113,9 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 
 		"oidc-issuer":   {"oidc-audience": "edri"},
 		"oidc-audience": {"oidc-issuer": "https://login.example.org"},
+
+		"push-proxy-secret": {"push-proxy": values["push-proxy"]},
+		"push-proxy-except": {"push-proxy": values["push-proxy"]},
 	}
 	files := map[string]string{}
 	for _, name := range []string{"tls-cert", "tls-key", "tls-client-ca", "peer-cert", "peer-key", "peer-ca"} {

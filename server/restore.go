@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
-	"github.com/edri-io/edri/internal/machines"
+	"github.com/edri-io/edri/internal/node/machines"
 )
 
 // ErrNotEmpty says that the target directory of a restore is not empty.
@@ -82,7 +82,8 @@ func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 		},
 		Fill: func(ctx context.Context, seam fault.Seam, dir string) error {
 			return chain.Extract(ctx, seam, dir, func(n int) {
-				if written += int64(n); o.Progress != nil {
+				written += int64(n)
+				if o.Progress != nil {
 					o.Progress(written, all)
 				}
 			})

@@ -17,10 +17,11 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/checking"
-	"github.com/edri-io/edri/internal/host"
-	"github.com/edri-io/edri/internal/machines"
+	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/silence"
+	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/internal/virtual"
+	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router/connector"
 )
@@ -32,6 +33,7 @@ const (
 	stopWithin     = 4800 * time.Millisecond
 	finishManagers = 800 * time.Millisecond  // handlers that run, and their settlements
 	finishRequests = 1200 * time.Millisecond // requests under way, and streams that were told to end
+	finishWorkers  = 1000 * time.Millisecond // the last commits for hosted workers, during finishRequests
 	handOver       = 2000 * time.Millisecond // leadership
 )
 
@@ -149,6 +151,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 // the leader.
 func (s *Server) addMachines(c *consensus.Config) error {
 	s.latencies = timeWork(s.machines.Router, s.machines.Workflows)
+	s.machines.Router.SetPushMemory(s.cfg.PushMemory)
 	mux, err := core.NewMux(s.machines.List()...)
 	if err != nil {
 		return fmt.Errorf("set up state machines: %w", err)
@@ -166,6 +169,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Router.Lead(ctx, n) },
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Schedules.Lead(ctx, n) },
 		s.leadRuns,
+		s.leadBulkRepairs,
 		s.leadLinks,
 		s.leadTunnels,
 	}
@@ -247,7 +251,7 @@ func (s *Server) Run(ctx context.Context) error {
 // serve serves the API until it is shut down, and watches the certificates until ctx ends. The
 // channel gets the error of a port that fails, or the reason why the node must not serve.
 func (s *Server) serve(ctx context.Context) <-chan error {
-	port := s.clients.listener(s.port)
+	port := silence.Listener(s.clients.Listener(s.port))
 	if s.certs != nil {
 		port = s.certs.listener(port, s.cfg.Insecure, s.cfg.HeaderTimeout)
 		s.tasks.Go(func() { s.certs.run(ctx, s.node, s.logger) })
@@ -262,10 +266,11 @@ func (s *Server) serve(ctx context.Context) <-chan error {
 		}
 	})
 	s.serving.Store(s.http)
-	for _, l := range []net.Listener{port, s.members, s.socket} {
-		if l == nil {
-			continue
-		}
+	listeners := []net.Listener{port, silence.Listener(s.members)}
+	if s.socket != nil {
+		listeners = append(listeners, silence.Listener(s.socket))
+	}
+	for _, l := range listeners {
 		s.tasks.Go(func() {
 			if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				failed <- fmt.Errorf("serve the API: %w", err)

@@ -15,13 +15,14 @@ import (
 	"path/filepath"
 	"runtime/pprof"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
@@ -273,7 +274,7 @@ func TestErrorsHaveTheirExitCodes(t *testing.T) {
 	t.Parallel()
 	for want, errs := range map[int][]error{
 		0:  {nil},
-		1:  {errors.New("other"), store.ErrLocked, ErrStopTooSlow},
+		1:  {errors.New("other"), store.ErrLocked, ErrStopTooSlow, errors.Join(store.ErrIO, syscall.ENOMEM)},
 		2:  {ErrConfig},
 		10: {store.ErrIO},
 		11: {store.ErrCorrupt, raftlog.ErrCorrupt, &store.CorruptError{}, &raftlog.CorruptError{}, log.ErrBehind},

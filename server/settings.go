@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/remote"
+	"github.com/edri-io/edri/internal/base/remote"
 )
 
 // Setting is the one definition of a setting: flags, environment, YAML file,
@@ -46,7 +46,7 @@ var settings = []Setting{
 	{Name: "data-dir", Value: "DIR", Doc: "folder for the node's data; created if it does not exist",
 		set: func(c *Config, s string) (err error) { c.DataDir, err = parsePath(s); return err },
 		get: func(c *Config) string { return c.DataDir }},
-	path("secrets", "DIR", "folder of the files that links and pushes name as secrets, if it is not secrets in data-dir",
+	path("secrets", "DIR", "folder of the files that links, pushes and webhooks name as secrets, if it is not secrets in data-dir",
 		func(c *Config) *string { return &c.Secrets }),
 	text("listen", "HOST:PORT", "127.0.0.1:7420", "address on which the API listens",
 		func(c *Config) *string { return &c.Listen }),
@@ -117,16 +117,28 @@ var settings = []Setting{
 		get: func(c *Config) string { return strconv.FormatBool(c.Gateway.Insecure) }},
 	count("gateway-rate", "0", 0, 1_000_000, "maximum requests per second to the site from one address or IPv6 /64 network; 0 for no limit",
 		func(c *Config) *int { return &c.Gateway.Rate }),
+	count("gateway-max-connections", "100000", 1, 10_000_000, "maximum number of connections to the site",
+		func(c *Config) *int { return &c.Gateway.MaxConnections }),
+	count("gateway-max-connections-per-address", "0", 0, 10_000_000, "maximum number of connections to the site from one address or IPv6 /64 network; 0 for seven eighths of all",
+		func(c *Config) *int { return &c.Gateway.MaxConnectionsPerAddress }),
 	text("gateway-trusted-proxies", "NETWORKS", "", "addresses or networks of proxies, separated by commas; gateway-rate counts their clients by X-Forwarded-For",
 		func(c *Config) *string { return &c.Gateway.TrustedProxies }),
 	path("gateway-spool", "DIR", "folder for uploaded files; by default spool in the data directory",
 		func(c *Config) *string { return &c.Gateway.Spool }),
 	size("gateway-spool-quota", "10GiB", 1<<20, 1<<50, "most space that uploaded files take together",
 		func(c *Config) *int64 { return &c.Gateway.SpoolQuota }),
+	size("push-memory", "32MiB", mib, 64*gib, "memory for the unanswered pushes of each node; the leader's value counts",
+		func(c *Config) *int64 { return &c.PushMemory }),
 	{Name: "push-allow", Value: "NETWORKS",
 		Doc: "loopback or link-local addresses and networks to which this node may push events, separated by commas",
 		set: func(c *Config, s string) (err error) { c.PushAllow, err = remote.ParseProxies(s); return err },
 		get: func(c *Config) string { return formatNetworks(c.PushAllow) }},
+	text("push-proxy", "URL", "", "HTTP proxy through which this node pushes events",
+		func(c *Config) *string { return &c.PushProxy.URL }),
+	text("push-proxy-secret", "NAME", "", "secret with USER:PASSWORD for push-proxy",
+		func(c *Config) *string { return &c.PushProxy.Secret }),
+	text("push-proxy-except", "HOSTS", "", "domains, addresses and networks that pushes reach without push-proxy, separated by commas",
+		func(c *Config) *string { return &c.PushProxy.Except }),
 	{Name: "log-level", Value: "LEVEL", Default: "info", Doc: "lowest level to log: debug, info, warn or error",
 		set: func(c *Config, s string) (err error) { c.LogLevel, err = parseLevel(s); return err },
 		get: func(c *Config) string { return formatLevel(c.LogLevel) }},

@@ -13,7 +13,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/push"
 	"github.com/edri-io/edri/router"
@@ -117,6 +118,8 @@ func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targe
 		m.push, m.err = push.New(push.Config{
 			Subscription: s.Config, Name: cfg.NodeID, Allow: cfg.PushAllow,
 			Secret:  cfg.secretsDir().Reader(target.Secret),
+			Headers: cfg.secretsDir().Reader(target.Headers),
+			Proxy:   cfg.PushProxy.forReceiver(target.Push, cfg.secretsDir()),
 			Permit:  func() error { return t.permit(target) },
 			Changed: func() { t.fail(m, nil) },
 		})
@@ -139,10 +142,8 @@ func (t *targets) keepServing(ctx context.Context, m *targetMember) {
 		if event.CodeOf(err) != event.CodeNotFound { // then follow is about to stop the member
 			t.fail(m, err)
 		}
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, targetAgain) != nil {
 			return
-		case <-time.After(targetAgain):
 		}
 	}
 }
@@ -200,8 +201,10 @@ func (t *targets) permit(target *event.Target) error {
 	if !grants.Allows(core.Right{Verb: core.Push, Object: core.URLs, Name: target.Push}) {
 		return fmt.Errorf("its maker %s lacks the right push on the URL", maker) // whose path may be secret
 	}
-	if use := (core.Right{Verb: core.Use, Object: core.Secrets, Name: target.Secret}); target.Secret != "" && !grants.Allows(use) {
-		return fmt.Errorf("its maker %s lacks the right %s", maker, use)
+	for _, secret := range [...]string{target.Secret, target.Headers} {
+		if use := (core.Right{Verb: core.Use, Object: core.Secrets, Name: secret}); secret != "" && !grants.Allows(use) {
+			return fmt.Errorf("its maker %s lacks the right %s", maker, use)
+		}
 	}
 	return nil
 }
@@ -210,7 +213,8 @@ func (t *targets) permit(target *event.Target) error {
 func (t *targets) fail(m *targetMember, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if m.err = err; t.members[m.Config.Name] == m {
+	m.err = err
+	if t.members[m.Config.Name] == m {
 		t.alarmLocked(m)
 	}
 }
@@ -218,7 +222,10 @@ func (t *targets) fail(m *targetMember, err error) {
 func (t *targets) alarmLocked(m *targetMember) {
 	name := m.Config.Name
 	if what, alarm := m.troubleLocked(); alarm {
-		t.server.node.Alarm(targetAlarm+name, fmt.Sprintf("subscription %q: %s", name, what))
+		core.PrivateAlarm{
+			Text: fmt.Sprintf("subscription %q: %s", name, what), Object: core.Subscriptions, Name: name,
+			Public: fmt.Sprintf("subscription %q: its target takes no events", name),
+		}.Raise(t.server.node, targetAlarm+name)
 	} else {
 		t.server.node.ClearAlarm(targetAlarm + name)
 	}
@@ -275,7 +282,7 @@ func (c oneGeneration) Consume(member context.Context, subscription string, k ma
 		case <-member.Done():
 		case <-ctx.Done():
 		}
-		return managers.Settlement{Verb: hosted.GiveBack}
+		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
 	}
 	return c.Client.Consume(member, subscription, k)
 }

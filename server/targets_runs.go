@@ -8,10 +8,10 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/hosted"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/pointer"
+	"github.com/edri-io/edri/internal/base/pointer"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -31,7 +31,7 @@ func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Su
 			if err != nil { // another attempt would fail alike
 				return managers.Settlement{Verb: managers.Park, Reason: err.Error()}
 			}
-			return hosted.AckWith(op)
+			return managers.Settlement{Verb: managers.Ack, Hosted: hosted.Commit(op)}
 		},
 	})
 }

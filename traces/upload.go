@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -19,6 +18,8 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -80,17 +81,14 @@ func (u *uploader) UploadTraces(ctx context.Context, batch []*otlp.ResourceSpans
 	if u.grpc != nil {
 		send = u.call
 	}
-	for pause := firstRetry; ; pause *= 2 {
+	pauses := timing.Backoff{First: firstRetry, Max: u.timeout}
+	for {
 		err := send(ctx, &otlp.TracesData{ResourceSpans: batch})
 		if err == nil {
 			return nil
 		}
-		if t, ok := err.(temporary); ok {
-			select {
-			case <-time.After(max(t.after, pause/2+rand.N(pause))):
-				continue
-			case <-ctx.Done():
-			}
+		if t, ok := err.(temporary); ok && timing.Sleep(ctx, max(t.after, timing.Jitter(pauses.Next()))) == nil {
+			continue
 		}
 		return fmt.Errorf("send spans to %s by %s: %w", u.url.Host, u.protocol, err)
 	}
@@ -102,7 +100,8 @@ func (u *uploader) post(ctx context.Context, batch *otlp.TracesData) error {
 		return err
 	}
 	header := http.Header{"Content-Type": {"application/x-protobuf"}, "User-Agent": {"edri"}}
-	if maps.Copy(header, u.header); u.gzip {
+	maps.Copy(header, u.header)
+	if u.gzip {
 		header.Set("Content-Encoding", "gzip")
 		body = compress(body)
 	}
@@ -116,9 +115,9 @@ func (u *uploader) post(ctx context.Context, batch *otlp.TracesData) error {
 		return temporary{error: withoutURL(err)}
 	}
 	defer answer.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, maxAnswerBytes)) // so that the connection is used again
+	said, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes)) // if it breaks off, the status must do
 	if answer.StatusCode/100 == 2 {
-		return nil
+		return partialSuccess(said)
 	}
 	err = fmt.Errorf("the collector answered %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
 	switch answer.StatusCode {
@@ -132,7 +131,10 @@ func (u *uploader) post(ctx context.Context, batch *otlp.TracesData) error {
 func (u *uploader) call(ctx context.Context, batch *otlp.TracesData) error {
 	request := connect.NewRequest(batch)
 	maps.Copy(request.Header(), u.header)
-	_, err := u.grpc.CallUnary(ctx, request)
+	answer, err := u.grpc.CallUnary(ctx, request)
+	if err == nil {
+		return partialSuccess(answer.Msg.ProtoReflect().GetUnknown())
+	}
 	if code := connect.CodeOf(err); code == connect.CodeUnavailable || code == connect.CodeAborted {
 		return temporary{error: withoutURL(err)}
 	}
@@ -149,7 +151,7 @@ func compress(body []byte) []byte {
 
 // withoutURL drops the URL from an error, because its path or query may hold a secret.
 func withoutURL(err error) error {
-	if e := (*url.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*url.Error](err); ok {
 		return e.Err
 	}
 	return err

@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -47,7 +47,8 @@ func (r *live) advance() *Advance {
 		r.ended(a)
 	default:
 		a.Busy = m.underway > 0 || m.call.open
-		if m.stillBlocks(); len(m.blocks) > 0 {
+		m.stillBlocks()
+		if len(m.blocks) > 0 {
 			a.Block = &Block{Reason: reasonStepFailed, Details: mustMarshal(m.blocks)}
 			m.blocks = nil
 		}
@@ -247,7 +248,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	case res.goesOn:
 		record.Kind, rec.Heartbeat = KindStepHeartbeat, res.heartbeat
 	case res.err != nil:
-		record.Kind = KindStepFailed
+		record.Kind, rec.Stack = KindStepFailed, res.err.stack
 		record.Do = failStep(&rec, o, res)
 		if record.Do == nil && !rec.Blocks {
 			rec.Asked = r.m.seq

@@ -1,12 +1,13 @@
 package workflows
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"time"
 
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // Child is a run that this run started.
@@ -65,9 +66,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	default:
 		child.ID = m.idOf(o.seq)
 	}
-	if with.OnClose == "" {
-		with.OnClose = CloseTerminate
-	}
+	with.OnClose = cmp.Or(with.OnClose, CloseTerminate)
 	if o.done {
 		return child
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/edri-io/edri/internal/ids"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // effectIDs makes the ids of one call's effects.
@@ -51,7 +51,8 @@ func (m *machine) withIDs(o *op, do Command) Command {
 		}
 		return c
 	case SendRequest:
-		if hash := m.hashOf(o); m.hashed() {
+		hash := m.hashOf(o)
+		if m.hashed() {
 			c.Call = hash[:]
 			c.Event.ID = m.effectIDs(o).event(strconv.Itoa(o.attempt))
 		}

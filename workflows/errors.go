@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // NewError returns an error that keeps its type and details when it is recorded. Details are kept
@@ -52,7 +52,7 @@ func toError(err error) *Error {
 }
 
 func asError(err error) *Error {
-	if e := (*Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		if error(e) == err {
 			return e
 		}
@@ -60,8 +60,8 @@ func asError(err error) *Error {
 		made.Message = err.Error()
 		return &made
 	}
-	made := &Error{Type: typeName(err), Message: err.Error()}
-	if e := (*event.Error)(nil); errors.As(err, &e) {
+	made := &Error{Type: typeName(err), Message: err.Error(), stack: stackOfError(err)}
+	if e, ok := errors.AsType[*event.Error](err); ok {
 		made.Type = "edri." + string(e.Code)
 	}
 	return made
@@ -95,7 +95,7 @@ func invalid(format string, args ...any) *Error {
 
 // refusal turns the error of a check of package event into an *Error.
 func refusal(err error) *Error {
-	if e := (*event.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*event.Error](err); ok {
 		return invalid("%s", e.Message) // without its code, which the type says
 	}
 	return invalid("%v", err)

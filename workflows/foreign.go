@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"reflect"
@@ -9,17 +10,16 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Foreign code is a workflow's code in another language, behind a socket (docs/host-protocol.md). Its
 // machine has no coroutines. Where Go code would run, the machine sends a turn, waits for the commands,
 // and makes each command's ordinary call. So histories, replay and limits are those of Go code.
 
-func init() { foreign.Define = defineForeign }
-
-func defineForeign(w foreign.Workflow, worker foreign.Worker) any {
+// DefineForeign defines a workflow whose code is in another language. It is for edri's own host: programs use Define.
+func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
 		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs,
@@ -260,9 +260,7 @@ func errorOf(e *foreign.Error) *Error {
 		return &Error{Type: anonymous}
 	}
 	made := &Error{Type: e.Type, Message: e.Message, Details: e.Details, Final: e.Final}
-	if made.Type == "" {
-		made.Type = anonymous
-	}
+	made.Type = cmp.Or(made.Type, anonymous)
 	if string(made.Details) == "null" {
 		made.Details = nil
 	}

@@ -1,12 +1,14 @@
 package workflows
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // do makes the call that Go code would have made. replay is as in the turn that the command answers,
@@ -55,7 +57,7 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 			ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict), OnClose: ClosePolicy(do.OnClose),
 			Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(), Memo: optional(do.Memo), Priority: do.Priority,
 		}
-		if err := decodeOption("attributes", do.Attributes, &options.Attributes); err != nil {
+		if err := decodeOption("attributes", do.Attributes, (*lossless.Attributes)(&options.Attributes)); err != nil {
 			return c.refuse(opChild, do.Name, err)
 		}
 		return startChild[any](ctx, do.Name, value, options).o
@@ -74,7 +76,7 @@ func (c *foreignCode) spawn(do *foreign.Command) *op {
 		ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict),
 		Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(), Memo: optional(do.Memo), Priority: do.Priority,
 	}
-	err := decodeOption("attributes", do.Attributes, &options.Attributes)
+	err := decodeOption("attributes", do.Attributes, (*lossless.Attributes)(&options.Attributes))
 	if s := do.With; s != nil && err == nil {
 		options.Signal = &Signal{Name: s.Name}
 		options.Signal.Input, err = encode("input of signal "+s.Name, valueOf(s.Input))
@@ -167,9 +169,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	switch do.Op {
 	case "cancel":
 		if o := m.ops[do.Seq]; o != nil && (!o.canceled || o.kind == opStep && do.TimedOut && !o.timedOut) && o.kind != opSend {
-			if do.Message == "" {
-				do.Message = "by the workflow's code"
-			}
+			do.Message = cmp.Or(do.Message, "by the workflow's code")
 			o.cancel(canceled(note(do.Message)))
 			o.timedOut = do.TimedOut
 		}
@@ -185,7 +185,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	case "version":
 		c.version(do, replay)
 	case "upsert":
-		var attributes map[string]any
+		var attributes lossless.Attributes
 		if err := decodeOption("attributes", do.Attributes, &attributes); err != nil {
 			panic(err)
 		}

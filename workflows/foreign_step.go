@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -50,13 +50,15 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.Error != nil && r.Pause:
 		return nil, refusedResult{errorOf(r.Error)}
 	case r.Error != nil:
-		return nil, errorOf(r.Error)
+		failure := errorOf(r.Error)
+		failure.stack = cut(r.Stack, maxStepStack)
+		return nil, failure
 	case r.HasEffects():
-		effects, err := foreign.DecodeEffects(r, sourceOf(t.r.run.Type))
+		effects, err := managers.DecodeForeignEffects(r, sourceOf(t.r.run.Type))
 		if err != nil {
 			return nil, invalid("effects: %v", err)
 		}
-		t.effects = effects.(managers.Effects)
+		t.effects = effects
 	}
 	return encode("result of step "+t.step.name, valueOf(r.Value))
 }

@@ -7,13 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 const (
@@ -74,24 +75,23 @@ func (h *host) work(ctx context.Context) error {
 	h.base, h.stop = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer h.stop(errShutdown)
 	defer h.leave()
-	wait := firstRetry
+	pauses := timing.Backoff{First: firstRetry, Max: longestRetry}
 	for ctx.Err() == nil {
 		s, end, err := h.connect(ctx)
 		switch {
 		case err == nil:
-			wait = firstRetry
+			pauses.Reset()
 			h.serve(ctx, s)
 			end()
 		case ctx.Err() != nil:
 		case hopeless(err):
 			return fmt.Errorf("work: %w", err)
 		default:
-			h.warn("cluster is not reached", "error", err, "retry_in", wait)
+			h.warn("cluster is not reached", "error", err, "retry_in", pauses.Pause())
 		}
-		if !sleep(ctx, wait/2+rand.N(wait/2)) {
+		if timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
 			return nil
 		}
-		wait = min(2*wait, longestRetry)
 	}
 	return nil
 }
@@ -113,18 +113,6 @@ func hopeless(err error) bool {
 		return true
 	}
 	return false
-}
-
-// sleep reports whether the time passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }
 
 // connect begins a session. Once there is one, it lasts until end is called: it outlives
@@ -210,10 +198,7 @@ func (h *host) begin(s Session) {
 	h.mu.Lock()
 	h.session = s
 	h.tellLoadLocked()
-	runs := make([]*live, 0, len(h.runs))
-	for _, r := range h.runs {
-		runs = append(runs, r)
-	}
+	runs := slices.Collect(maps.Values(h.runs))
 	h.mu.Unlock()
 	if s == nil {
 		return
@@ -247,10 +232,7 @@ func (h *host) giveCredit() {
 func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) {
 	h.mu.Lock()
 	h.closing = true
-	runs := make([]*live, 0, len(h.runs))
-	for _, r := range h.runs {
-		runs = append(runs, r)
-	}
+	runs := slices.Collect(maps.Values(h.runs))
 	h.emptiedLocked()
 	h.mu.Unlock()
 	for _, r := range runs {
@@ -291,10 +273,7 @@ func (h *host) leave() {
 	h.stop(errShutdown)
 	h.mu.Lock()
 	h.closing = true
-	runs := make([]*live, 0, len(h.runs))
-	for _, r := range h.runs {
-		runs = append(runs, r)
-	}
+	runs := slices.Collect(maps.Values(h.runs))
 	h.mu.Unlock()
 	for _, r := range runs {
 		r.post(r.drop)

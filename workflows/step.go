@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/lossless"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
@@ -232,7 +232,8 @@ func (m *machine) applyWorkerLost(in input) {
 		case o.step.once():
 			o.resolve(nil, outcomeUnknown(o.name))
 		case retry.Attempts == 0 || o.attempt < retry.Attempts:
-			if o.attempt++; !o.canceled && m.needsPermit(o) {
+			o.attempt++
+			if !o.canceled && m.needsPermit(o) {
 				m.underway--
 				m.askPermit(o)
 			} else {

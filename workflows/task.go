@@ -14,10 +14,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/foreign"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -152,7 +153,7 @@ func (t *task) run() {
 	growStack()
 	defer close(t.returned)
 	defer t.cancel(nil)
-	if t.after > 0 && !sleep(t.ctx, t.after) {
+	if t.after > 0 && timing.Sleep(t.ctx, t.after) != nil {
 		t.began = t.r.h.clock.now()
 		t.report(nil, context.Cause(t.ctx))
 		return
@@ -307,8 +308,7 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 		if err == nil {
 			res.out, res.effects = out, t.effects
 		} else {
-			var refused refusedResult
-			if errors.As(err, &refused) {
+			if refused, ok := errors.AsType[refusedResult](err); ok {
 				err, res.pauses = refused.error, true
 			}
 			res.err = t.failure(err)

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/redact"
+	"github.com/edri-io/edri/internal/base/redact"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/traces"
@@ -26,6 +26,7 @@ import (
 const exitUsage = 2
 
 func main() {
+	abortOnCrash()
 	if len(os.Args) > 1 && slices.Contains([]string{"run", "dev", "switch"}, os.Args[1]) {
 		slackenTimers()
 		if os.Getenv("GOGC") == "" {
@@ -114,7 +115,7 @@ func (p *program) serve(ctx context.Context, cfg server.Config, opened func(*ser
 	defer traces.Start("edri-server", logger)()
 	var node atomic.Pointer[server.Server]
 	defer p.notifySystemd(ctx, &node, logger)()
-	s, err := server.New(cfg, server.Options{Logger: logger, Exit: p.exit, Restart: p.restart, Services: p.services(cfg, logger)})
+	s, err := server.New(cfg, server.Options{Logger: logger, Exit: p.exit, Restart: p.restart, Services: p.services(cfg, &node, logger)})
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -27,7 +26,7 @@ revoked call the cluster. The other commands work on local folders:
 ca.crt lists the certificate authorities that the node or client trusts.`,
 	}
 	a.group(cmd)
-	cmd.AddCommand(a.certsCreateCommand(), a.certsNodeCommand(), a.certsClientCommand(), a.certsShowCommand(),
+	cmd.AddCommand(a.certsCreateCommand(), a.certsNodeCommand(), a.certsClientCommand(), a.certsShowCommand(), a.certsCopyCommand(),
 		a.certsRenewCommand(), a.certsRevokeCommand(), a.certsRestoreCommand(), a.certsRevokedCommand(), a.certsAuthorityCommand(), a.certsTrustCommand())
 	return cmd
 }
@@ -37,7 +36,7 @@ func (a *app) writeMade(made []certs.Info, note string) error {
 	if a.output != outputText {
 		return a.writeJSON(made)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	for _, c := range made {
 		fmt.Fprintf(table, "%s\t%s\tvalid until %s\n", printable(c.Path), printable(c.Owner()), c.ValidUntil.Format(time.DateOnly))
 	}

@@ -1,10 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,9 +31,7 @@ To give the owner a new key, run 'edri certs renew --new-key'.`,
 			if err != nil {
 				return err
 			}
-			if name == "" {
-				name = holder
-			}
+			name = cmp.Or(name, holder)
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 				if err := c.RevokeKey(ctx, key, name); err != nil {
 					return err
@@ -97,7 +95,7 @@ func (a *app) writeRevoked(keys []client.RevokedKey) error {
 		}
 		return a.writeJSON(shown)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "KEY\tREVOKED\tNAME")
 	for _, k := range keys {
 		fmt.Fprintf(table, "%x\t%s\t%s\n", k.Key, formatTime(k.At), printable(k.Name))

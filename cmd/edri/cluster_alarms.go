@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // maxDeadTold is how many subscriptions with dead letters the status names.
@@ -21,7 +21,7 @@ var errUnhealthy = errors.New("the cluster needs a person")
 // deadLetters returns the subscriptions that have dead letters. The status is most needed when the
 // cluster is in trouble, so a failure here is only a warning.
 func (a *app) deadLetters(ctx context.Context, c *client.Client, nodes []explain.Node) []client.SubscriptionInfo {
-	if !slices.ContainsFunc(nodes, func(n explain.Node) bool { return n.Status.Ready && n.Status.Role == "leader" }) {
+	if !hasLeader(nodes) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(askEachFor, a.timeout))
@@ -37,6 +37,26 @@ func (a *app) deadLetters(ctx context.Context, c *client.Client, nodes []explain
 	return dead
 }
 
+func hasLeader(nodes []explain.Node) bool {
+	return slices.ContainsFunc(nodes, func(n explain.Node) bool { return n.Status.Ready && n.Status.Role == "leader" })
+}
+
+// writeFailedRuns writes the unresolved failures that are too few or too new for an alarm.
+func (a *app) writeFailedRuns(ctx context.Context, c *client.Client, nodes []explain.Node) error {
+	if a.output != outputText || !hasLeader(nodes) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(askEachFor, a.timeout))
+	defer cancel()
+	f, _ := c.Failures(ctx, "") // an older or a slow leader still tells its alarms
+	for _, w := range explain.FailureWarnings(f.Counts) {
+		if _, err := fmt.Fprintf(a.stdout, "FAILURES: %s: %s\n%s", printable(w.Text), w.Command, seePage(w)); err != nil {
+			return wrapWrite(err)
+		}
+	}
+	return nil
+}
+
 func deadByName(dead []client.SubscriptionInfo) map[string]int {
 	counts := map[string]int{}
 	for _, s := range dead {
@@ -45,15 +65,23 @@ func deadByName(dead []client.SubscriptionInfo) map[string]int {
 	return counts
 }
 
+// seePage returns the line that follows an alarm.
+func seePage(alarm explain.Alarm) string {
+	return "  see " + explain.IncidentPage(alarm.Incident()) + "\n"
+}
+
 // writeAlarms writes all that a person must look at.
 func (a *app) writeAlarms(nodes []explain.Node, dead []client.SubscriptionInfo) error {
+	if status, answered := explain.Members(nodes); answered && status.LeaderID == "" && !explain.IsHidden(status) {
+		a.warn([]string{"no node leads; see " + explain.IncidentPage(explain.NoLeader)})
+	}
 	var out strings.Builder
 	for _, alarm := range explain.Alarms(nodes) {
-		fmt.Fprintf(&out, "ALARM: %s\n", printable(alarm.Text))
+		fmt.Fprintf(&out, "ALARM: %s\n%s", printable(alarm.Text), seePage(alarm))
 	}
 	for _, s := range dead[:min(len(dead), maxDeadTold)] {
 		alarm, _ := explain.DeadLetterAlarm(s)
-		fmt.Fprintf(&out, "DEAD LETTERS: %s: %s\n", printable(alarm.Text), alarm.Command)
+		fmt.Fprintf(&out, "DEAD LETTERS: %s: %s\n%s", printable(alarm.Text), alarm.Command, seePage(alarm))
 	}
 	if others := len(dead) - maxDeadTold; others > 0 {
 		fmt.Fprintf(&out, "DEAD LETTERS: %s some: edri subscriptions ls --failing\n", event.FormatCount(others, "more subscription has", "more subscriptions have"))

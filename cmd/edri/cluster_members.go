@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"text/tabwriter"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // writeMembers writes the cluster's members and the changes of them that are under way.
@@ -18,7 +17,7 @@ func (a *app) writeMembers(answers []explain.Node) error {
 	if !found {
 		return nil
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "\nMEMBER\tVOTES\tLAG\tANSWERED\tRAFT")
 	for _, m := range s.Members {
 		votes := "yes"

@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) clusterCommand() *cobra.Command {
@@ -41,7 +40,7 @@ node does not answer, its row shows the reason. If no node answers, the exit cod
   LEVEL          the cluster's feature level, and the binary's if that is newer
   READY          whether the node should get requests, and why not
 
-Alarms follow the tables, and then the dead letters of the subscriptions that you may read.
+Alarms follow the tables, and then the dead letters and failed runs that you may read.
 
 With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
 not ready. Dead letters alone do not fail the check. Nodes of different epochs do, such as
@@ -70,7 +69,10 @@ func (a *app) clusterStatus(ctx context.Context, check bool) error {
 	var failed []error
 	for _, n := range answers {
 		if n.Err == nil {
-			if err := a.writeStatus(answers, a.deadLetters(ctx, c, answers)); err != nil || !check {
+			if err := a.writeStatus(answers, a.deadLetters(ctx, c, answers)); err != nil {
+				return err
+			}
+			if err := a.writeFailedRuns(ctx, c, answers); err != nil || !check {
 				return err
 			}
 			return checkNodes(answers)
@@ -152,7 +154,8 @@ func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo
 	if a.output != outputText {
 		infos := make([]nodeInfo, len(answers))
 		for i, n := range answers {
-			if infos[i] = newNodeInfo(n); n.Status.Role == "leader" {
+			infos[i] = newNodeInfo(n)
+			if n.Status.Role == "leader" {
 				infos[i].DeadLetters = deadByName(dead)
 			}
 			for _, alarm := range explain.EpochAlarms(answers) {
@@ -164,7 +167,7 @@ func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo
 	if slices.ContainsFunc(answers, func(n explain.Node) bool { return explain.IsHidden(n.Status) }) {
 		return a.writePlaces(answers)
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "NODE\tURL\tROLE\tTERM\tAPPLIED\tDURABLE\tFIRST\tLAST POSITION\tCLOCK\tFREE\tLEVEL\tREADY")
 	for _, n := range answers {
 		s := n.Status
@@ -190,7 +193,7 @@ func (a *app) writeStatus(answers []explain.Node, dead []client.SubscriptionInfo
 
 // writePlaces writes the part of the status that every caller may have.
 func (a *app) writePlaces(answers []explain.Node) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "NODE\tURL\tROLE\tREADY")
 	for _, n := range answers {
 		ready := "yes"

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 const (
@@ -34,6 +34,7 @@ var argumentListers = map[string]lister{
 	"subscriptions NAME": subscriptionNames,
 	"workflow RUN":       runNames,
 	"workflow TYPE":      workflowNames,
+	"workflow WORKFLOW":  workflowNames,
 }
 
 // flagListers complete the flags with these names, in every command.

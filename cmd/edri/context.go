@@ -1,13 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -122,7 +122,8 @@ func (a *app) contextUseCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if all.Use = ""; len(args) == 1 {
+			all.Use = ""
+			if len(args) == 1 {
 				all.Use = args[0]
 				if _, err := all.find(all.Use); err != nil {
 					return err
@@ -176,9 +177,7 @@ func (a *app) contextShowCommand() *cobra.Command {
 				return err
 			}
 			name := a.namedContext()
-			if name == "" {
-				name = all.Use
-			}
+			name = cmp.Or(name, all.Use)
 			if len(args) == 1 {
 				name = args[0]
 			}
@@ -234,12 +233,8 @@ func (a *app) writeContext(name string, c savedContext, inUse bool) error {
 	if a.output != outputText {
 		return a.writeJSON(newShownContext(name, c, inUse))
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(what, value string) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", what, printable(value))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	row("context", name)
 	row("server", c.Server)
 	row("tls", c.TLS)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 const (
@@ -120,9 +121,7 @@ func (a *app) savedContext(name string) (access, error) {
 	if err != nil {
 		return access{}, err
 	}
-	if name == "" {
-		name = all.Use
-	}
+	name = cmp.Or(name, all.Use)
 	if name == "" {
 		return access{}, nil
 	}

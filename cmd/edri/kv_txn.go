@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,7 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 func (a *app) kvTxnCommand() *cobra.Command {
@@ -126,7 +127,7 @@ func parseTransaction(text []byte, bucket string) (client.KeyTxn, error) {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return client.KeyTxn{}, usagef("the transaction: unexpected text after the JSON object")
 	}
-	if refused := (*event.Error)(nil); errors.As(event.CheckJSONText(text), &refused) {
+	if refused, ok := errors.AsType[*event.Error](event.CheckJSONText(text)); ok {
 		return client.KeyTxn{}, usagef("the transaction: %s; give a binary value as value_base64", refused.Message)
 	}
 	var t client.KeyTxn
@@ -146,10 +147,7 @@ func parseTransaction(text []byte, bucket string) (client.KeyTxn, error) {
 }
 
 func (k keyJSON) in(bucket string) string {
-	if k.Bucket != "" {
-		return k.Bucket
-	}
-	return bucket
+	return cmp.Or(k.Bucket, bucket)
 }
 
 func (v valueJSON) bytes() []byte {
@@ -200,9 +198,7 @@ func (s stepJSON) parse(bucket string) (client.KeyStep, error) {
 			if o.TTL, err = event.ParseDuration(*s.Put.TTL); err != nil || o.TTL < 0 {
 				return client.KeyStep{}, fmt.Errorf("ttl %q: is not a duration such as 90s or 1d", *s.Put.TTL)
 			}
-			if o.TTL == 0 {
-				o.TTL = client.NoTTL
-			}
+			o.TTL = cmp.Or(o.TTL, client.NoTTL)
 		}
 		if err := event.CheckData(o.ContentType, s.Put.bytes()); err != nil {
 			return client.KeyStep{}, err
@@ -229,8 +225,7 @@ func (a *app) writeTransaction(r client.KeyTxnResult) error {
 		for i, s := range r.Steps {
 			results[i] = stepResultJSON{Revision: s.Revision, Previous: s.Previous}
 			if s.Entry != nil {
-				e := newEntryJSON(*s.Entry)
-				results[i].Entry = &e
+				results[i].Entry = new(newEntryJSON(*s.Entry))
 			}
 		}
 		return a.writeJSON(struct {

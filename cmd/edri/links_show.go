@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) linksListCommand() *cobra.Command {
@@ -27,7 +26,7 @@ func (a *app) linksListCommand() *cobra.Command {
   BEHIND    positions from the oldest waiting event to the end, in both directions
   LAG       age of the oldest waiting event
   EVENTS/S  recent rate, in both directions
-  PROBLEM   since when and why the link is not connected`,
+  PROBLEM   since when and why the link is not connected, or why it is stalled`,
 		Example: `  edri links ls`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
@@ -53,12 +52,14 @@ func (a *app) writeLinks(links []client.Link) error {
 	if len(links) == 0 {
 		return nil
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintln(table, "NAME\tSTATE\tSENT\tRECEIVED\tBEHIND\tLAG\tEVENTS/S\tPROBLEM")
 	for _, l := range links {
 		problem := "-"
 		if l.State != client.LinkConnected {
 			problem = strings.TrimSuffix("since "+formatTime(l.Since)+": "+printable(l.Reason), ": ")
+		} else if l.Reason != "" {
+			problem = "stalled: " + printable(l.Reason)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%d/%d\t%d/%d\t%d\t%s\t%.0f\t%s\n", printable(l.Name), l.State,
 			l.Sent.Cursor, l.Sent.End, l.Received.Cursor, l.Received.End, l.Sent.Behind+l.Received.Behind,
@@ -95,12 +96,8 @@ the dialling side gets a new leader.`,
 }
 
 func (a *app) writeLink(l client.Link) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(value))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	row("name", l.Name)
 	row("state", fmt.Sprintf("%s since %s", l.State, formatTime(l.Since)))
 	row("reason", l.Reason)

@@ -11,14 +11,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/textfile"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 func (a *app) rolesCommand() *cobra.Command {
@@ -195,7 +194,7 @@ func (a *app) writeRoles(list client.AccessList) error {
 		ReadyMade  bool     `json:"ready_made"`
 		Principals []string `json:"principals"`
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	var all []shown
 	fmt.Fprintln(table, "ROLE\tPRINCIPALS")
 	for _, r := range list.Roles {

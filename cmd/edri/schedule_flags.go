@@ -10,7 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -166,8 +166,7 @@ func (f *scheduleFlags) idle(cmd *cobra.Command, s *client.ScheduleSpec) (found 
 // badFlag is the usage error of a value that the client refuses; its message begins with the
 // flag's name.
 func badFlag(err error) error {
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		return usagef("--%s", refused.Message)
 	}
 	return usagef("%w", err)

@@ -3,12 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) scheduleShowCommand() *cobra.Command {
@@ -33,18 +32,15 @@ func (a *app) scheduleShowCommand() *cobra.Command {
 }
 
 func (a *app) writeSchedule(s client.Schedule) error {
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	row := func(name string, value any) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(fmt.Sprint(value)))
-		}
-	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
 	spec := s.Spec
 	row("name", s.Name)
 	row("description", spec.Description)
 	row("state", explain.ScheduleState(s))
 	row("note", s.Note)
 	row("actor", s.Actor)
+	row("paused by", s.PausedBy)
 	for _, f := range explain.ScheduleSettings(spec) {
 		row(f.Name, f.Value)
 	}

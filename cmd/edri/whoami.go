@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 func (a *app) whoAmICommand() *cobra.Command {
@@ -59,9 +59,9 @@ func (a *app) writeIdentity(id client.Identity) error {
 	case id.Everything:
 		may = []string{"everything"}
 	case len(may) == 0:
-		may = []string{fmt.Sprintf("nothing; an administrator gives you a role with 'edri roles bind %s ROLE'", id.Principal)}
+		may = []string{fmt.Sprintf("nothing; an administrator gives you a role with '%s'", shell.Edri("roles bind", id.Principal, "ROLE"))}
 	}
-	table := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
+	table := newTable(a.stdout)
 	fmt.Fprintf(table, "principal\t%s\nroles\t%s\n", printable(id.Principal), printable(cmp.Or(strings.Join(id.Roles, ", "), "none")))
 	for i, line := range may {
 		fmt.Fprintf(table, "%s\t%s\n", []string{"may", ""}[min(i, 1)], printable(line))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -16,13 +17,18 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/host"
+	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/server"
 )
 
 // admitWithin is how long the cluster may take to accept a worker's token. The worker then tries another host.
 const admitWithin = 3 * time.Second
+
+// maxHostConnections bounds the workers of one host, and those who only connect to it.
+const maxHostConnections = 10_000
 
 func (a *app) workflowHostCommand() *cobra.Command {
 	var listen, cert, key string
@@ -81,10 +87,12 @@ func listenForWorkers(address, cert, key string, logger *slog.Logger) (_ net.Lis
 		}
 	}
 	listener, err := net.Listen("tcp", address)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, "", err
-	case credentials == nil:
+	}
+	// Each worker also needs a connection to the cluster.
+	listener = connlimit.New(connlimit.Config{Name: "host", User: oslimit.Client, Most: min(maxHostConnections, oslimit.Files()/2), Logger: logger}).Listener(listener)
+	if credentials == nil {
 		return listener, "http://" + listener.Addr().String(), nil
 	}
 	return tls.NewListener(listener, credentials.ServerConfig(tls.NoClientCert, "http/1.1")), "https://" + listener.Addr().String(), nil
@@ -109,7 +117,8 @@ func (a *app) newWorkerHost(exposed bool) (*workerHost, error) {
 	if slices.ContainsFunc(cfg.Servers, func(s string) bool { return strings.HasPrefix(s, "unix:") }) {
 		return nil, usagef("--server: a node's socket would give every worker all rights; give the nodes' URLs")
 	}
-	if cfg.Token = nil; cfg.TLS != nil {
+	cfg.Token = nil
+	if cfg.TLS != nil {
 		own := cfg.TLS
 		cfg.TLS = func() (*tls.Config, error) {
 			all, err := own()
@@ -152,9 +161,7 @@ func (h *workerHost) serveWorker(w http.ResponseWriter, r *http.Request) {
 		status := map[event.Code]int{
 			event.CodeInvalid: http.StatusBadRequest, event.CodeUnauthenticated: http.StatusUnauthorized, event.CodeDenied: http.StatusForbidden,
 		}[event.CodeOf(err)]
-		if status == 0 {
-			status = http.StatusServiceUnavailable
-		}
+		status = cmp.Or(status, http.StatusServiceUnavailable)
 		h.logger.Debug("a worker was refused", "remote", r.RemoteAddr, "error", err)
 		http.Error(w, err.Error(), status)
 		return

@@ -11,7 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -143,7 +144,7 @@ func (l *repeatList) around(run client.RunID, preview client.RepairPreview, repl
 
 // writeRetryAdvice writes the next step for a failed run.
 func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
-	command := "edri workflow retry " + shellWord(r.ID)
+	command := shell.Edri("workflow retry", r.ID)
 	switch {
 	case advice.Refusal != "":
 		fmt.Fprintf(out, "\nno retry  %s\n", printable(advice.Refusal))
@@ -159,8 +160,8 @@ func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
 		repeat, result := command, command
 		for _, u := range advice.Undecided {
 			fmt.Fprintf(out, "        %s\n", printable(u.Why))
-			repeat += " --repeat " + shellWord(u.Name)
-			result += " --result " + shellWord(u.Name+"=JSON")
+			repeat = repeat.Flag("repeat", u.Name)
+			result = result.Flag("result", u.Name+"=JSON")
 		}
 		fmt.Fprintf(out, "      if it had no effect: %s\n      if it is done: %s\n", repeat, result)
 	case advice.Possible:

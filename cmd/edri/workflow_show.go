@@ -4,14 +4,15 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"text/tabwriter"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -91,6 +92,9 @@ func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 		fmt.Fprintf(&out, "\nat work  worker %s, since %s: a step shows once something of it is recorded\n",
 			printable(r.Worker), shortDuration(t.Now.Sub(t.Last)))
 	}
+	if r.Status != workflows.Completed {
+		writeStepStack(&out, t)
+	}
 	if t.Pause != nil && r.Paused {
 		writePause(&out, t.Pause.Diagnose(r))
 	}
@@ -99,6 +103,21 @@ func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 		writeWaits(&out, r, t)
 	}
 	return untrailed(out.Bytes())
+}
+
+// writeStepStack writes where the last step with a stack has failed.
+func writeStepStack(out *bytes.Buffer, t *explain.Timeline) {
+	for _, item := range slices.Backward(t.Items) {
+		frames := item.Frames()
+		if len(frames) == 0 {
+			continue
+		}
+		fmt.Fprintf(out, "\nstep %s failed in\n", printable(item.Name))
+		for _, line := range frames {
+			fmt.Fprintf(out, "  %s\n", printable(line))
+		}
+		return
+	}
 }
 
 // untrailed removes the blanks with which tables fill their last columns.
@@ -111,12 +130,8 @@ func untrailed(b []byte) []byte {
 }
 
 func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo uint32) {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	row := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(table, "%s\t%s\n", name, printable(value))
-		}
-	}
+	table := newTable(out)
+	row := rowWriter(table)
 	row("run", fmt.Sprintf("%s/%d", r.ID, r.Number))
 	row("workflow", fmt.Sprintf("%s, version %d", r.Type, r.Version))
 	status := statusText(r)
@@ -135,6 +150,8 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 		}
 	}
 	row("note", r.Note)
+	row("paused by", r.PausedBy)
+	row("canceled by", r.CanceledBy)
 	row("started", formatTime(r.Started))
 	if !r.Ended.IsZero() {
 		row("ended", formatTime(r.Ended))
@@ -167,8 +184,8 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 	if explain.LacksWorker(r) {
 		how := "the run goes on when one is started"
 		if movesTo != 0 {
-			how += fmt.Sprintf("; to let it begin with version %d: edri workflow versions %s --move %d --to %d",
-				movesTo, shellWord(r.Type), r.Version, movesTo)
+			how += fmt.Sprintf("; to let it begin with version %d: %s",
+				movesTo, shell.Edri("workflow versions", r.Type).Flag("move", fmt.Sprint(r.Version)).Flag("to", fmt.Sprint(movesTo)))
 		}
 		row("worker", fmt.Sprintf("none has version %d of %s: %s", r.Version, r.Type, how))
 	}
@@ -190,7 +207,7 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 }
 
 func writeWaits(out *bytes.Buffer, r client.Run, t *explain.Timeline) {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	table := newTable(out)
 	for _, w := range t.Waits(r) {
 		due := ""
 		if !w.Due.IsZero() {
@@ -207,7 +224,7 @@ func writeWaits(out *bytes.Buffer, r client.Run, t *explain.Timeline) {
 // writePause writes why a run is paused, and how it can go on.
 func writePause(out *bytes.Buffer, d explain.Diagnosis) {
 	out.WriteString("\npaused\n")
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	table := newTable(out)
 	for _, f := range d.Facts {
 		fmt.Fprintf(table, "  %s\t%s\n", f.Name, printable(f.Value))
 	}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/explain"
+	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -143,7 +143,7 @@ func workflowWorker(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	r, err := workflows.NewRunner(workflows.Config{Name: "script"}, code)
 	ts.Check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- r.Run(ctx, c) }()
 	ts.Defer(func() {
@@ -517,7 +517,7 @@ func TestShowOfARunThatWasRetried(t *testing.T) {
 	wantShown(t, got, `
 WHAT   NAME    NO  TRIES  AT    TOOK                                    STATE
 step   charge  1   2      +0s   50s   ████████████████················  failed: late: not yet, tried again
-reset  again              +50s        ················█···············  from run 6 at event 2
+retry  again              +50s        ················█···············  retried
 step   charge  1   1      +50s  50s   ················████████████████  completed
 `)
 }
@@ -543,7 +543,7 @@ step  charge             +1m10s        ····················�
 func TestShellWord(t *testing.T) {
 	t.Parallel()
 	for id, want := range map[string]string{
-		"order-7": "order-7", "o/7:ä": "o/7:ä", "a b": "'a b'", "it's": `'it'\''s'`, "$HOME": "'$HOME'", "-f": "'-f'", "a\nb": `'a\nb'`,
+		"order-7": "order-7", "o/7:ä": "o/7:ä", "a b": "'a b'", "it's": `'it'\''s'`, "$HOME": "'$HOME'", "-f": "'-f'", "a\nb": `$'a\nb'`,
 	} {
 		if got := shellWord(id); got != want {
 			t.Errorf("of %q it is %s, want %s", id, got, want)

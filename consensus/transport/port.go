@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -69,7 +70,7 @@ func Open(cfg Config) (*Port, error) {
 	}
 	p := &Port{
 		cfg:      cfg,
-		listener: listener,
+		listener: oslimit.Member.Listener(listener),
 		address:  identified(cmp.Or(string(cfg.ID), listener.Addr().String())),
 		rounds:   NewRounds(),
 		accepted: make(chan net.Conn, acceptQueue),
@@ -88,11 +89,9 @@ func Open(cfg Config) (*Port, error) {
 		Timeout:         rpcTimeout,
 	})
 	p.raft = WrapRaft(resolving{inner, p.cfg.Resolve, p.installing}, p.rounds, cfg.Local)
-	p.done.Add(1)
-	go p.accept()
+	p.done.Go(p.accept)
 	if cfg.Security != nil {
-		p.done.Add(1)
-		go p.endRevoked()
+		p.done.Go(p.endRevoked)
 	}
 	return p, nil
 }
@@ -132,7 +131,6 @@ func (p *Port) Close() error {
 }
 
 func (p *Port) accept() {
-	defer p.done.Done()
 	for {
 		conn, err := p.listener.Accept()
 		if err != nil {
@@ -149,11 +147,7 @@ func (p *Port) accept() {
 			return
 		}
 		p.greeting.enter(conn)
-		p.done.Add(1)
-		go func() {
-			defer p.done.Done()
-			p.greet(conn)
-		}()
+		p.done.Go(func() { p.greet(conn) })
 	}
 }
 
@@ -209,6 +203,10 @@ func (p *Port) greet(raw net.Conn) {
 	case forImage:
 		err = p.serveImage(g.conn)
 	case forAPI:
+		if !oslimit.Trusted.MayKeep(raw) {
+			err = oslimit.ErrFiles
+			break
+		}
 		p.cfg.API(&ownedConn{Conn: g.conn, closed: func() { p.forget(raw) }})
 		return
 	}

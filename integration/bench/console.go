@@ -14,7 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/internal/console"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/ui/console"
 )
 
 const (
@@ -30,7 +31,7 @@ var consolePages = []string{
 	"", "find?q=order/0007", "find?q=nothing", "events", "events?type=bench.order.3", "events?stream=order/0007", "events?correlation=checkout/0007",
 	"events?stream=order/*", "events?stream=nothing/*", "events?type=bench.*", "events?source=/nowhere", "events?actor=token/nobody", "events?since=1h", "event?position=STORY", "event?position=5000",
 	"streams", "streams?prefix=order/", "subscriptions", "subscription?name=behind", "subscription?name=rejects", "subscription?name=picky",
-	"runs", "runs?status=failed", "runs?type=bench-order", "runs?filter=failing+%3D+true", "runs?filter=paused+%3D+true", "failures", "workflows",
+	"runs", "runs?status=failed", "runs?type=bench-order", "runs?filter=failing+%3D+true", "runs?filter=paused+%3D+true", "failures", "workflows", "workers",
 	"run?id=few-0", "history?id=few-0", "keys", "keys?bucket=stock", "key?bucket=stock&key=k0",
 	"schedules", "schedule?name=nightly", "queues", "types", "links", "tunnels", "access",
 }
@@ -143,14 +144,14 @@ func (s *filled) fetch(ctx context.Context, node int, path string) (body string,
 	return string(plain), len(sent), err
 }
 
-var staticFiles = regexp.MustCompile(`"(` + console.Base + `static/[^"]+)"`)
+var staticFiles = regexp.MustCompile(`"\./(static/[^"]+)"`)
 
 // firstVisit prints the size of the first page with all its files.
 func (s *filled) firstVisit(ctx context.Context) error {
 	page, total, err := s.fetch(ctx, 0, console.Base)
 	files := staticFiles.FindAllStringSubmatch(page, -1)
 	for _, file := range files {
-		_, size, failed := s.fetch(ctx, 0, html.UnescapeString(file[1]))
+		_, size, failed := s.fetch(ctx, 0, console.Base+html.UnescapeString(file[1]))
 		total, err = total+size, errors.Join(err, failed)
 	}
 	if err == nil {
@@ -183,10 +184,8 @@ func (s *filled) keepOpen(ctx context.Context) error {
 	paths := []string{"", "", "", "events", "events", "subscriptions", "subscription?name=rejects", "runs", "streams", "event?position=" + s.story.String()}
 	return eachBy(openConsoles, openConsoles, func(n int64) error {
 		for wait := refreshEvery * time.Duration(n-1) / openConsoles; ; wait = refreshEvery {
-			select {
-			case <-ctx.Done():
+			if timing.Sleep(ctx, wait) != nil {
 				return nil
-			case <-time.After(wait):
 			}
 			if _, _, err := s.fetch(ctx, int(n), console.Base+paths[int(n)%len(paths)]); err != nil && ctx.Err() == nil {
 				return err

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"path/filepath"
 	"sync"
@@ -12,7 +13,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/internal/freeport"
+	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -123,7 +125,7 @@ func (d *demo) openShop(ctx context.Context, binaries, dir string) (*shop, error
 		if err == nil && len(known) == 2 {
 			return s, nil
 		}
-		if err := pause(ctx, orderPace); err != nil {
+		if err := timing.Sleep(ctx, orderPace); err != nil {
 			return nil, errors.Join(err, s.close())
 		}
 	}
@@ -153,7 +155,7 @@ func (s *shop) placeAll(ctx context.Context) error {
 				errs[n] = fmt.Errorf("order %s: %w", o.id, err)
 			}
 		})
-		if err := pause(ctx, orderPace); err != nil {
+		if err := timing.Sleep(ctx, orderPace); err != nil {
 			break
 		}
 	}
@@ -166,9 +168,7 @@ func (o *placed) place(ctx context.Context, c *client.Client, waiter *client.Run
 		"customer": "c-17", "card": "4242", "address": "dock 1", "items": []string{"lamp", "rare shade"},
 		"total": 1999, "ship_within": "1h",
 	}
-	for name, v := range o.kind.order {
-		order[name] = v
-	}
+	maps.Copy(order, o.kind.order)
 	input, err := json.Marshal(order)
 	if err != nil {
 		return err
@@ -262,19 +262,8 @@ func (s *shop) awaitCharges(ctx context.Context, least int) error {
 		if err == nil && len(list) >= least {
 			return nil
 		}
-		if ended := pause(ctx, 20*time.Millisecond); ended != nil {
+		if ended := timing.Sleep(ctx, 20*time.Millisecond); ended != nil {
 			return fmt.Errorf("wait for %d lines of the ledger: %w", least, errors.Join(ended, err))
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-timer.C:
-		return nil
 	}
 }

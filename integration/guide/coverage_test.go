@@ -40,11 +40,15 @@ var runBy = map[blocks]string{
 	{"http.md", "sh"}:                    "TestCommandsOfTheHTTPPageGetTheAnswersShown",
 	{"import.md", "plain"}:               "TestCommandsOfTheUsersPagesRun",
 	{"import.md", "sh"}:                  "TestCommandsOfTheUsersPagesRun",
-	{"install.md", "go"}:                 "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "python"}:             "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "sh"}:                 "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"install.md", "text"}:               "TestInstallPageLeadsToAWorkflowAndASubscription",
-	{"keys.md", "curl"}:                  "TestHTTPIsAsTheGuidesSay",
+	{"incidents", "sh"}:                  "TestCommandsOfTheOperationsGuideRun",
+	{"production.md", "sh"}:              "TestTheFirstWorkflowIsDeployed",
+	{"production.md", "yaml"}:            "TestThreeSecureNodesWorkOnThreeMachines",
+	{"install.md", "sh"}:                 "TestFirstStepsRun",
+	{"go.md", "go"}:                      "TestFirstStepsRun",
+	{"go.md", "sh"}:                      "TestFirstStepsRun",
+	{"go.md", "text"}:                    "TestFirstStepsRun",
+	{"three-nodes.md", "sh"}:             "TestFirstStepsRun",
+	{"three-nodes.md", "text"}:           "TestFirstStepsRun",
 	{"keys.md", "sh"}:                    "TestCommandsOfTheUsersPagesRun",
 	{"links.md", "mermaid"}:              "TestCommandsOfTheLinksPageRun",
 	{"links.md", "sh"}:                   "TestCommandsOfTheLinksPageRun",
@@ -87,12 +91,11 @@ var runBy = map[blocks]string{
 	{"typescript-workflows.md", "text"}:  "TestTypeScriptWorkers",
 	{"typescript-workflows.md", "ts"}:    "TestTypeScriptWorkers",
 	{"upgrades.md", "sh"}:                "TestCommandsOfTheOperationsGuideRun",
+	{"webhooks.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
+	{"webhooks.md", "yaml"}:              "TestCommandsOfTheUsersPagesRun",
 	{"worker-protocol.md", "plain"}:      "TestConversationOfTheGuideIsTrue",
-	{"workflows-reference.md", "curl"}:   "TestHTTPIsAsTheGuidesSay",
 	{"workflows-operating.md", "sh"}:     "TestCommandsOfTheUsersPagesRun",
 	{"workflows-operating.md", "edri"}:   "TestCommandsThatRepairARunWork",
-	{"workflows.md", "python"}:           "TestWorkflowsPageQuotesThePagesOfTheSDKs",
-	{"workflows.md", "ts"}:               "TestWorkflowsPageQuotesThePagesOfTheSDKs",
 	{"workflows.md", "sh"}:               "TestCommandsOfTheUsersPagesRun",
 }
 
@@ -133,6 +136,7 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 		if !ok && name != "README.md" {
 			continue
 		}
+		page, _, _ = strings.Cut(page, "/") // a folder counts as one page
 		chapters, err := parse(text)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)

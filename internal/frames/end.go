@@ -34,7 +34,7 @@ type Config struct {
 	Problem func(problem string) error
 
 	// Commit commits an edri.v1.WriteTunnel as the first operation, and the effects if they are not nil.
-	Commit func(ctx context.Context, write []byte, effects any) error
+	Commit func(ctx context.Context, write []byte, effects Effects) error
 }
 
 // End is the caller's or the handler's end of a tunnel. One goroutine may receive while others send.
@@ -164,7 +164,8 @@ func (e *End) disconnected() {
 func (e *End) take(dst []byte) []byte {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.listed = false; e.left {
+	e.listed = false
+	if e.left {
 		return dst
 	}
 	if !e.joined {

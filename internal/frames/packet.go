@@ -2,7 +2,7 @@ package frames
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // What says which field of a Packet is set. Its values are the numbers of these fields.

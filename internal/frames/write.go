@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Verb is an edri.v1.WriteTunnel.End: how a commit ends the tunnel or the attempt.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/machines"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/node/machines"
 )
 
 // fireOne is the body of an operation that fires one timer, if one is due.

@@ -1,12 +1,13 @@
 package kv
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // The bounds of a bucket's config and content. Entries depend on the defaults: they never
@@ -84,12 +85,8 @@ func decodeConfig(b []byte) (Config, error) {
 		return c, err
 	}
 	c.History, c.MaxValueBytes = int(max(history, 1)), int(maxValue)
-	if c.MaxValueBytes == 0 {
-		c.MaxValueBytes = MaxValueBytes
-	}
-	if c.KeepDeleted == 0 {
-		c.KeepDeleted = defaultKeepDeleted
-	}
+	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, MaxValueBytes)
+	c.KeepDeleted = cmp.Or(c.KeepDeleted, defaultKeepDeleted)
 	return c, nil
 }
 

@@ -3,7 +3,7 @@ package kv
 import (
 	"fmt"
 
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // maxTransaction is how many conditions and operations a transaction has at most.
@@ -44,7 +44,8 @@ func decodeTransact(b []byte) (transactOp, error) {
 		if !f.WantBytes() {
 			break
 		}
-		if o.size++; o.size > maxTransaction {
+		o.size++
+		if o.size > maxTransaction {
 			continue
 		}
 		if f.Number == 1 {

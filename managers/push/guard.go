@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
 const (
@@ -39,7 +41,13 @@ type guard struct {
 }
 
 func newGuard(allow []netip.Prefix) *guard {
-	return &guard{allow: allow, resolve: net.DefaultResolver.LookupNetIP, dial: (&net.Dialer{Timeout: dialTimeout}).DialContext}
+	return &guard{allow: allow, resolve: net.DefaultResolver.LookupNetIP, dial: dialWithinLimit}
+}
+
+// dialWithinLimit connects to a receiver or a proxy, unless the node needs its remaining files for itself.
+func dialWithinLimit(ctx context.Context, network, address string) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: dialTimeout}
+	return oslimit.Push.Keep(dialer.DialContext(ctx, network, address))
 }
 
 func (g *guard) allows(a netip.Addr) bool {

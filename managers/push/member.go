@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/webhook"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -40,6 +42,10 @@ type Config struct {
 	Name string
 	// Secret returns the text of the target's secret, if it has one. It is called for each request.
 	Secret func() (string, error)
+	// Headers does the same for the secret with the target's headers.
+	Headers func() (string, error)
+	// Proxy returns the URL of an HTTP proxy, with its user and password. It is called for each request; nil: no proxy.
+	Proxy func() (*url.URL, error)
 	// Permit returns why nothing may be pushed now. It is called for each request; nil: always allowed.
 	Permit func() error
 	// Allow are the networks that may be dialled although they are loopback or link-local.
@@ -65,6 +71,9 @@ type Member struct {
 	host      string
 	guard     *guard
 	transport *http.Transport
+	large     chan struct{} // has a token for each large answer that is being read
+	// proxyAnswers is true if an answer may be the proxy's own. With HTTPS, the connection fails instead.
+	proxyAnswers bool
 
 	mu     sync.Mutex
 	status Status
@@ -81,12 +90,19 @@ func New(cfg Config) (*Member, error) {
 	if target == nil || target.Push == "" || target.Secret != "" && cfg.Secret == nil {
 		return nil, errors.New("push: the subscription needs a Target with Push, and a target with a secret needs Config.Secret")
 	}
+	if target.Headers != "" && cfg.Headers == nil {
+		return nil, errors.New("push: a target with headers needs Config.Headers")
+	}
 	receiver, err := url.Parse(target.Push)
 	if err != nil {
 		return nil, err
 	}
 	m := &Member{cfg: cfg, host: receiver.Host, guard: newGuard(cfg.Allow)}
 	m.transport = newTransport(m.guard)
+	m.large = make(chan struct{}, largeAnswers)
+	if cfg.Proxy != nil {
+		m.useProxy(receiver)
+	}
 	return m, nil
 }
 
@@ -105,29 +121,24 @@ func (m *Member) Run(ctx context.Context, c managers.Cluster) error {
 	defer cutNow()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(cutAfter, cutNow) })()
 	var down *outage // nil: the receiver is up
-	var backoff time.Duration
+	pauses := timing.Backoff{First: firstWait, Max: longestWait}
 	for ctx.Err() == nil {
 		var err error
 		switch down, err = m.join(ctx, cut, c, down); {
 		case err != nil || ctx.Err() != nil:
 			return err
 		case down == nil:
-			backoff = 0
+			pauses.Reset()
 			m.setTrouble(nil, 0)
 			continue
 		case errors.Is(down.why, ErrGone):
 			return ErrGone
 		case down.local:
-			backoff = firstWait // to look again costs nothing
-		default:
-			backoff = min(max(2*backoff, firstWait), longestWait)
+			pauses.Reset() // to look again costs nothing
 		}
-		wait := max(backoff, time.Until(down.until))
+		wait := max(pauses.Next(), time.Until(down.until))
 		m.setTrouble(down, wait)
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
+		_ = timing.Sleep(ctx, wait)
 	}
 	return nil
 }
@@ -189,7 +200,7 @@ func (m *Member) handle(ctx, cut context.Context, d *managers.Delivery) (manager
 	switch {
 	case down != nil || err != nil && cut.Err() != nil:
 		m.status.Returned++
-		return managers.Settlement{Verb: hosted.GiveBack}, down
+		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}, down
 	case err != nil:
 		m.status.Failed++
 		return managers.Settlement{Verb: managers.Nak, Reason: err.Error()}, nil
@@ -198,26 +209,24 @@ func (m *Member) handle(ctx, cut context.Context, d *managers.Delivery) (manager
 	return managers.Settlement{Verb: managers.Ack, Effects: effects}, nil
 }
 
-// prepare returns the keys that sign a request, or why nothing may be sent.
-func (m *Member) prepare() ([][]byte, error) {
+// prepare returns the credentials of a request, or why nothing may be sent.
+func (m *Member) prepare() (c credentials, err error) {
 	if m.cfg.Permit != nil {
 		if err := m.cfg.Permit(); err != nil {
-			return nil, err
+			return c, err
 		}
 	}
-	name := m.cfg.Subscription.Target.Secret
-	if name == "" {
-		return nil, nil
+	if m.cfg.Proxy != nil {
+		if _, err := m.cfg.Proxy(); err != nil {
+			return c, err
+		}
 	}
-	text, err := m.cfg.Secret()
-	if err != nil {
-		return nil, err
+	target := m.cfg.Subscription.Target
+	if c.keys, err = readSecret(target.Secret, m.cfg.Secret, webhook.StandardKeys); err != nil {
+		return c, err
 	}
-	keys, err := parseKeys(text)
-	if err != nil {
-		return nil, fmt.Errorf("secret %s: %w", name, err)
-	}
-	return keys, nil
+	c.header, err = readSecret(target.Headers, m.cfg.Headers, parseHeaders)
+	return c, err
 }
 
 // setTrouble notes an outage that lasts at least for wait, or with nil the end of the trouble.

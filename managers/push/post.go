@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptrace"
 	"strconv"
@@ -14,8 +15,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/cehttp"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/format/cehttp"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -37,14 +38,14 @@ func newTransport(g *guard) *http.Transport {
 		IdleConnTimeout:        50 * time.Second, // before most proxies close the connection
 		DisableCompression:     true,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		HTTP2:                  &http.HTTP2Config{SendPingTimeout: 2 * dialTimeout, PingTimeout: dialTimeout},
+		HTTP2:                  &http.HTTP2Config{SendPingTimeout: 2 * dialTimeout, PingTimeout: dialTimeout, MaxReceiveBufferPerStream: 2 * smallAnswerBytes},
 	}
 }
 
 // post sends an event and returns the effects in the answer. An error is a failed attempt; an outage is none.
 func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effects, *outage, error) {
 	var none managers.Effects
-	keys, err := m.prepare()
+	secret, err := m.prepare()
 	if err != nil {
 		return none, &outage{why: err, local: true}, nil
 	}
@@ -54,7 +55,7 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 	request, err := m.newRequest(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { connecting.Store(true) },
 		GotConn: func(httptrace.GotConnInfo) { connecting.Store(false) },
-	}), d, keys)
+	}), d, secret)
 	if err != nil {
 		return none, nil, err
 	}
@@ -72,18 +73,14 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 	switch status := answer.StatusCode; {
 	case status == http.StatusGone:
 		return none, &outage{why: ErrGone}, nil
-	case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable:
+	case m.isDown(status):
 		why := fmt.Errorf("%s answered %d %s to the event at position %d", m.host, status, http.StatusText(status), d.Position)
 		return none, &outage{why: why, until: time.Now().Add(retryAfter(answer.Header)), refused: d.Position}, nil
 	case status/100 != 2:
-		return none, nil, m.failure(answer)
+		return none, nil, m.failure(answer, secret)
 	}
 	var body bytes.Buffer
-	into := io.Discard
-	if mayHaveEvents(answer.Header) {
-		into = &body
-	}
-	switch size, err := io.Copy(into, io.LimitReader(answer.Body, maxAnswerBytes+1)); {
+	switch size, err := m.read(ctx, answer, &body); {
 	case err != nil:
 		return none, nil, m.unanswered(ctx, err)
 	case size > maxAnswerBytes:
@@ -96,7 +93,7 @@ func (m *Member) post(ctx context.Context, d *managers.Delivery) (managers.Effec
 	return effects, nil, nil
 }
 
-func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, keys [][]byte) (*http.Request, error) {
+func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, secret credentials) (*http.Request, error) {
 	target := m.cfg.Subscription.Target
 	id := []string{cehttp.EncodeHeader(d.EffectID())}
 	now := strconv.FormatInt(time.Now().Unix(), 10)
@@ -108,11 +105,12 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, keys [][]
 		header["Content-Type"] = []string{cehttp.MediaEvent}
 		body = d.Recorded.AppendJSON(make([]byte, 0, 512+len(d.Data)))
 	}
-	if len(keys) > 0 {
-		header["Webhook-Signature"] = []string{sign(keys, id[0], now, body)}
+	if len(secret.keys) > 0 {
+		header["Webhook-Signature"] = []string{secret.keys.Sign(id[0], now, body)}
 	}
 	if own := spans.Current(ctx); !own.IsZero() {
-		if header[spans.ParentHeader] = []string{own.Parent}; own.State != "" {
+		header[spans.ParentHeader] = []string{own.Parent}
+		if own.State != "" {
 			header[spans.StateHeader] = []string{own.State}
 		}
 	} else if trace, ok := d.Extensions[event.AttrTraceParent]; ok {
@@ -122,6 +120,7 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, keys [][]
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(header, secret.header)
 	request.Header = header
 	return request, nil
 }
@@ -135,7 +134,7 @@ func (m *Member) unanswered(ctx context.Context, err error) error {
 }
 
 // failure is the reason of an answer that is no success, with the beginning of its text.
-func (m *Member) failure(answer *http.Response) error {
+func (m *Member) failure(answer *http.Response, secret credentials) error {
 	what := strings.TrimSpace(fmt.Sprintf("%s answered %d %s", m.host, answer.StatusCode, http.StatusText(answer.StatusCode)))
 	if answer.StatusCode/100 == 3 {
 		return fmt.Errorf("%s; redirects are not followed, so push to the final URL", what)
@@ -144,6 +143,7 @@ func (m *Member) failure(answer *http.Response) error {
 		return errors.New(what)
 	}
 	body, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // the status says enough; a body read to its end keeps the connection
+	body = secret.hide(body)
 	if text := strings.Join(strings.Fields(string(body[:min(len(body), quotedBytes)])), " "); text != "" {
 		return fmt.Errorf("%s: %q", what, text)
 	}

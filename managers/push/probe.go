@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/hosted"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -30,10 +31,7 @@ func probing(member context.Context, k managers.Consumer, refused event.Position
 			if d.Position != refused {
 				wait = rand.N(othersFirst / 5)
 			}
-			select {
-			case <-time.After(wait):
-			case <-member.Done():
-			}
+			_ = timing.Sleep(member, wait)
 			return ctx
 		}
 	}
@@ -41,7 +39,7 @@ func probing(member context.Context, k managers.Consumer, refused event.Position
 	handle := k.Handle
 	k.Handle = func(ctx context.Context, d managers.Delivery) managers.Settlement {
 		if chosen.Swap(true) {
-			return managers.Settlement{Verb: hosted.GiveBack}
+			return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
 		}
 		leave()
 		return handle(ctx, d)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -66,7 +67,7 @@ func (c *copier) run(ctx context.Context) error {
 			err = c.narrow(ctx, failed, err)
 		}
 		if event.CodeOf(err) == event.CodeRevisionConflict {
-			err = sleep(ctx, conflictWait)
+			err = timing.Sleep(ctx, conflictWait)
 		}
 		if err != nil {
 			return err
@@ -146,7 +147,8 @@ func (c *copier) narrow(ctx context.Context, b *batch, why error) error {
 		case !isRefusal(err):
 			return err
 		case part.count > 1:
-			if n = part.count / 2; event.CodeOf(err) == event.CodeTooLarge {
+			n = part.count / 2
+			if event.CodeOf(err) == event.CodeTooLarge {
 				c.most = n
 			}
 		default:
@@ -223,18 +225,4 @@ func printable(text string) string {
 		}
 		return r
 	}, text)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

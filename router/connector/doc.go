@@ -17,8 +17,13 @@
 // # A contact
 //
 // The dialling side first asks who is at the address, and compares the answer with its row
-// (session.go). If the link is new or was resumed, both sides commit a join, the accepting side
+// (dialed.go). If the link is new or was resumed, both sides commit a join, the accepting side
 // first. Then the copiers run, and a greeting every 5 s exchanges cursors and status.
+//
+// # Slow lines
+//
+// Greetings, Pull and Push each have a connection. Any byte counts as life (package silence). A source
+// begins with small batches, and fits them to the rate at which the line takes them (fit.go).
 //
 // # Requests
 //
@@ -44,9 +49,9 @@
 // # Costs
 //
 // A node without links runs no timer here. One goroutine looks at new events for all readers, and wakes
-// only the readers that want an event (watch.go). A copier has at most 64 batches or 2 MiB under way.
+// only the readers that want an event (package wake). A copier has at most 64 batches or 2 MiB under way.
 //
 // # Concurrency
 //
-// Connector.mu, state.mu, flow.mu, watcher.mu and gate.mu are never held together.
+// Connector.mu, state.mu, flow.mu and gate.mu are never held together.
 package connector

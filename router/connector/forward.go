@@ -10,10 +10,11 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/forward"
-	"github.com/edri-io/edri/internal/hosted"
 	"github.com/edri-io/edri/internal/origin"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router"
 )
@@ -28,7 +29,7 @@ const (
 )
 
 // giveBack ends a delivery without counting an attempt. The leader decides what becomes of the request.
-var giveBack = managers.Settlement{Verb: hosted.GiveBack}
+var giveBack = managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
 
 // requestSide is one of the two clusters between which a link forwards requests.
 type requestSide struct {
@@ -204,10 +205,8 @@ func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorde
 				}
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return response, context.Cause(ctx)
-		case <-time.After(forwardPause):
+		if err := timing.Sleep(ctx, forwardPause); err != nil {
+			return response, err
 		}
 	}
 }

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/managers"
@@ -67,11 +68,12 @@ func (m *member) run(ctx context.Context) {
 	alarm := fmt.Sprintf("requests %q of link %q", m.subscription.Name, m.link.Name)
 	mended := func() { m.cfg.Node.ClearAlarms(alarm, nil) }
 	defer mended()
-	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+	pauses := timing.Backoff{First: firstRetry, Max: lastRetry}
+	for {
 		works := time.AfterFunc(greetEvery, mended)
 		err := m.serve(ctx, older)
 		if !works.Stop() {
-			wait = firstRetry
+			pauses.Reset()
 		}
 		switch code := event.CodeOf(err); {
 		case ctx.Err() != nil:
@@ -80,10 +82,11 @@ func (m *member) run(ctx context.Context) {
 			m.made = false
 			continue
 		case refusesRequest(code) && !errors.Is(err, errAway):
-			m.cfg.Node.Alarm(alarm, fmt.Sprintf("link %q cannot forward the requests of subscription %q: %v", m.link.Name, m.subscription.Name, err))
+			what := fmt.Sprintf("link %q cannot forward the requests of subscription %q", m.link.Name, m.subscription.Name)
+			core.PrivateAlarm{Text: fmt.Sprintf("%s: %v", what, err), Object: core.Links, Name: m.link.Name, Public: what}.Raise(m.cfg.Node, alarm)
 		}
 		m.cfg.Logger.Debug("the member of a link has left", "link", m.link.Name, "subscription", m.subscription.Name, "error", err)
-		if sleep(ctx, wait/2+rand.N(wait/2)) != nil {
+		if timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
 			return
 		}
 	}
@@ -185,7 +188,8 @@ func (p *prober) reach(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if p.at, p.err = time.Now(), nil; err != nil {
+	p.at, p.err = time.Now(), nil
+	if err != nil {
 		p.err = fmt.Errorf("%w: %w", errAway, err)
 	}
 	return p.err

@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/spans"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -133,10 +134,12 @@ func (g *gate) enter(ctx context.Context, catchesUp bool) (leave func(), err err
 		}
 		others := min(waiting-g.inside-g.answered, maxYield)
 		g.answered++
-		if g.inside--; !catchesUp {
+		g.inside--
+		if !catchesUp {
 			return
 		}
-		if took := min(now.Sub(began), now.Sub(g.left)); others > 0 {
+		took := min(now.Sub(began), now.Sub(g.left))
+		if others > 0 {
 			// The part of an earlier pause in which this batch ran is still owed.
 			owed := max(g.until.Sub(now)+took, 0)
 			g.until = now.Add(min(owed+took*time.Duration(others), maxPause))
@@ -159,7 +162,7 @@ func (g *gate) awaitTurn(ctx context.Context) error {
 		if pause <= 0 {
 			return nil
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := timing.Sleep(ctx, pause); err != nil {
 			<-g.turns
 			return err
 		}

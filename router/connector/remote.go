@@ -5,18 +5,16 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"net/http"
 	"net/url"
 	"strings"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/abort"
-	"github.com/edri-io/edri/internal/pace"
 )
 
 // The events are compressed already.
@@ -36,6 +34,7 @@ func (n *line) greet(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkW
 type remoteSource struct {
 	line  *line
 	epoch event.Epoch // of this side
+	flow  *flow
 	selection
 }
 
@@ -48,7 +47,7 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	call := connect.NewClient[edriv1.LinkPull, edriv1.LinkBatch](s.line.http, anyServer+edriv1connect.LinksPullProcedure, callOptions)
+	call := connect.NewClient[edriv1.LinkPull, edriv1.LinkBatch](s, anyServer+edriv1connect.LinksPullProcedure, callOptions)
 	stream, err := call.CallServerStream(ctx, connect.NewRequest(request))
 	if err != nil {
 		return fromCall(err)
@@ -58,6 +57,7 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 		_ = stream.Close()
 	}()
 	for stream.Receive() {
+		s.flow.arrived()
 		b, err := parseBatch(stream.Msg())
 		if err == nil {
 			err = s.check(b)
@@ -70,6 +70,26 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 		}
 	}
 	return fromCall(stream.Err())
+}
+
+// Do implements connect.HTTPClient. It tells the flow of each byte, long before a slow batch is whole.
+func (s *remoteSource) Do(r *http.Request) (*http.Response, error) {
+	response, err := s.line.http.Do(r)
+	if err == nil {
+		response.Body = countedBody{response.Body, s.flow}
+	}
+	return response, err
+}
+
+type countedBody struct {
+	io.ReadCloser
+	flow *flow
+}
+
+func (b countedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	b.flow.arrives(n)
+	return n, err
 }
 
 // check refuses a batch with an event that this side has not asked for. The maker's rights may allow much more.
@@ -98,46 +118,6 @@ var _ destination = (*remoteDestination)(nil)
 func (d *remoteDestination) cursor(ctx context.Context) (event.Position, error) {
 	welcome, err := d.greet(ctx)
 	return event.Position(welcome.GetCursor()), err
-}
-
-func (d *remoteDestination) open(ctx context.Context) writer {
-	return &pusher{remoteDestination: d, ctx: ctx, pace: pace.New(ctx, d.line.link.Config.Rate, nil)}
-}
-
-// pusher is the writer of a remoteDestination. Its stream begins with the first batch.
-type pusher struct {
-	*remoteDestination
-	ctx    context.Context
-	pace   *pace.Pace
-	stream *connect.BidiStreamForClient[edriv1.LinkPush, edriv1.LinkPushed]
-}
-
-func (p *pusher) send(b *batch) {
-	l := p.line.link
-	if p.stream == nil {
-		call := connect.NewClient[edriv1.LinkPush, edriv1.LinkPushed](abort.Client{Next: p.line.http}, anyServer+edriv1connect.LinksPushProcedure, callOptions)
-		p.stream = call.CallBidiStream(p.ctx)
-		p.stream.RequestHeader().Set(abort.Header, "true")
-	}
-	m := b.message(l.Config.Rate > 0)
-	// If either fails, the stream has ended, and result tells why.
-	_ = p.pace.Wait(b.sent)
-	_ = p.stream.Send(&edriv1.LinkPush{Name: l.PeerName, Epoch: p.epoch[:], Batches: []*edriv1.LinkBatch{m}})
-}
-
-func (p *pusher) result() error {
-	pushed, err := p.stream.Receive()
-	if err != nil {
-		return fromCall(err)
-	}
-	if pushed.Error == nil {
-		return nil
-	}
-	encoded, err := proto.Marshal(pushed.Error)
-	if err != nil {
-		return fromCall(err)
-	}
-	return decodeError(encoded)
 }
 
 func decodeError(encoded []byte) error {
@@ -182,7 +162,7 @@ func lacksHTTP2(err error) bool {
 
 // withoutURL returns the message of an error without the URL of the call, which is not the link's address.
 func withoutURL(call *connect.Error) string {
-	if inner := (*url.Error)(nil); errors.As(call, &inner) {
+	if inner, ok := errors.AsType[*url.Error](call); ok {
 		return inner.Err.Error()
 	}
 	return call.Message()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router/links"
 )
@@ -89,7 +90,8 @@ func (c *Connector) forward(life, revision context.Context, l *links.Link) error
 func (c *Connector) newRequests(line *line) (*requests, error) {
 	l, v := line.link, c.cfg.Node.View()
 	own, err := v.Lineage()
-	if v.Close(); err != nil {
+	v.Close()
+	if err != nil {
 		return nil, err
 	}
 	local, err := c.cfg.ClientAs(l.Actor)
@@ -140,7 +142,7 @@ func (r *requests) run(ctx context.Context) (answered []string) {
 // started may have a link that was deleted long ago.
 func (c *Connector) awaitFresh(ctx context.Context) error {
 	for c.fresh(ctx) != nil {
-		if err := sleep(ctx, demandPause); err != nil {
+		if err := timing.Sleep(ctx, demandPause); err != nil {
 			return err
 		}
 	}

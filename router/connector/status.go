@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -53,6 +54,9 @@ type state struct {
 	// Of a link that the other side dials.
 	heard  time.Time
 	report *edriv1.Link
+	well   time.Time // when it last reported no trouble, or began to call
+	paused bool      // at the last look
+	turned time.Time // when paused last changed
 }
 
 func (c *Connector) stateOf(l *links.Link) *state {
@@ -121,8 +125,12 @@ func (s *state) hear(report *edriv1.Link) {
 	if time.Since(s.heard) > silentAfter {
 		s.since = time.Now()
 	}
+	if report.GetReason() == "" || time.Since(s.heard) > silentAfter {
+		s.well = time.Now()
+	}
 	s.heard = time.Now()
 	s.report = &edriv1.Link{Since: report.GetSince(), Sent: heardFlow(report.GetSent()), Received: heardFlow(report.GetReceived())}
+	s.report.Reason = printable(report.GetReason())
 }
 
 // heardFlow returns a flow of the other side with short, printable texts.
@@ -148,26 +156,31 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	s := c.stateOf(l)
 	sent, sentAt := s.sent.refusal()
 	received, receivedAt := s.received.refusal()
-	stalled := max(s.sent.stalled(), s.received.stalled())
+	now := c.cfg.Node.Now()
+	stalled := max(s.sent.stalled(now), s.received.stalled(now))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := condition{state: s.name, since: s.since}
 	switch {
 	case l.Epoch != c.cfg.Node.Epoch() && !l.Paused:
 		k.state, k.alarms = statePaused, true
-		k.reason = fmt.Sprintf("this cluster was restored; unless it is a copy and the original still runs, run 'edri links resume %s'", l.Name)
+		k.reason = fmt.Sprintf("this cluster was restored; unless it is a copy and the original still runs, run '%s'", shell.Edri("links resume", l.Name))
 	case l.Paused:
 		k.state, k.reason = statePaused, l.Note
 	case l.PeerPaused:
 		k.state, k.reason = statePaused, "the other side has paused it"
 	case l.Accepted && time.Since(s.heard) <= silentAfter:
 		k.state, k.report = stateConnected, s.report
+		if s.heard.Sub(s.well) > alarmDown {
+			k.alarms, k.reason = true, "the other side says: "+s.report.Reason
+		}
 		k.refused(s.report.GetReceived().GetRefused(), s.report.GetSent().GetRefused(), "at the other side")
 		if k.state == stateStopped {
 			k.since = time.Unix(0, s.report.Since)
 		}
 	case l.Accepted && time.Since(s.since) > silentAfter:
-		if k.state, k.reason = stateDown, "the other side does not call"; !s.heard.IsZero() {
+		k.state, k.reason = stateDown, "the other side does not call"
+		if !s.heard.IsZero() {
 			k.since = s.heard
 		}
 		k.alarms = time.Since(k.since) > alarmSilent
@@ -176,13 +189,28 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	case s.name == stateConnecting:
 		k.alarms, k.reason = !l.Accepted && time.Since(s.since) > alarmDown, "the other side has not answered yet"
 	case s.name == stateConnected:
-		if s.stalls = stalled > alarmStalled; s.stalls {
+		s.stalls = stalled > 0
+		if s.stalls {
 			k.alarms, k.reason = true, fmt.Sprintf("events wait, and none has arrived for %v", stalled.Round(time.Minute))
 		}
 		k.since = slices.MaxFunc([]time.Time{k.since, sentAt, receivedAt}, time.Time.Compare)
-		k.refused(sent, received, "with 'edri links skip "+l.Name+"'")
+		k.refused(sent, received, "with '"+shell.Edri("links skip", l.Name).String()+"'")
+	}
+	if l.Accepted {
+		s.datePauseLocked(&k)
 	}
 	return k
+}
+
+// datePauseLocked dates the beginning and the end of a pause of a link that the other side dials.
+// Nothing runs for such a link that could enter a state.
+func (s *state) datePauseLocked(k *condition) {
+	if paused := k.state == statePaused; paused != s.paused {
+		s.paused, s.turned = paused, time.Now()
+	}
+	if s.paused || k.since.Before(s.turned) {
+		k.since = s.turned
+	}
 }
 
 // refused stops the link if an event is refused on its way out or in.
@@ -214,7 +242,8 @@ func (c *Connector) alarm(list []*links.Link) {
 			if state == stateConnected {
 				state = "stalled"
 			}
-			c.cfg.Node.Alarm(alarmKind+l.Name, fmt.Sprintf("link %s is %s: %s", l.Name, state, k.reason))
+			what := fmt.Sprintf("link %s is %s", l.Name, state)
+			core.PrivateAlarm{Text: what + ": " + k.reason, Public: what, Object: core.Links, Name: l.Name}.Raise(c.cfg.Node, alarmKind+l.Name)
 		}
 	}
 	c.cfg.Node.ClearAlarms(alarmKind, subjects)
@@ -239,7 +268,7 @@ func (c *Connector) describe(v *core.View, l *links.Link) (*edriv1.Link, error) 
 	}
 	k, s, now := c.conditionOf(l), c.stateOf(l), c.cfg.Node.Now()
 	m := &edriv1.Link{
-		Name: l.Name, Config: new(edriv1.LinkConfig), Accepted: l.Accepted, Actor: l.Actor, Cluster: own.Cluster().String(),
+		Name: l.Name, Config: new(edriv1.LinkConfig), Accepted: l.Accepted, Actor: l.Actor, PausedBy: l.PausedBy, Cluster: own.Cluster().String(),
 		PeerName: l.PeerName, State: k.state, Since: k.since.UnixNano(), Reason: k.reason,
 	}
 	if err := proto.Unmarshal(l.Config.Encode(), m.Config); err != nil {

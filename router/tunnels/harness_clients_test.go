@@ -12,8 +12,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/internal/ops"
 	"github.com/edri-io/edri/router"
 )
 
@@ -31,7 +32,7 @@ type connection struct {
 	down, deaf atomic.Bool
 }
 
-func (k *connection) cut() { signal(k.cuts) }
+func (k *connection) cut() { wakeup.Send(k.cuts) }
 
 func (c *cluster) connect(open func() (n near, far *Session, closeNear func())) *connection {
 	k := &connection{cuts: make(chan struct{}, 1)}
@@ -107,6 +108,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // client is a process with a line to one of the nodes.
 type client struct {
+	credential atomic.Value // a string, for its next stream
+
 	*connection
 	c       *cluster
 	line    *frames.Line
@@ -120,7 +123,10 @@ func (c *cluster) newClient(at int) *client {
 	p.connection = c.connect(func() (near, *Session, func()) {
 		n := c.nodes[p.at.Load()]
 		p.line.Reset()
-		return near{p.line.Take, p.line.Wake(), p.line.Accept}, n.tunnels.Connect(n, func(core.Right) error { return nil }, p.revoked.Load), func() {}
+		s := n.tunnels.Connect(n, func(core.Right) error { return nil }, p.revoked.Load)
+		credential, _ := p.credential.Load().(string)
+		s.RecordCallers(c.ctx, credential, c)
+		return near{p.line.Take, p.line.Wake(), p.line.Accept}, s, func() {}
 	})
 	c.clients = append(c.clients, p)
 	return p

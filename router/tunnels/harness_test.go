@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing/synctest"
@@ -15,7 +17,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 )
@@ -35,18 +38,21 @@ var testEpoch = event.Epoch{1}
 // cluster is some nodes without Raft, in a synctest bubble. They apply one log, each at its own pace.
 type cluster struct {
 	failer
-	ctx     context.Context
-	cancel  context.CancelFunc
-	running sync.WaitGroup
-	nodes   []*node
-	trunks  []*connection
-	clients []*client
-	depose  func()
-	ahead   atomic.Int64 // of the cluster's time
-	tickets atomic.Int64
-	queue   chan proposal
+	ctx         context.Context
+	cancel      context.CancelFunc
+	running     sync.WaitGroup
+	nodes       []*node
+	peerStreams []*connection
+	clients     []*client
+	depose      func()
+	ahead       atomic.Int64 // of the cluster's time
+	tickets     atomic.Int64
+	queue       chan proposal
+	alarms      sync.Map // by subject
 	// barred is the verb that nobody has any more; nil: all have all rights.
 	barred atomic.Pointer[core.Verb]
+	// revokedCredential is a string.
+	revokedCredential atomic.Value
 
 	mu     sync.Mutex
 	log    [][]byte
@@ -109,8 +115,8 @@ func newCluster(t failer, size int) *cluster {
 	for i, from := range c.nodes {
 		for _, to := range c.nodes {
 			if from != to {
-				c.trunks = append(c.trunks, c.connect(func() (near, *Session, func()) {
-					k := from.tunnels.Trunk()
+				c.peerStreams = append(c.peerStreams, c.connect(func() (near, *Session, func()) {
+					k := from.tunnels.PeerStream()
 					return near{k.Take, k.Ready(), k.Accept}, to.tunnels.ConnectMember(to, fmt.Sprint(i)), k.Close
 				}))
 			}
@@ -139,7 +145,7 @@ func (c *cluster) close() {
 	c.running.Wait()
 	time.Sleep(time.Minute) // the last commits of ends give up
 	for _, n := range c.nodes {
-		if r := n.tunnels.relay; len(r.tunnels)+len(r.local)+len(r.early)+len(r.trunks)+r.queued != 0 {
+		if r := n.tunnels.relay; len(r.tunnels)+len(r.local)+len(r.early)+len(r.peerStreams)+r.queued != 0 {
 			c.Errorf("a relay is not empty: %+v", r)
 		}
 		_ = n.state.Close()
@@ -216,10 +222,23 @@ func (n *node) lag(lags bool) {
 
 func (c *cluster) Now() int64                    { return time.Now().UnixNano() + c.ahead.Load() }
 func (n *node) View() *core.View                 { return n.state.View() }
-func (n *node) Alarm(string, string)             {}
-func (n *node) ClearAlarms(string, []string)     {}
+func (c *cluster) Alarm(subject, what string)    { c.alarms.Store(subject, what) }
 func (c *cluster) ticket() []byte                { return fmt.Appendf(nil, "%016d", c.tickets.Add(1)) }
 func (c *cluster) row(id event.Position) *Tunnel { return must(c.leading().row(id)) }
+
+func (c *cluster) ClearAlarms(kind string, keep []string) {
+	for key := range c.alarms.Range {
+		if subject := key.(string); strings.HasPrefix(subject, kind) && !slices.Contains(keep, subject) {
+			c.alarms.Delete(subject)
+		}
+	}
+}
+
+func (c *cluster) alarm(subject string) string {
+	value, _ := c.alarms.Load(subject)
+	what, _ := value.(string)
+	return what
+}
 
 func (n *node) row(id event.Position) (*Tunnel, error) {
 	v := n.View()
@@ -240,11 +259,17 @@ func (n *node) Await(context.Context, bool, event.Position) error {
 
 // Edition implements Rights.
 func (c *cluster) Edition() uint64 {
+	if c.revokedCredential.Load() != nil {
+		return 1000
+	}
 	if c.barred.Load() == nil {
 		return 0
 	}
 	return 1
 }
+
+// Revoked implements Credentials.
+func (c *cluster) Revoked(credential string) bool { return c.revokedCredential.Load() == credential }
 
 // Allows implements Rights.
 func (c *cluster) Allows(_ string, r core.Right) bool {
@@ -293,7 +318,7 @@ func (c *cluster) submit(op uint32, body []byte) error {
 }
 
 // write implements frames.Config.Commit.
-func (c *cluster) write(_ context.Context, write []byte, _ any) error {
+func (c *cluster) write(_ context.Context, write []byte, _ frames.Effects) error {
 	time.Sleep(latency)
 	err := c.submit(ops.WriteTunnel, write)
 	c.mu.Lock()

@@ -8,10 +8,10 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 )
@@ -40,8 +40,11 @@ func (m *machine) stateMachine() core.StateMachine {
 		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Since(feature.Tunnels).Needs(attaches),
 		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).Since(feature.Tunnels).NeedsIn(writes),
 		core.Op(ops.CloseTunnel, "close_tunnel", decodeClose, func(closeOp) error { return nil }, m.close).Since(feature.Tunnels).
-			Spares().NeedsIn(closes),
+			Spares().NeedsIn(closes).
+			Audits(func(o closeOp) core.Act { return core.Act{Done: "closed", Kind: "tunnel", Name: o.id.String()} }),
 		core.Op(ops.LoseTunnelEnd, "lose_tunnel_end", decodeLose, nil, m.lose).Since(feature.Tunnels).Spares(),
+		core.Op(ops.SuspendTunnel, "suspend_tunnel", decodeSuspend, nil, m.suspend).Since(feature.SuspendTunnels).Spares(),
+		core.Op(ops.RecordTunnelCallers, "record_tunnel_callers", decodeRecord, nil, recordCallers).Since(feature.TunnelCredentials).Spares(),
 	}}
 }
 
@@ -90,7 +93,7 @@ func (t *Tunnel) fail(code event.Code, message string) { t.code, t.message = str
 
 // end ends a tunnel and saves it.
 func (m *machine) end(tx *core.Tx, t *Tunnel) error {
-	t.State, t.Ended = stateEnded, now(tx)
+	t.State, t.Ended, t.suspended = stateEnded, now(tx), false
 	m.wakeAt(tx, t, t.Ended+uint64(keptAfterEnd))
 	tx.Delete(idKey(kindDelivery, t.ID))
 	if !t.Kept {
@@ -116,7 +119,8 @@ func forget(tx *core.Tx, t *Tunnel) error {
 		unneeded = event.Position(binary.BigEndian.Uint64(it.Key()[1:])) // all frames follow their opening events
 	}
 	err := it.Err()
-	if it.Close(); err != nil {
+	it.Close()
+	if err != nil {
 		return err
 	}
 	if tx.Feature() >= feature.SpareOldStreams {

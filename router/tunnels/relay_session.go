@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/frames"
 )
 
-// Session is a stream from a client, or the far side of another node's Trunk. One goroutine calls Handle,
+// Session is a stream from a client, or the far side of another node's PeerStream. One goroutine calls Handle,
 // and one calls Flush.
 type Session struct {
 	relay *relay
@@ -19,6 +19,8 @@ type Session struct {
 	needs   func(core.Right) error
 	revoked func() bool
 	member  string
+	// recorder is nil unless RecordCallers was called.
+	recorder *recorder
 	// ready has a token when something was queued, and taken when states have left the queue.
 	ready, taken chan struct{}
 
@@ -53,7 +55,7 @@ func (ts *Tunnels) Connect(node Node, needs func(core.Right) error, revoked func
 	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), taken: make(chan struct{}, 1), ends: map[uint64]*end{}}
 }
 
-// ConnectMember begins the session of another node's Trunk.
+// ConnectMember begins the session of another node's PeerStream.
 func (ts *Tunnels) ConnectMember(node Node, serverID string) *Session {
 	s := ts.Connect(node, nil, func() bool { return false })
 	s.member = serverID
@@ -105,7 +107,7 @@ func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
 	case p.What == frames.IsLeave:
 		e.leaveLocked(p.Revoked && s.member != "" || s.revoked())
 	case s.member != "":
-		return event.Errorf(event.CodeInvalid, "a trunk only announces ends")
+		return event.Errorf(event.CodeInvalid, "a peer stream only announces ends")
 	case !e.tunnel.Kept:
 		e.forwardLocked(p)
 	case p.What == frames.IsAck:
@@ -132,6 +134,7 @@ func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
 		e := &end{session: s, channel: p.Channel, id: t.ID, side: side, attachment: t.sides[side].attachment, serial: p.Join.Serial}
 		s.ends[p.Channel] = e
 		r.seatLocked(t, e)
+		s.recordLocked(t, e)
 	case code != event.CodeNotFound && code != event.CodeStaleToken && code != event.CodeDenied:
 		return err
 	case !caughtUp:
@@ -195,7 +198,8 @@ func (e *end) forwardLocked(p *frames.Packet) {
 func (e *end) detachLocked(revoked bool) {
 	r := e.session.relay
 	delete(e.session.ends, e.channel)
-	if e.session = nil; e.tunnel != nil {
+	e.session = nil
+	if e.tunnel != nil {
 		e.tunnel.ends[e.side] = nil
 	} else if r.early[e.id] = slices.DeleteFunc(r.early[e.id], func(other *end) bool { return other == e }); len(r.early[e.id]) == 0 {
 		delete(r.early, e.id)
@@ -209,7 +213,8 @@ func (e *end) detachLocked(revoked bool) {
 // leaveLocked begins the time in which the end may return.
 func (e *end) leaveLocked(revoked bool) {
 	r := e.session.relay
-	if e.detachLocked(revoked); e.tunnel != nil {
+	e.detachLocked(revoked)
+	if e.tunnel != nil {
 		e.tunnel.revoked[e.side] = revoked
 		r.watchLocked(e.tunnel)
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/frames"
 )
 
@@ -13,12 +14,16 @@ type tunnel struct {
 	ends [2]*end // nil: not joined
 	// due is when the absence of an end has an effect; zero: the end is not missed.
 	due [2]time.Time
+	// touched is when the row or an end has changed last.
+	touched time.Time
 	// revoked says that an end's own node has taken its rights. Every node remembers that, since it may lead next.
 	revoked [2]bool
 	// barred says that the principal of a side lacks its right, and checked in which edition of the rights,
 	// plus 1. Only the leader sets them.
 	barred  [2]bool
 	checked uint64
+	// credentialRevoked is about the caller's credential in the row. Only the leader sets it.
+	credentialRevoked bool
 
 	// taken is the last ack of a live tunnel's handler, for Write; nil: none has come in this round.
 	taken *frames.Ack
@@ -35,12 +40,18 @@ func (r *relay) updateLocked(row *Tunnel) {
 	case t == nil:
 		t = &tunnel{Tunnel: row}
 		r.tunnels[row.ID] = t
-		signal(r.wake)
+		wakeup.Send(r.wake)
 	case row.changes <= t.changes:
 		return
 	}
 	old := t.Tunnel
 	t.Tunnel = row
+	if r.watched != nil && old.State == stateAttached && row.State == stateEnded {
+		r.freed[row.Subscription]++
+	}
+	if row.sides[caller].credential != old.sides[caller].credential {
+		t.credentialRevoked, t.checked = false, 0
+	}
 	for side, e := range t.ends {
 		if row.sides[side].attachment != old.sides[side].attachment {
 			t.due[side], t.revoked[side], t.taken = time.Time{}, false, nil
@@ -123,6 +134,7 @@ func (r *relay) loadLocked(node Node, id event.Position) (*tunnel, error) {
 
 // watchLocked notes on the leader which ends of a tunnel are missed. It drops a tunnel that nobody needs.
 func (r *relay) watchLocked(t *tunnel) {
+	t.touched = time.Now()
 	for side := range t.due {
 		if wait := t.patience(side); wait == 0 || r.watched == nil {
 			t.due[side] = time.Time{}
@@ -134,7 +146,7 @@ func (r *relay) watchLocked(t *tunnel) {
 		delete(r.watched, t)
 	} else {
 		r.watched[t] = struct{}{}
-		signal(r.wake)
+		wakeup.Send(r.wake)
 	}
 	if (t.State == stateEnded || r.watched == nil && t.moved == nil && t.revoked == [2]bool{}) && t.ends == [2]*end{} {
 		delete(r.tunnels, t.ID)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/internal/wire"
 	"github.com/edri-io/edri/store"
 	"github.com/edri-io/edri/timers"
 )
@@ -48,7 +48,7 @@ func sideOf(isHandler bool) int {
 }
 
 // Tunnel is the row of a tunnel: the version, the uvarints of numbers, the flags as one uvarint, and
-// the texts with their lengths.
+// the texts with their lengths. The caller's serial and credential follow if they were recorded.
 type Tunnel struct {
 	ID           event.Position
 	Type, Stream string // of the opening event
@@ -69,6 +69,7 @@ type Tunnel struct {
 
 	sides         [2]side
 	repeatable    bool
+	suspended     bool // it waits, and has not handed its delivery back
 	keyHash       string
 	code, message string // of the error with which it ended
 	changes       uint64 // counts the writes of the row
@@ -85,6 +86,9 @@ type side struct {
 	principal, epoch string
 	batch            uint64
 	written          frames.Direction
+	// credential is the token or key with which a kept tunnel's caller has joined, and serial that of the join.
+	credential string
+	serial     uint64
 }
 
 // Written returns what the caller and the handler of a kept tunnel have written.
@@ -123,14 +127,14 @@ func (t *Tunnel) stream(side int) string {
 func (t *Tunnel) setTimer(timer timers.Timer) { t.due, t.timer = uint64(timer.Due), timer.Number }
 
 // columns lists the fields in the order of the row.
-func (t *Tunnel) columns() (numbers [21]*uint64, flags [4]*bool, texts [18]*string) {
+func (t *Tunnel) columns() (numbers [21]*uint64, flags [5]*bool, texts [18]*string) {
 	c, h := &t.sides[caller], &t.sides[handler]
 	return [...]*uint64{
 			(*uint64)(&t.ID), &t.changes, &t.Opened, &t.Ended, &t.due, &t.timer, &t.Attempt, &t.Lost, &t.Mark.Read, &t.Mark.Frames, &t.Mark.Bytes,
 			&c.attachment, &c.batch, &c.written.Frames, &c.written.Bytes, &c.written.Cost,
 			&h.attachment, &h.batch, &h.written.Frames, &h.written.Bytes, &h.written.Cost,
 		},
-		[...]*bool{&t.Kept, &t.repeatable, &c.written.Closed, &h.written.Closed},
+		[...]*bool{&t.Kept, &t.repeatable, &c.written.Closed, &h.written.Closed, &t.suspended},
 		[...]*string{
 			&t.State, &t.Type, &t.Stream, &t.keyHash, &t.Subscription, &t.Member, &t.Reason, &t.code, &t.message, &t.Problem,
 			&c.ticket, &c.former, &h.ticket, &h.former, &c.principal, &h.principal, &c.epoch, &h.epoch,
@@ -153,6 +157,9 @@ func (t *Tunnel) encode() []byte {
 	for _, text := range texts {
 		b = wire.AppendText(b, *text)
 	}
+	if c := &t.sides[caller]; c.credential != "" || c.serial != 0 {
+		b = wire.AppendText(binary.AppendUvarint(b, c.serial), c.credential)
+	}
 	return b
 }
 
@@ -171,6 +178,10 @@ func parseTunnel(row []byte) (*Tunnel, error) {
 	}
 	for _, text := range texts {
 		*text = string(r.Text())
+	}
+	if r.More() {
+		t.sides[caller].serial = r.Uvarint()
+		t.sides[caller].credential = string(r.Text())
 	}
 	return t, r.Done(errRow, "tunnel")
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // MaxTypeBytes is the size of the largest encoded type, the schemas that it refers to included.
@@ -227,7 +227,7 @@ func Decode(b []byte) (*Type, error) {
 		return nil, err
 	}
 	t, err := decodeType(v)
-	if f := (*fault)(nil); errors.As(err, &f) {
+	if f, ok := errors.AsType[*fault](err); ok {
 		return nil, event.Errorf(event.CodeInvalid, "encoded type: %v", f)
 	}
 	if err == nil && !bytes.Equal(t.Encode(), b) {

@@ -21,8 +21,7 @@ func (w *work) advance(o advanceOp) ([]byte, error) {
 // refuses says of an error that it is the advance of a run that is refused, by the stream of
 // its history: the worker must not take it for that of the effects in the same commit.
 func refuses(id []byte, err error) error {
-	var refused *event.Error
-	if errors.As(err, &refused) && refused.Stream == "" {
+	if refused, ok := errors.AsType[*event.Error](err); ok && refused.Stream == "" {
 		refused.Stream = workflows.HistoryStream(string(id))
 	}
 	return err
@@ -144,7 +143,7 @@ func (w *work) consume(r *run, o *record) error {
 			return err
 		}
 	}
-	return w.recordWith(r, string(e.kind), e.time, e.data, callsAttribute(o))
+	return w.recordAs(w.actorOf(&e), r, string(e.kind), e.time, e.data, callsAttribute(o))
 }
 
 // do executes the command of a record.
@@ -234,7 +233,7 @@ func (w *work) timerFired(r *run, number, seq uint64) error {
 		return fmt.Errorf("%w: timer of run %d, which has ended", errRow, number)
 	}
 	r.open--
-	w.deliver(r, workflows.KindTimerFired, seqData(seq))
+	w.deliverFrom(w.tx.Actor(), r, workflows.KindTimerFired, seqData(seq)) // a person may end a backoff
 	return nil
 }
 

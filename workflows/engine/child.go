@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -30,8 +30,7 @@ func (w *work) startChild(r *run, c startChild, replaces *run) error {
 		c.start.correlation = r.correlated()
 	}
 	child, _, err := w.start(c.start, origin{parent: r, seq: c.seq, replaces: replaces, granted: w.tx.Granted()})
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		r.open--
 		typ := workflows.ErrorInvalid
 		switch refused.Code {
@@ -108,7 +107,7 @@ func (w *work) cancelChild(r *run, c cancelChild) error {
 	if err != nil || child == nil || child.status != statusRunning {
 		return err
 	}
-	return w.cancelRun(child, clone(c.reason))
+	return w.cancelForParent(r.number, child, clone(c.reason))
 }
 
 // tellParent tells the parent of a run that has ended, or who goes on in its place.
@@ -135,6 +134,9 @@ func (w *work) tellParent(r *run, o outcome, next *run) error {
 	}
 	w.tx.Delete(key)
 	parent.open--
+	if r.status.isFailure() && w.tx.Feature() >= feature.ResolveFailures {
+		r.marks |= markResolved
+	}
 	if started, err := w.startNextChild(parent, r); started || err != nil {
 		return err
 	}
@@ -184,7 +186,7 @@ func (w *work) closeChildren(number uint64) error {
 		case closeTerminate:
 			err = w.end(r, stopped(statusTerminated, parentEnded))
 		case closeCancel:
-			err = w.cancelRun(r, []byte(parentEnded))
+			err = w.cancelForParent(number, r, []byte(parentEnded))
 		}
 		if err != nil {
 			return err

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -121,7 +121,8 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 	// The first event has as many of the signals as it can take.
 	room, n := maxPayload-len(o.input)-len(o.attributes)-len(o.memo), 0
 	for ; n < len(c.signals); n++ {
-		if room -= len(signalData(&c.signals[n])) + 1; room < 0 {
+		room -= len(signalData(&c.signals[n])) + 1
+		if room < 0 {
 			break
 		}
 	}
@@ -148,7 +149,7 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 		next.unreceivedBytes += uint64(len(signalData(&c.signals[i])))
 	}
 	for i := range c.signals[n:] {
-		w.carryTo(next, signalData(&c.signals[n+i]))
+		w.carryTo(next, &c.signals[n+i])
 	}
 	for _, e := range moved {
 		if string(e.kind) == workflows.KindCancelRequested {

@@ -27,10 +27,15 @@ const (
 	// fieldOfLastError is the text of that error, or of the error with which the run ended.
 	fieldOfFailing   = ".failing"
 	fieldOfLastError = ".last_error"
+	// fieldOfWaitsIn has each queue in which the run or one of its steps waits for a permit.
+	fieldOfWaitsIn = ".waits_in"
+	// fieldOfUnresolved is true for a run with an unresolved failure, and fieldOfGroup is the id of its group.
+	fieldOfUnresolved = ".unresolved"
+	fieldOfGroup      = ".failure_group"
 )
 
 // yielding are the fields whose words an attribute may take.
-var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError}
+var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfUnresolved, fieldOfGroup, fieldOfWaitsIn}
 
 // pausedStatus is the status that commands print for a paused run. A filter finds such a run by
 // this status, and by "running".
@@ -172,6 +177,15 @@ func (s *subject) field(name string) (value, error) {
 		return s.run.status == statusRunning && (s.run.marked(markFailing) || s.run.is(flagBlocked)), nil
 	case fieldOfLastError:
 		return s.lastError()
+	case fieldOfUnresolved:
+		state, err := failureState(s.v, s.run)
+		return state != "", err
+	case fieldOfGroup:
+		u, err := unresolvedOf(s.v, s.run.number)
+		if u.State == "" {
+			return nil, err
+		}
+		return u.Group(), err
 	}
 	d, err := s.details()
 	if err != nil {
@@ -184,13 +198,16 @@ func (s *subject) field(name string) (value, error) {
 func (c *condition) holds(s *subject) (bool, error) {
 	switch c.op {
 	case opAnd, opOr:
+		var open error
 		for _, part := range c.parts {
 			ok, err := part.holds(s)
-			if err != nil || ok == (c.op == opOr) {
+			if err != nil && isUndecided(err) {
+				open = err
+			} else if err != nil || ok == (c.op == opOr) {
 				return ok, err
 			}
 		}
-		return c.op == opAnd, nil
+		return c.op == opAnd, open
 	case opNot:
 		ok, err := c.parts[0].holds(s)
 		return !ok, err
@@ -198,16 +215,39 @@ func (c *condition) holds(s *subject) (bool, error) {
 	if c.field == fieldOfStatus && c.op == opEqual && s.run.is(flagPaused) && slices.Contains(c.values, value(pausedStatus)) {
 		return true, nil
 	}
+	if c.field == fieldOfWaitsIn {
+		return c.holdsForAQueue(s)
+	}
 	have, err := s.field(c.field)
 	if err != nil {
 		return false, err
 	}
 	for _, want := range c.values {
+		if err := checkRounded(s.run, c.field, have, want); err != nil {
+			return false, err
+		}
 		if c.op.compares(have, want) {
 			return true, nil
 		}
 	}
+	if c.field == fieldOfLastError && s.run.status == statusRunning && s.run.is(flagBlocked) {
+		fault := lastPause(s.v, s.run).fault // both the reason "panic" and the exception find the run
+		return fault != "" && slices.ContainsFunc(c.values, func(want value) bool { return c.op.compares(fault, want) }), nil
+	}
 	return false, nil
+}
+
+// holdsForAQueue reports whether the run waits in a queue whose name matches.
+func (c *condition) holdsForAQueue(s *subject) (bool, error) {
+	claims, err := viewClaims(s.v, s.run)
+	for _, claim := range claims {
+		for _, want := range c.values {
+			if claim.state != claimHolds && c.op.compares(string(claim.queue), want) {
+				return true, nil
+			}
+		}
+	}
+	return false, err
 }
 
 // compares reports whether a value is to another as the operator says.
@@ -226,12 +266,12 @@ func (o operator) compares(have, want value) bool {
 			return strings.Contains(have, want)
 		}
 		order = cmp.Compare(have, want)
-	case float64:
-		want, ok := want.(float64)
+	case float64, largeNumber:
+		var ok bool
+		order, ok = compareNumbers(have, want)
 		if !ok {
 			return false
 		}
-		order = cmp.Compare(have, want)
 	case int64:
 		want, ok := want.(int64)
 		if !ok {
@@ -263,13 +303,13 @@ func (o operator) compares(have, want value) bool {
 // there is not.
 func fieldTypes(name string, declared map[string][]attributeType) []attributeType {
 	switch name {
-	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError:
+	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError, fieldOfWaitsIn, fieldOfGroup:
 		return []attributeType{typeString}
 	case fieldOfStarted, fieldOfEnded:
 		return []attributeType{typeTime}
 	case fieldOfVersion:
 		return []attributeType{typeNumber}
-	case fieldOfPaused, fieldOfFailing:
+	case fieldOfPaused, fieldOfFailing, fieldOfUnresolved:
 		return []attributeType{typeBool}
 	}
 	return declared[name]

@@ -11,8 +11,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/inbox"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/base/inbox"
+	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -165,6 +166,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, n := range notes {
+		d.troubles.index.observe(n)
 		switch n := n.(type) {
 		case noteRun:
 			d.troubles.changed(n)
@@ -174,10 +176,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 		case noteVersions:
 			d.versions.changed(n)
 		case noteLook:
-			select {
-			case d.looks <- struct{}{}:
-			default:
-			}
+			wakeup.Send(d.looks)
 		case func():
 			n()
 		}
@@ -186,6 +185,9 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 		d.ticks.changed(tick)
 		d.versions.moves.changed(moveEvery)
 		d.troubles.judging.changed(judgeEvery)
+	}
+	if err := d.troubles.index.refresh(d.node); err != nil {
+		return false, err
 	}
 	if err := d.tick(d.node.Now()); err != nil {
 		return false, err
@@ -201,7 +203,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if busy, err = d.giveOut(v); busy || err != nil || d.troubles.survey == nil {
 		return busy, err
 	}
-	more, err := d.troubles.look(v)
+	more, err := d.troubles.look(v, d.node.Now())
 	d.ticks.at(d.troubles.judging.next, tick)
 	return more, err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 const (
@@ -50,8 +51,12 @@ func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
 		if !held.Fires {
 			continue
 		}
-		add(troubleAlarm+p.of.Type+": schedule "+held.Schedule, number, func(_ *trouble, run string) string {
-			return fmt.Sprintf("schedule %s does not fire as long as its run %s is paused: edri workflow show %s says why; resume or terminate the run", held.Schedule, run, run)
+		add(troubleAlarm+p.of.Type+": schedule "+held.Schedule, number, 1, func(run string) core.PrivateAlarm {
+			what := "schedule " + held.Schedule + " does not fire as long as its run"
+			return core.PrivateAlarm{
+				Text:   fmt.Sprintf("%s %s is paused: %s says why; resume or terminate the run", what, run, shell.Edri("workflow show", run)),
+				Object: core.Workflows, Name: p.of.Type, Public: what + " is paused",
+			}
 		})
 	}
 	return nil
@@ -62,7 +67,8 @@ func (d *dispatcher) pausedOfSchedules(v *core.View) (runs []uint64, err error) 
 	looked := 0
 	for number, p := range d.troubles.paused {
 		if !p.held.known {
-			if looked++; looked > maxSurveyed {
+			looked++
+			if looked > maxSurveyed {
 				d.troubles.judging.changed(judgeEvery)
 				continue
 			}

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // maxLooks is how many waits it looks for at a time.
@@ -21,7 +22,8 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if next = last; len(found) == 0 && last == nil {
+		next = last
+		if len(found) == 0 && last == nil {
 			select {
 			case <-d.looks:
 			case <-ctx.Done():
@@ -32,10 +34,7 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 		if !d.propose(ctx, found) {
 			worked = max(worked, tick) // the cluster is busy
 		}
-		select {
-		case <-time.After(worked):
-		case <-ctx.Done():
-		}
+		_ = timing.Sleep(ctx, worked)
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
 )
 
 const (
@@ -59,7 +59,8 @@ func (d *dispatcher) loseAlone(now int64) {
 		}
 	}
 	clear(d.alone[len(alone):])
-	if d.alone = alone; len(gone) > 0 {
+	d.alone = alone
+	if len(gone) > 0 {
 		d.lose(gone)
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -80,9 +81,7 @@ func (d *dispatcher) awaitAdvance(ctx context.Context, t target, after uint64) e
 		if err != nil || r.advance > after {
 			return err
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, wait) != nil {
 			return ctx.Err()
 		}
 	}
@@ -127,7 +126,8 @@ const maxQueried = 512 << 10
 func firstEntries(entries []workflows.Entry) []workflows.Entry {
 	bytes := 0
 	for i := range entries {
-		if bytes += len(entries[i].Data); i > 0 && bytes > maxQueried {
+		bytes += len(entries[i].Data)
+		if i > 0 && bytes > maxQueried {
 			return entries[:i]
 		}
 	}

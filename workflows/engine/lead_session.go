@@ -5,7 +5,8 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/foreign"
+	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -18,6 +19,7 @@ type Session struct {
 	ready      chan struct{}
 	near       bool // see JoinNear
 	instance   string
+	joined     int64 // when, by the cluster's time
 
 	// Under the dispatcher's mu.
 	credits int
@@ -62,6 +64,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		dispatcher: d, name: w.Name, workflows: slices.Clone(w.Workflows), ready: make(chan struct{}, 1),
 		near: near, instance: w.Instance, rules: w.Rules, credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
 	}
+	s.joined = s.heard
 	d.sessions[s] = true
 	for _, of := range s.pools() {
 		q := d.queue(of)
@@ -119,14 +122,7 @@ func (s *Session) tell(m workflows.Message) {
 	s.mu.Lock()
 	s.out = append(s.out, m)
 	s.mu.Unlock()
-	s.signal()
-}
-
-func (s *Session) signal() {
-	select {
-	case s.ready <- struct{}{}:
-	default:
-	}
+	wakeup.Send(s.ready)
 }
 
 // end ends the session with an error, which the worker learns from Take.
@@ -136,7 +132,7 @@ func (s *Session) end(err error) {
 		s.err = err
 	}
 	s.mu.Unlock()
-	s.signal()
+	wakeup.Send(s.ready)
 }
 
 // Ready has a token when there may be something to take.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -95,7 +95,8 @@ func (v *versions) joined(worker *Session) {
 func (v *versions) left(worker *Session) {
 	for _, of := range worker.workflows {
 		s := v.get(of.Type)
-		if s.workers[of.Version]--; s.workers[of.Version] == 0 {
+		s.workers[of.Version]--
+		if s.workers[of.Version] == 0 {
 			delete(s.workers, of.Version)
 		}
 	}

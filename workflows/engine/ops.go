@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Policies of a start, with their numbers in the schema.
@@ -30,7 +30,10 @@ type startOp struct {
 }
 
 // signal is an edri.v1.RunSignal.
-type signal struct{ name, input []byte }
+type signal struct {
+	name, input []byte
+	actor       string // of a signal that a reset takes from an inbox
+}
 
 // target names a run: an id and, unless 0, its number.
 type target struct {
@@ -107,7 +110,8 @@ func decodeStart(b []byte) (startOp, error) {
 			f.SetBytes(&o.correlation)
 		case 12:
 			var s []byte
-			if f.SetBytes(&s); f.Err() == nil {
+			f.SetBytes(&s)
+			if f.Err() == nil {
 				decoded, err := decodeSignal(s)
 				f.Fail(err)
 				o.signal = &decoded
@@ -171,7 +175,8 @@ func decodeSignalOp(b []byte) (signalOp, error) {
 		case o.field(&f):
 		case f.Number == 3:
 			var s []byte
-			if f.SetBytes(&s); f.Err() == nil {
+			f.SetBytes(&s)
+			if f.Err() == nil {
 				decoded, err := decodeSignal(s)
 				f.Fail(err)
 				o.signal = &decoded

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A queue's other rows begin with its id, so that a queue that is made again inherits nothing.
@@ -57,20 +57,22 @@ type permitQueue struct {
 	id     uint64
 	limits [limitCount]uint64
 	paused bool
+	// pausedBy stands before the row, see wire.AppendActor.
+	pausedBy string
 
 	held, waiting, suspended uint64 // claims in these states
 	granted                  uint64
 	serial                   uint64 // the last number of an arrival or a turn
 	pace                     pace
-	wheels                   [priorities]wheel
+	orders                   [priorities]turnOrder
 	// sweep is the key of the next row 'K' to look at after a change of the limits; empty: none.
 	sweep []byte
 }
 
-// wheel orders the turns of one priority. A key that has had its turn goes to the back of the next round.
+// turnOrder orders the turns of one priority. A key that has had its turn goes to the back of the next round.
 // A key that comes joins this round, so that it waits for no key that has had its share. Once one that came has
 // had its turn, the others join the next round. So new keys cannot starve old ones.
-type wheel struct {
+type turnOrder struct {
 	turns         uint64 // rows 'T'
 	round, serial uint64 // of the last turn that was taken; no row is before it
 	began         uint64 // the queue's serial when the round began
@@ -87,21 +89,23 @@ func (q *permitQueue) numbers() []*uint64 {
 	for i := range q.limits {
 		list = append(list, &q.limits[i])
 	}
-	for i := range q.wheels {
-		w := &q.wheels[i]
+	for i := range q.orders {
+		w := &q.orders[i]
 		list = append(list, &w.turns, &w.round, &w.serial, &w.began)
 	}
 	return list
 }
 
 func (q *permitQueue) append(dst []byte) []byte {
+	dst = wire.AppendActor(dst, []byte(q.pausedBy))
 	return wire.AppendText(appendNumbers(append(dst, rowVersion, flag(q.paused)), q.numbers()), q.sweep)
 }
 
 func parseQueue(name, row []byte) (*permitQueue, error) {
+	pausedBy, row := wire.CutActor(row)
 	b := wire.ReadRow(row)
 	b.Version(rowVersion)
-	q := &permitQueue{name: clone(name), paused: b.Byte() != 0}
+	q := &permitQueue{name: clone(name), paused: b.Byte() != 0, pausedBy: string(pausedBy)}
 	readNumbers(&b, q.numbers())
 	q.sweep = clone(b.Text())
 	return q, b.Done(errRow, "queue")

@@ -7,9 +7,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/jsonwrite"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )
@@ -56,7 +56,7 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	next := &run{
 		number: w.tx.Incarnation(), status: statusRunning, version: r.version, started: w.tx.Stamp(),
 		id: r.id, typ: r.typ, correlation: r.correlation,
-		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markCancelCarried),
+		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markResolved | markCancelCarried),
 	}
 	if w.tx.Feature() >= feature.ReplayRules {
 		if r.rules() == replayrules.EachInput {
@@ -127,6 +127,7 @@ func (w *work) unreadSignals(r *run, signals []signal) ([]signal, error) {
 		if err != nil {
 			return nil, err
 		}
+		s.actor = e.actor
 		signals = append(signals, s)
 	}
 	return signals, it.Err()
@@ -150,7 +151,10 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	if err != nil {
 		return err
 	}
-	d.note = nil
+	d.note, d.pausedBy = nil, ""
+	if o.retry == nil || o.retry.flags&planCanceling == 0 {
+		d.canceledBy = ""
+	}
 	if err := w.restoreAttributes(next, &d, o.attributes); err != nil {
 		return err
 	}
@@ -180,7 +184,7 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 		return err
 	}
 	for i := range o.signals {
-		w.carryTo(next, signalData(&o.signals[i]))
+		w.carryTo(next, &o.signals[i])
 	}
 	for _, child := range o.children {
 		w.deliver(next, workflows.KindChildCompleted, clone(child))
@@ -309,7 +313,8 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 		isFirst = false
 		if seq, _ := seqOf(e.Data); beforeCancel && kind == workflows.KindChildCompleted && children[seq] {
 			info.Children = append(info.Children, string(e.Data))
-			if size += len(e.Data); size > maxResetBytes {
+			size += len(e.Data)
+			if size > maxResetBytes {
 				return event.TooLarge(fmt.Sprintf("results of children of run %s after revision %d in bytes", r.name(), revision), int64(size), maxResetBytes)
 			}
 			return nil

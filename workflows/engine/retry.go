@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -21,7 +21,11 @@ func (w *work) continueWork(next *run, p *retryPlan) error {
 	}
 	next.set(flagCanceling, p.flags&planCanceling != 0)
 	for _, e := range p.entries {
-		w.deliver(next, string(e.kind), clone(e.data))
+		actor := ""
+		if string(e.kind) == workflows.KindStepResolved {
+			actor = w.tx.Actor()
+		}
+		w.deliverFrom(actor, next, string(e.kind), clone(e.data))
 	}
 	for i := range p.work {
 		k := &p.work[i]
@@ -171,7 +175,7 @@ func (w *work) restoreAttributes(r *run, kept *details, text []byte) error {
 		name := member.text()
 		delete(kept.attributes, name)
 		typ, declared := d.attribute(name)
-		if v, err := typ.value(name, given); declared && err == nil && v != nil {
+		if v, err := typ.value(name, given, w.exactNumbers()); declared && err == nil && v != nil {
 			if kept.attributes == nil {
 				kept.attributes = map[string]value{}
 			}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ids"
-	"github.com/edri-io/edri/internal/replayrules"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
 	"github.com/edri-io/edri/workflows"
 )
@@ -28,6 +28,7 @@ const (
 	rootedVersion    = 2
 	scheduledVersion = 3
 	rankedVersion    = 4
+	actorsVersion    = 5
 )
 
 var errRow = fmt.Errorf("%w: row of a workflow", store.ErrCorrupt)
@@ -82,6 +83,7 @@ const (
 	markForgets              // only workers that know replayrules.Forgets can replay its history
 
 	markCancelCarried // the run before it has seen a cancel, and has continued
+	markResolved      // it has failed, and a person has dismissed that, or its parent has the error
 )
 
 // markKept are those that hold for good.
@@ -170,7 +172,8 @@ func (r *run) needs() uint32 {
 }
 
 func (r *run) set(flag byte, on bool) {
-	if r.flags &^= flag; on {
+	r.flags &^= flag
+	if on {
 		r.flags |= flag
 	}
 }

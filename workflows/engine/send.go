@@ -5,9 +5,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/jsonwrite"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -104,14 +104,15 @@ func signalsToNewRuns(records []record) (rights []core.Right) {
 func (w *work) send(r *run, c sending) error {
 	r.marks |= markNewKinds
 	number, err := w.sendOp(r, &c)
-	if refused := (*event.Error)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*event.Error](err); ok {
 		w.deliver(r, workflows.KindSendFailed, refusalData(c.seq, refused))
 		return nil
 	} else if err != nil {
 		return err
 	}
 	var data jsonwrite.Object
-	if data.Number("seq", c.seq); number != 0 {
+	data.Number("seq", c.seq)
+	if number != 0 {
 		data.Number("run", number)
 	}
 	w.deliver(r, workflows.KindSendCompleted, data.Done())

@@ -9,8 +9,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/jsonwrite"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -62,7 +62,7 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 	}
 	values := from.attributes
 	if values == nil {
-		if values, err = d.parseAttributes(o.attributes); err != nil {
+		if values, err = d.parseAttributes(o.attributes, w.exactNumbers()); err != nil {
 			return nil, false, err
 		}
 	}
@@ -96,7 +96,11 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 	}
 	w.index(r, values)
 	if o.signal != nil {
-		err = w.deliverMail(r, workflows.KindSignal, signalData(o.signal))
+		sender := w.tx.Actor()
+		if from.accepted { // in an earlier commit
+			sender = ""
+		}
+		err = w.deliverMail(sender, r, workflows.KindSignal, signalData(o.signal))
 	}
 	return r, true, err
 }
@@ -190,6 +194,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	w.runs = append(w.runs, r)
 	if last != 0 {
 		w.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
+		w.tx.Note(noteLatest{last, false})
 	}
 	w.tx.Put(nameKey(kindID, r.id), binary.BigEndian.AppendUint64(nil, r.number))
 	d := details{timeout: o.timeout, attributes: values, memo: o.memo, scheduled: from.scheduled, priority: uint64(o.priority)}

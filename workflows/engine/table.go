@@ -2,9 +2,9 @@ package engine
 
 import (
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/feature"
-	"github.com/edri-io/edri/internal/ops"
-	"github.com/edri-io/edri/internal/replayrules"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -21,6 +21,7 @@ func (m *Machine) table() []core.Row {
 	return []core.Row{
 		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*work).define)).SinceFor(levelOfDefinition).Needs(defines),
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, (*work).setVersion)).Since(feature.WorkflowVersions).
+			Audits(func(o versionOp) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.typ)} }).
 			Needs(func(o versionOp) []core.Right { return on(core.Control, o.typ) }),
 		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).SinceFor(levelOfStart).
 			NeedsIn(func(v *core.View, o startOp) ([]core.Right, error) { return starts(v, &o, false) }),
@@ -40,15 +41,22 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).NeedsIn(rightsToReset),
 		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(feature.RepairRuns).
 			NeedsIn(func(v *core.View, o completeOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().NeedsIn(controls),
+		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().
+			Audits(deletionOfRun).NeedsIn(controls),
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
 			SinceFor(levelOfAdvance).NeedsIn(m.rightsToAdvance),
 		core.Op(ops.SetQueue, "set_queue", decodeQueue, checkQueue, execute(m, (*work).setQueue)).Since(feature.Queues).
+			Audits(func(o queueOp) core.Act { return actOnQueue("set", o.name) }).
 			Needs(func(o queueOp) []core.Right { return onQueue(core.Define, o.name) }),
 		core.Op(ops.PauseQueue, "pause_queue", decodePauseQueue, checkPauseQueue, execute(m, (*work).pauseQueue)).Since(feature.Queues).
+			Audits(func(o pauseQueueOp) core.Act { return actOnQueue(core.PausedOrResumed(o.paused), o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Control, o.name) }),
 		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, (*work).deleteQueue)).Since(feature.Queues).Spares().
+			Audits(func(o pauseQueueOp) core.Act { return actOnQueue("deleted", o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Define, o.name) }),
+		core.Op(ops.DismissRun, "dismiss_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).dismiss))).Since(feature.ResolveFailures).NeedsIn(controls),
+		core.Op(ops.StartBulkRepair, "start_bulk_repair", decodeStartBulk, checkBulk, execute(m, (*work).startBulk)).Since(feature.ResolveFailures).Needs(controlsBulk),
+		core.Op(ops.StopBulkRepair, "stop_bulk_repair", decodeStopBulk, checkBulk, execute(m, (*work).stopBulk)).Since(feature.ResolveFailures).Spares().Needs(controlsBulk),
 
 		// Any node's own, see queue_erase.go.
 		core.Op(ops.EraseQueueKeys, "erase_queue_keys", decodeEraseKeys, nil, execute(m, (*work).eraseKeys)).Since(feature.EraseQueueKeys).Spares(),
@@ -58,6 +66,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter),
 		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(feature.WorkflowVersions),
 		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(feature.WorkflowVersions),
+		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", decodeBulkAdvance, nil, execute(m, (*work).advanceBulk)).Since(feature.ResolveFailures),
 		core.Op(ops.SetRunRules, "set_run_rules", decodeSetRules, nil, execute(m, (*work).setRules)).Since(feature.RunKeys),
 	}
 }

@@ -150,15 +150,14 @@ func (w *work) startNext(r *run) error {
 		return err
 	}
 	next, _, err := w.start(starts[0].start, origin{accepted: true})
-	var refused *event.Error
-	if errors.As(err, &refused) {
+	if _, ok := errors.AsType[*event.Error](err); ok {
 		return nil // the history names the signals as unread
 	}
 	if err != nil {
 		return err
 	}
 	for _, s := range starts[1:] {
-		w.carryTo(next, signalData(s.start.signal))
+		w.carryTo(next, s.start.signal)
 		if err := w.keepStart(next, s.start.signal.name, s.start.kept); err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -18,6 +18,7 @@ type Run struct {
 	Status         workflows.Status
 	Paused, Busy   bool
 	Queued         bool  // it waits for its permit
+	HashedIDs      bool  // its effect ids are hashes, not counted
 	Started, Ended int64 // nanoseconds since 1970; 0: not yet
 	Events         uint64
 	Unread         uint64
@@ -34,6 +35,17 @@ type Details struct {
 	Result, Failure  []byte // JSON
 	Open             []Open
 	Failing          FailingStep // the first; zero: none
+	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
+	PausedBy, CanceledBy string
+	Fault                string // of its code, which has paused it
+}
+
+// ErrorText returns the beginning of the error with which the run ended, or else its fault.
+func (d *Details) ErrorText() string {
+	if len(d.Failure) == 0 {
+		return d.Fault
+	}
+	return cutText(errorText(d.Failure))
 }
 
 // OpenKind is the kind of a run's wait, with the numbers of the schema.
@@ -140,7 +152,8 @@ func shown(r *run) Run {
 	}
 	return Run{
 		Run: stateOf(r), Status: statuses[r.status], Paused: r.is(flagPaused), Busy: r.is(flagBusy), Queued: r.queued(),
-		Started: r.started, Ended: r.ended, Events: r.events, Unread: r.last - r.read, Open: r.open,
+		HashedIDs: r.marked(markHashed),
+		Started:   r.started, Ended: r.ended, Events: r.events, Unread: r.last - r.read, Open: r.open,
 		First: r.first, Next: r.next, Signals: signals,
 	}
 }
@@ -156,12 +169,16 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 		return Details{}, err
 	}
 	out := Details{Attributes: valuesJSON(d.attributes), Memo: bytes.Clone(d.memo), Note: string(d.note), Parent: string(d.parent), Scheduled: d.scheduled}
+	out.PausedBy, out.CanceledBy = d.pausedBy, d.canceledBy
 	o, err := outcomeOf(v, number)
 	if err != nil {
 		return Details{}, err
 	}
 	out.Result, out.Failure = o.result, o.failure
 	if out.Failing, err = firstFailing(v, number); err != nil {
+		return Details{}, err
+	}
+	if out.Fault, err = faultOf(v, number, d.note); err != nil {
 		return Details{}, err
 	}
 	if open {
@@ -278,4 +295,12 @@ func Definitions(v *core.View) iter.Seq2[[]byte, error] {
 			yield(nil, err)
 		}
 	}
+}
+
+// ifKnown returns nil for a run that is not found.
+func ifKnown(r *run, err error) (*run, error) {
+	if event.CodeOf(err) == event.CodeNotFound {
+		return nil, nil
+	}
+	return r, err
 }

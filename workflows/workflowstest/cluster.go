@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/machines"
-	"github.com/edri-io/edri/internal/ops"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
@@ -36,7 +36,7 @@ type Cluster struct {
 	timers   *timers.Leader
 	leader   *engine.Leader
 	alarm    *time.Timer // when the loops have something to do next
-	sessions []*session
+	sessions []*workerSession
 	onAdv    func(*workflows.Advance) Fate
 	onLoss   func()            // ends the worker of Test; nil: there is none
 	lastID   uint64            // the number in the last ID that a start got

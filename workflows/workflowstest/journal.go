@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ops"
-	intwire "github.com/edri-io/edri/internal/wire"
+	"github.com/edri-io/edri/internal/format/ops"
+	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/workflows"
@@ -27,7 +27,8 @@ func (c *Cluster) Handle(typ string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.handleLocked() // by the handler before
-	if c.handlers[typ] = h; h == nil {
+	c.handlers[typ] = h
+	if h == nil {
 		delete(c.handlers, typ)
 		return
 	}

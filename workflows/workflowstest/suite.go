@@ -1,6 +1,7 @@
 package workflowstest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -83,7 +85,7 @@ func Run(t *testing.T, open func(t *testing.T) Harness) {
 	for { // until the worker has made its workflows known
 		if _, err := first.run("last", "null"); err == nil {
 			break
-		} else if event.CodeOf(err) != event.CodeNotFound || !sleep(ctx, 10*time.Millisecond) {
+		} else if event.CodeOf(err) != event.CodeNotFound || timing.Sleep(ctx, 10*time.Millisecond) != nil {
 			t.Fatal(err)
 		}
 	}
@@ -117,7 +119,7 @@ type question struct {
 }
 
 func (s *scene) tell(answer string, err error) string {
-	if failure := (*workflows.Error)(nil); errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*workflows.Error](err); ok {
 		answer = fmt.Sprintf("%s! %s", failure.Type, failure.Message)
 	} else if err != nil {
 		answer = fmt.Sprintf("%s: %s", event.CodeOf(err), strings.TrimPrefix(err.Error(), string(event.CodeOf(err))+": "))
@@ -134,12 +136,8 @@ func (s *scene) start(flow, input string) error {
 }
 
 func (s *scene) begin(start workflows.Start) (string, error) {
-	if start.ID == "" {
-		start.ID = s.id
-	}
-	if start.Type == "" {
-		start.Type = "echo"
-	}
+	start.ID = cmp.Or(start.ID, s.id)
+	start.Type = cmp.Or(start.Type, "echo")
 	_, byThis, err := s.Cluster.StartRun(s.ctx, start)
 	return fmt.Sprintf("started: %t", byThis), err
 }
@@ -150,7 +148,7 @@ func (s *scene) end() (string, error) {
 	defer cancel()
 	paused := make(chan string, 1)
 	go func() {
-		for sleep(ctx, 10*time.Millisecond) {
+		for timing.Sleep(ctx, 10*time.Millisecond) == nil {
 			if why := s.pause(); why != "" {
 				paused <- why
 				cancel()

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/internal/tap"
+	"github.com/edri-io/edri/internal/base/tap"
 )
 
 // silence is how long no message must pass before a play counts as over.
@@ -29,7 +29,8 @@ func (r *rig) inject(ctx context.Context, at int, fail func(error)) *fault {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.last = time.Now()
-		if f.messages++; f.messages != f.at {
+		f.messages++
+		if f.messages != f.at {
 			return true
 		}
 		f.lost = m.String()

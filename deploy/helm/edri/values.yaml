@@ -2,6 +2,9 @@
 
 # The number of nodes: 1, 3 or 5. To change it later, follow the guide.
 nodes: 3
+# Two nodes share a machine only while at least this many machines take pods. In production, set 3 or 5.
+# With 0, three nodes share a machine only if Kubernetes lists fewer than three, and five nodes need three machines.
+machines: 0
 # With true, a node with an empty volume joins the running cluster and never makes a new cluster.
 # Set it to add nodes, and after a restore.
 join: false
@@ -27,6 +30,9 @@ certManager:
   dnsNames: []
   # Each name gets the principal client/NAME, and the secret edri-client-NAME, if the release is edri.
   clients: [admin]
+
+# With true, no container of a pod mounts another pod's key. Each renewal then takes a rolling restart.
+ownKeyOnly: false
 
 # For the Prometheus operator. Prometheus shows the certificate in the secret edri-client-prometheus.
 serviceMonitor:

@@ -15,6 +15,7 @@ spec:
     metadata:
       labels: {{- toYaml (merge (include "edri.selector" . | fromYaml) .Values.podLabels) | nindent 8 }}
       annotations:
+        kubectl.kubernetes.io/default-container: edri
         # Each pod carries its configuration file. A shared ConfigMap would give a wrong setting to old pods too.
         edri/settings: |
           {{- include "edri.settings" . | nindent 10 }}
@@ -39,7 +40,13 @@ spec:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          # A drained pod must wait. Beside another node, it would stay for good.
+          {{- with include "edri.machines" . }}
+          minDomains: {{ min $.Values.nodes . }}
           nodeTaintsPolicy: Honor
+          {{- else }}
+          nodeTaintsPolicy: Ignore # so the drained machine still counts
+          {{- end }}
           labelSelector:
             matchLabels: {{- include "edri.selector" . | nindent 14 }}
         - topologyKey: topology.kubernetes.io/zone
@@ -47,6 +54,34 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "edri.selector" . | nindent 14 }}
+      {{- if not .Values.ownKeyOnly }}
+      # All pods share one template, so the volume all-tls has every node's key. The node does not mount it.
+      # These containers copy its own folder: before it starts, and after each renewal, which a subPath would miss.
+      initContainers:
+        {{- range $follow := list false true }}
+        - name: {{ ternary "follow-tls" "copy-tls" $follow }}
+          {{- if $follow }}
+          restartPolicy: Always
+          {{- end }}
+          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          command: [edri, certs, copy, "/etc/edri/all-tls/$(POD_NAME)", "/etc/edri/tls/$(POD_NAME)", "--follow={{ $follow }}"]
+          workingDir: / # only the image's own user may enter the default
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            limits: {cpu: 50m, memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: all-tls, mountPath: /etc/edri/all-tls, readOnly: true}
+            - {name: tls, mountPath: /etc/edri/tls}
+        {{- end }}
+      {{- end }}
       containers:
         - name: edri
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -57,7 +92,7 @@ spec:
             - --node-id=$(POD_NAME)
             - --advertise=$(POD_NAME).{{ include "edri.domain" . }}:7420
             - --raft-advertise=$(POD_NAME).{{ include "edri.domain" . }}:7421
-            - --tls=/etc/edri/tls/$(POD_NAME)
+            - --tls=/etc/edri/tls{{ if not .Values.ownKeyOnly }}/$(POD_NAME){{ end }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -96,7 +131,14 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/edri}
             - {name: config, mountPath: /etc/edri/config, readOnly: true}
+            {{- if .Values.ownKeyOnly }}
+            # File by file: a mounted folder would become empty when any node's secret changes.
+            {{- range list "ca.crt" "node.crt" "node.key" }}
+            - {name: all-tls, mountPath: /etc/edri/tls/{{ . }}, subPathExpr: "$(POD_NAME)/{{ . }}", readOnly: true}
+            {{- end }}
+            {{- else }}
             - {name: tls, mountPath: /etc/edri/tls, readOnly: true}
+            {{- end }}
             {{- if .Values.secrets }}
             - {name: secrets, mountPath: /etc/edri/secrets, readOnly: true}
             {{- end }}
@@ -106,8 +148,11 @@ spec:
           downwardAPI:
             items:
               - {path: edri.yaml, fieldRef: {fieldPath: "metadata.annotations['edri/settings']"}}
-        # All pods share one template, so each mounts all nodes' folders. A subPath would never see a renewal.
+        {{- if not .Values.ownKeyOnly }}
         - name: tls
+          emptyDir: {medium: Memory, sizeLimit: 4Mi}
+        {{- end }}
+        - name: all-tls
           projected:
             defaultMode: 0440
             sources:

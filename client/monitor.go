@@ -1,0 +1,273 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/base/timing"
+)
+
+const (
+	// firstLook is the pause before a monitor asks anybody. Short programs have ended by then.
+	firstLook = 100 * time.Millisecond
+	// lossWait is how long a witness holds a question. Proxies often end a request after a minute.
+	lossWait = 50 * time.Second
+	// leastPatience is how long a node may take to show that it lives, besides two round trips.
+	leastPatience = 50 * time.Millisecond
+	// maxLostPause is how seldom a monitor checks a node that lives, although the leader has lost it.
+	maxLostPause = time.Second
+)
+
+var errNodeLost = errors.New("the node is silent, and its cluster has lost it")
+
+// monitor fails all requests at a node when the node's host is lost.
+//
+// While any request is open at the node, the monitor keeps a question open at a witness, which is any
+// other node. The witness answers when the cluster has a leader that does not hear the node. If the
+// node does not answer the client either, its requests fail as if the connection had broken. So no
+// caller needs a rule of its own, a slow leader keeps its requests, and an idle client does not poll.
+type monitor struct {
+	client *Client
+	server *server
+	heard  atomic.Uint64 // counts the signs of life
+
+	mu        sync.Mutex
+	open      map[*watched]struct{}
+	running   bool
+	id        string        // the node's server id; empty: it has not answered yet
+	roundTrip time.Duration // of the last status
+}
+
+// newMonitor returns nil for a client whose server has a name that no host can have (RFC 6761). Its
+// transport chooses the nodes, so a question would not reach the witness.
+func newMonitor(c *Client, n *server) *monitor {
+	if c == nil || c.checking || strings.HasSuffix(c.cfg.Servers[0], ".invalid") {
+		return nil
+	}
+	return &monitor{client: c, server: n, open: map[*watched]struct{}{}}
+}
+
+// over returns a client whose requests the monitor watches.
+func (l *monitor) over(next connect.HTTPClient) connect.HTTPClient {
+	if l == nil {
+		return next
+	}
+	return watchedClient{l, next}
+}
+
+type watchedClient struct {
+	monitor *monitor
+	next    connect.HTTPClient
+}
+
+// Do implements connect.HTTPClient.
+func (c watchedClient) Do(r *http.Request) (*http.Response, error) {
+	w := &watched{monitor: c.monitor}
+	w.ctx, w.cancel = context.WithCancelCause(r.Context())
+	c.monitor.add(w)
+	response, err := c.next.Do(r.WithContext(w.ctx))
+	if err != nil {
+		defer w.end()
+		return nil, w.explain(err)
+	}
+	c.monitor.heard.Add(1)
+	w.body, response.Body = response.Body, w
+	return response, nil
+}
+
+// watched is an open request, and the body of its response.
+type watched struct {
+	monitor *monitor
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	body    io.ReadCloser
+}
+
+// Read implements io.Reader.
+func (w *watched) Read(p []byte) (int, error) {
+	n, err := w.body.Read(p)
+	if n > 0 {
+		w.monitor.heard.Add(1)
+	}
+	if err != nil && err != io.EOF {
+		err = w.explain(err)
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (w *watched) Close() error {
+	defer w.end()
+	return w.body.Close()
+}
+
+func (w *watched) explain(err error) error {
+	if errors.Is(context.Cause(w.ctx), errNodeLost) {
+		return errNodeLost
+	}
+	return err
+}
+
+func (w *watched) end() {
+	w.cancel(nil)
+	w.monitor.mu.Lock()
+	defer w.monitor.mu.Unlock()
+	delete(w.monitor.open, w)
+}
+
+func (l *monitor) add(w *watched) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open[w] = struct{}{}
+	if !l.running {
+		l.running = l.client.launch(l.run)
+	}
+}
+
+// needed reports whether a request is open. If none is, run must return.
+func (l *monitor) needed() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for w := range l.open {
+		if w.ctx.Err() == nil {
+			return true
+		}
+		delete(l.open, w) // its caller need not close it
+	}
+	l.running = false
+	return false
+}
+
+// run asks one witness after the other. Older nodes do not know the question, so the pauses grow.
+func (l *monitor) run() {
+	pauses := timing.Backoff{First: firstLook, Max: maxWatch}
+	turn := 0
+	for timing.Sleep(l.client.ctx, pauses.Next()) == nil && l.needed() {
+		began := time.Now()
+		loss := l.awaitLoss(l.client.servers.witness(l.server, turn))
+		if time.Since(began) > lossWait/5 {
+			pauses.Reset()
+		}
+		switch {
+		case loss == nil:
+			turn++
+			pauses.Max = maxWatch
+		case l.mayBeAmong(loss.Lost) && !l.hears(l.patience()):
+			l.client.servers.leave(l.server, loss.LeaderUrl)
+			l.failAll()
+			pauses.Reset()
+		default:
+			pauses.Max = maxLostPause
+		}
+	}
+}
+
+// awaitLoss returns the answer of a witness, or nil if there is none.
+func (l *monitor) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
+	if witness == nil {
+		return nil
+	}
+	request := &edriv1.AwaitLossRequest{ServerId: l.identify(witness), Wait: int64(lossWait)}
+	ctx, cancel := context.WithTimeout(l.client.ctx, lossWait+maxPatience*firstPatience)
+	defer cancel()
+	loss := new(edriv1.AwaitLossResponse)
+	// This request is not watched, or the monitors of two nodes would keep each other running.
+	if exchange(ctx, clientOf[anyFrame, anyFrame](witness, witness.http, edriv1connect.FailoverAwaitLossProcedure), request, loss) != nil {
+		return nil
+	}
+	return loss
+}
+
+// identify returns the node's server id, or "" if it cannot be found out. It tries hard, because a
+// question without an id lets any lost member count against this node.
+func (l *monitor) identify(witness *server) string {
+	l.hears(l.patience()) // another node may stand at the URL by now
+	if id := l.nodeID(); id != "" {
+		return id
+	}
+	status, _ := askStatusVia(l.client.ctx, witness, witness.http) // nil after an error
+	for _, m := range status.GetMembers() {
+		if url, err := l.client.cfg.memberURL(m.ApiUrl); err == nil && url == l.server.url && m.ServerId != "" {
+			return m.ServerId
+		}
+	}
+	l.hears(locateTimeout)
+	return l.nodeID()
+}
+
+func (l *monitor) mayBeAmong(ids []string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(ids) > 0 && l.id == "" || slices.Contains(ids, l.id)
+}
+
+// learn records a status of the node.
+func (l *monitor) learn(id string, roundTrip time.Duration) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.id, l.roundTrip = id, roundTrip
+}
+
+func (l *monitor) nodeID() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.id
+}
+
+// patience is how long the node may take to show that it lives.
+func (l *monitor) patience() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.client.monitorPatience + 2*l.roundTrip
+}
+
+// hears asks the node for its status, and reports whether anything comes from the node in time. A late
+// answer still tells the id, and gives the node more time at the next question.
+func (l *monitor) hears(patience time.Duration) bool {
+	heard, done := l.heard.Load(), make(chan struct{})
+	l.client.launch(func() {
+		defer close(done)
+		_, _ = askStatusVia(l.client.ctx, l.server, probeClient{l}) // a refusal is a sign of life too
+	})
+	select {
+	case <-done:
+	case <-time.After(patience):
+	}
+	return l.heard.Load() != heard
+}
+
+// probeClient sends the monitor's own requests to its node. They are not watched, so failAll spares them.
+type probeClient struct{ monitor *monitor }
+
+// Do implements connect.HTTPClient.
+func (c probeClient) Do(r *http.Request) (*http.Response, error) {
+	response, err := c.monitor.server.http.Do(r)
+	if err == nil {
+		c.monitor.heard.Add(1)
+	}
+	return response, err
+}
+
+func (l *monitor) failAll() {
+	l.client.cfg.Logger.Debug("node is lost", "server", l.server.url)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for w := range l.open {
+		w.cancel(errNodeLost)
+	}
+	clear(l.open)
+}

@@ -1,0 +1,27 @@
+// Package console is the web page for operators and developers. docs/console.md is the user's manual.
+//
+// The console calls the public API through package client, with the rights of its user. It renders
+// every page on the server. One script moves between pages, keeps them current and opens dialogs.
+//
+//	handler.go    routes, headers, compression; prefix.go moves addresses under a proxy's path
+//	session.go    who calls: the cookie, the ticket, logging in and out
+//	visit.go      one request, and its user's rights
+//	page.go       the table of pages; sections.go has the navigation
+//	action.go     the table of actions and their dialogs; once.go makes a repeated click harmless
+//	problem.go    an error's picture
+//	memo.go       results that are too costly for every request
+//	format.go, data.go, chart.go    what templates call
+//	list.go       the count, order, time range and pages of a list
+//	forms.go, difference.go         what several pages share
+//
+// Each other file has pages or their actions, which it adds in init. A page's template is in templates/.
+//
+// # Invariants
+//
+//   - GET changes nothing.
+//   - Every page is live: the script asks for it again every two seconds. So a page reads a bounded
+//     amount, however much the cluster holds. No connection stays busy between two requests.
+//   - All data is text. Templates escape it, and hidden characters become visible (escape.go). Package shell writes all commands.
+//   - The console hides an action that its user lacks, but only the node enforces rights.
+//   - A cookie alone gives nothing. See session.go.
+package console

@@ -1,0 +1,89 @@
+package console
+
+import (
+	"strings"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+const maxSearchedBuckets = 20
+
+func init() { addPage(page{Path: "find", Template: "find", Section: "find", Load: loadFind}) }
+
+// match is a thing that has the searched name.
+type match struct {
+	Kind, Name, Link string
+	About            string
+	whole            bool // the search is its whole name
+}
+
+// loadFind opens the only thing with a name, or lists the candidates.
+func loadFind(v *visit) (any, error) {
+	text := strings.TrimSpace(v.query.Get("q"))
+	if text == "" {
+		return nil, redirect(Base)
+	}
+	v.Title, v.Still = "Find "+short(40, text), true
+	found, err := v.find(text)
+	if err != nil {
+		return nil, err
+	}
+	isNumber := errorOf(parsePosition(text)) == nil
+	if len(found) == 1 && !isNumber {
+		return nil, redirect(found[0].Link)
+	}
+	p := v.findParts(text, found)
+	var meant []match
+	for _, m := range p.Matches {
+		// A number is a position, and may also be the end of a name such as order-17.
+		if m.whole || isNumber && strings.TrimRight(m.Name, "0123456789")+text == m.Name {
+			meant = append(meant, m)
+		}
+	}
+	if len(meant) == 1 && meant[0].whole {
+		return nil, redirect(meant[0].Link)
+	}
+	return p, nil
+}
+
+// find looks a name up as each kind of thing. It fails only if the cluster cannot answer.
+func (v *visit) find(text string) (found []match, failure error) {
+	try := func(kind, name, link string, lookUp func() error) {
+		if failure != nil {
+			return
+		}
+		switch err := lookUp(); event.CodeOf(err) {
+		case "":
+			found = append(found, match{Kind: kind, Name: name, Link: link, whole: true})
+		case event.CodeUnavailable, event.CodeNotLeader, event.CodeDeadlineExceeded:
+			failure = err
+		}
+	}
+	c, ctx := v.client, v.ctx
+	key := func(bucket, key string) {
+		try("key", bucket+"/"+key, link("key", "bucket", bucket, "key", key), func() error {
+			return errorOf(c.Bucket(bucket).Get(ctx, key, client.KeyReadOptions{}))
+		})
+	}
+	if position, err := parsePosition(text); err == nil {
+		try("event", number(position), link("event", "position", position), func() error { return errorOf(c.Get(ctx, position, client.ReadOptions{})) })
+	}
+	try("run", text, link("run", "id", text), func() error { return errorOf(c.Run(ctx, client.RunID{ID: text}, client.Stale)) })
+	if run, err := parseRunRef(text); err == nil {
+		try("run", text, runLink(run), func() error { return errorOf(c.Run(ctx, run, client.Stale)) })
+	}
+	try("stream", text, link("events", "stream", text), func() error { return errorOf(c.Stream(ctx, text, client.ReadOptions{})) })
+	try("subscription", text, link("subscription", "name", text), func() error { return errorOf(c.Subscription(ctx, text, client.Stale)) })
+	try("schedule", text, link("schedule", "name", text), func() error { return errorOf(c.Schedule(ctx, text, client.Stale)) })
+	if bucket, name, both := strings.Cut(text, "/"); both {
+		key(bucket, name)
+	}
+	buckets, _, _ := take(c.Buckets(ctx, "", client.KeyReadOptions{}), maxSearchedBuckets) // the user may lack the right
+	for _, b := range buckets {
+		key(b.Name, text)
+	}
+	return found, failure
+}
+
+func errorOf[T any](_ T, err error) error { return err }

@@ -1,0 +1,77 @@
+package tunnels
+
+import (
+	"encoding/binary"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+)
+
+// The caller of a kept tunnel may stay away for days, and its principal may have several tokens or keys.
+// So the node that a caller joins records the credential in the row, and the leader watches it.
+
+// callerJoin names one join of a tunnel's caller.
+type callerJoin struct {
+	id                 event.Position
+	attachment, serial uint64
+}
+
+// recordOp is record_tunnel_callers: 1 the credential, 2 three uvarints for each join.
+type recordOp struct {
+	credential string
+	joins      []callerJoin
+}
+
+func (o recordOp) encode() []byte {
+	var joins []byte
+	for _, j := range o.joins {
+		joins = binary.AppendUvarint(joins, uint64(j.id))
+		joins = binary.AppendUvarint(joins, j.attachment)
+		joins = binary.AppendUvarint(joins, j.serial)
+	}
+	return wire.AppendBytes(wire.AppendBytes(nil, 1, o.credential), 2, joins)
+}
+
+func decodeRecord(b []byte) (recordOp, error) {
+	var o recordOp
+	var joins []byte
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetString(&o.credential)
+		case 2:
+			f.SetBytes(&joins)
+		default:
+			f.Unknown()
+		}
+	}
+	if err := f.Err(); err != nil {
+		return o, err
+	}
+	r := wire.ReadRow(joins)
+	for r.More() {
+		o.joins = append(o.joins, callerJoin{id: event.Position(r.Uvarint()), attachment: r.Uvarint(), serial: r.Uvarint()})
+	}
+	return o, r.Done(wire.ErrMalformed, "joins")
+}
+
+// recordCallers executes record_tunnel_callers. A late record does not replace that of a newer join.
+func recordCallers(tx *core.Tx, o recordOp) ([]byte, error) {
+	for _, j := range o.joins {
+		t, err := rows(tx.Get).tunnel(j.id)
+		if event.CodeOf(err) == event.CodeNotFound {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		s := &t.sides[caller]
+		if t.State != stateEnded && s.attachment == j.attachment && s.serial <= j.serial {
+			s.credential, s.serial = o.credential, j.serial
+			save(tx, t)
+		}
+	}
+	return nil, nil
+}

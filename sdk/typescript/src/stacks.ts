@@ -1,0 +1,21 @@
+// The stack of a failed step, for the run's history.
+
+import { shorten } from "./failures.js";
+
+const ownFile = new URL(import.meta.url);
+// In a bundle, this code shares its file with the program.
+const ownFolder = /\/stacks\.[jt]s$/.test(ownFile.pathname) ? new URL(".", ownFile).href : undefined;
+
+const maxCauses = 4;
+
+/** Returns the calls in the stacks of an error's causes and in its own, without those of this package and of Node.js. */
+export function stackOf(error: unknown): string | undefined {
+  let stack = "";
+  let cause = error;
+  for (let depth = 0; depth < maxCauses && cause instanceof Error; depth++) {
+    if (typeof cause.stack === "string") stack = cause.stack + "\n" + stack;
+    cause = cause.cause;
+  }
+  const calls = stack.split("\n").filter((line) => /^ +at /.test(line) && !/[ (]node:/.test(line));
+  return shorten(calls.filter((line) => !ownFolder || !line.includes(ownFolder)).join("\n")) || undefined;
+}
