@@ -80,7 +80,7 @@ type BulkProgress struct {
 	Started   time.Time `json:"started"`
 	StartedBy string    `json:"started_by"`
 	StoppedBy string    `json:"stopped_by,omitempty"`
-	// Total counts its runs, Left those that it has not reached, and Refused those that need a person.
+	// Total counts its runs, Left the runs that it has not reached, and Refused the runs that need a person.
 	Total   uint64 `json:"total"`
 	Left    uint64 `json:"left"`
 	Refused uint64 `json:"refused"`

@@ -78,7 +78,7 @@ func (a *app) listUnresolved(ctx context.Context, workflow string) error {
 	return err
 }
 
-// writeFailureNotes says what the groups leave out, and how the newest bulk repair and those under way stand.
+// writeFailureNotes counts the runs outside the listed groups, and shows the newest and all running bulk repairs.
 func (a *app) writeFailureNotes(f client.Failures) {
 	var all, listed uint64
 	for _, n := range f.Counts {

@@ -51,7 +51,8 @@ func Run[Req, Res any](ctx context.Context, abort context.CancelCauseFunc,
 		stream, err := conn.Conn()
 		var frame wire.Frame[Res]
 		for err == nil {
-			if frame.Bytes = frame.Bytes[:0]; cap(frame.Bytes) > u.Reuse {
+			frame.Bytes = frame.Bytes[:0]
+			if cap(frame.Bytes) > u.Reuse {
 				frame.Bytes = nil
 			}
 			if err = stream.Receive(&frame); err == nil {

@@ -85,7 +85,7 @@ func (v *visit) MaySome(verb core.Verb, object core.Object) bool {
 	return v.user != nil && v.user.MaySome(string(verb), string(object))
 }
 
-// Readable returns what an empty list of objects shows. A list leaves out what the user may not read. So only a user
+// Readable returns the text for an empty list. A list leaves out objects that the user may not read. So only a user
 // who may read all of them is told that there are none.
 func (v *visit) Readable(object core.Object, none problem) problem {
 	if v.May(core.Read, object, "*") {
