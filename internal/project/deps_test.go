@@ -121,7 +121,7 @@ var testLayers = map[string]string{
 	"traces":               "SDK gateway integration/collector",
 	"internal/worker/host": "SDK",
 	"internal/project":     "internal/node/machines",
-	"integration/meetings": "consensus gateway", // to set a node's clock, and to send webhooks
+	"integration/meetings": "consensus gateway internal/ui/...", // to set a node's clock, to send webhooks, and to export
 	"integration/...":      "internal/ui/linkfields",
 	"examples/...":         "gateway",
 }
@@ -145,6 +145,8 @@ var external = map[string][]string{
 	"pgregory.net/rapid":                     {},
 	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router", "cron", "workflows/wire", "workflows/workflowstest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
+	"github.com/minio/minio-go/v7":           {"internal/base/objects"},
+	"github.com/parquet-go/parquet-go":       {"internal/ui/export"},
 	"github.com/robfig/cron/v3":              {"cron"},
 	"github.com/tidwall/btree":               {"store", "log"},
 	"github.com/klauspost/compress":          {"log", "router/connector", "gateway", "cmd/internal/importer"},
